@@ -535,7 +535,7 @@
           </systemPropertyVariables>
           <!-- A test that passes on the second attempt is listed under "Flakes" and must be recorded as a bug in docs/status.md. The
                rerun keeps a stalled machine from failing the build, without hiding the failure. A test that detected a lost record
-               is never rerun (FinalVerdicts). -->
+               is never rerun (NoRetryOnViolation). -->
           <rerunFailingTestsCount>1</rerunFailingTestsCount>
         </configuration>
       </plugin>

@@ -36,16 +36,16 @@ public final class AcknowledgedRecords implements AutoCloseable {
    * @param recordsPerSecond the total rate over all partitions
    * @param padding the number of characters that a record has in addition to its number
    */
-  public record Pace(int recordsPerSecond, int padding) {}
+  public record LoadRate(int recordsPerSecond, int padding) {}
 
-  private static final Pace FAST = new Pace(50_000, 0);
+  private static final LoadRate FAST = new LoadRate(50_000, 0);
 
   private static final Duration PATIENCE = Duration.ofSeconds(240);
 
   private final ClientAccess access;
   private final String topic;
   private final int partitions;
-  private final Pace pace;
+  private final LoadRate pace;
   private final String padding;
   private final KafkaProducer<String, String> producer;
   private final Thread thread;
@@ -101,7 +101,11 @@ public final class AcknowledgedRecords implements AutoCloseable {
   }
 
   public AcknowledgedRecords(
-      ClientAccess access, String topic, int partitions, Pace pace, Map<String, String> settings) {
+      ClientAccess access,
+      String topic,
+      int partitions,
+      LoadRate pace,
+      Map<String, String> settings) {
     this.access = access;
     this.topic = topic;
     this.partitions = partitions;
@@ -268,7 +272,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
    * reordered.
    */
   public void verify() {
-    BrokenPromise.assertNone(topic, violations(List.of()));
+    InvariantViolation.assertNone(topic, violations(List.of()));
   }
 
   /**

@@ -36,8 +36,8 @@ class FewFilesIT {
   @TempDir Path data;
 
   private NodeProcess start() throws Exception {
-    NodeProcess.Place place =
-        new NodeProcess.Place(
+    NodeProcess.Location place =
+        new NodeProcess.Location(
             "127.0.0.1",
             FreePorts.next(),
             List.of("sh", "-c", "ulimit -n " + FILES_MAX + "; exec \"$@\"", "sh"));

@@ -69,7 +69,7 @@ class KillDuringCompactionIT {
             .isTrue();
         node.kill();
         node.start();
-        BrokenPromise.assertNone(
+        InvariantViolation.assertNone(
             "life %d, seed %d".formatted(life, seed), differences(model, read(node)));
       }
       assertThat(node.output()).doesNotContain("offline").doesNotContain("Failed to compact");

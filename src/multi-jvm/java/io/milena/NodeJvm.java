@@ -51,7 +51,7 @@ public final class NodeJvm {
     try (NodeProcess node =
         new NodeProcess(
             data,
-            NodeProcess.Place.onLoopback(),
+            NodeProcess.Location.onLoopback(),
             data.resolve("output"),
             List.of("milena.secure=true"))) {
       node.launch(List.of(COMPILER, "-XX:ArchiveClassesAtExit=" + ARCHIVE));

@@ -26,18 +26,18 @@ public final class NodeProcess implements AutoCloseable {
    * @param entry a command prefix, such as {@code ip netns exec NAME}; it must exec the node, so
    *     that the PID is the node's
    */
-  public record Place(String host, int port, List<String> entry) {
+  public record Location(String host, int port, List<String> entry) {
 
     /**
      * Returns a location on the loopback interface, with a port that stays free across restarts.
      */
-    public static Place onLoopback() throws IOException {
-      return new Place("127.0.0.1", FreePorts.next(), List.of());
+    public static Location onLoopback() throws IOException {
+      return new Location("127.0.0.1", FreePorts.next(), List.of());
     }
   }
 
   private final Path data;
-  private final Place place;
+  private final Location place;
   private final Path output;
   private final List<String> settings;
   private Process process;
@@ -47,7 +47,7 @@ public final class NodeProcess implements AutoCloseable {
    *
    * @param output the file that receives the node's output
    */
-  public NodeProcess(Path data, Place place, Path output, List<String> settings) {
+  public NodeProcess(Path data, Location place, Path output, List<String> settings) {
     this.data = data;
     this.place = place;
     this.output = output;
@@ -68,7 +68,7 @@ public final class NodeProcess implements AutoCloseable {
    */
   public static NodeProcess start(Path data, String... settings) throws Exception {
     NodeProcess node =
-        new NodeProcess(data, Place.onLoopback(), data.resolve("output.txt"), List.of(settings));
+        new NodeProcess(data, Location.onLoopback(), data.resolve("output.txt"), List.of(settings));
     node.start();
     return node;
   }

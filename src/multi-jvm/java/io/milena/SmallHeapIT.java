@@ -35,8 +35,8 @@ class SmallHeapIT {
 
   private NodeProcess node(String heap) throws Exception {
     Path flags = Files.writeString(directory.resolve("heap"), "-Xms" + heap + " -Xmx" + heap);
-    NodeProcess.Place place =
-        new NodeProcess.Place(
+    NodeProcess.Location place =
+        new NodeProcess.Location(
             "127.0.0.1",
             FreePorts.next(),
             List.of("bash", "-c", "exec \"${@/#-Xmx*/@" + flags + "}\"", "bash"));

@@ -28,7 +28,7 @@ final class BootstrapProbe {
   private static final int CORRELATION_ID = 0x4d696c65;
 
   /** The largest plausible response. An ApiVersions response has a few hundred bytes. */
-  private static final int ANSWER_MAX_BYTES = 1 << 20;
+  private static final int RESPONSE_MAX_BYTES = 1 << 20;
 
   /** The ASCII bytes "HTTP", which an HTTP server sends in place of the response size. */
   private static final int HTTP = 0x48545450;
@@ -51,8 +51,8 @@ final class BootstrapProbe {
         return Optional.empty();
       }
       socket.setSoTimeout(timeoutMs);
-      socket.getOutputStream().write(question());
-      return faultOfAnswer(new DataInputStream(socket.getInputStream()));
+      socket.getOutputStream().write(apiVersionsRequest());
+      return checkResponse(new DataInputStream(socket.getInputStream()));
     } catch (ConnectException _) {
       return Optional.of(REFUSED);
     } catch (SocketTimeoutException _) {
@@ -69,7 +69,7 @@ final class BootstrapProbe {
   }
 
   /** ApiVersions v0, which has no body: size, API key, version, correlation id, no client id. */
-  private static byte[] question() {
+  private static byte[] apiVersionsRequest() {
     int size = Short.BYTES + Short.BYTES + Integer.BYTES + Short.BYTES;
     return ByteBuffer.allocate(Integer.BYTES + size)
         .putInt(size)
@@ -80,12 +80,12 @@ final class BootstrapProbe {
         .array();
   }
 
-  private static Optional<String> faultOfAnswer(DataInputStream answer) throws IOException {
+  private static Optional<String> checkResponse(DataInputStream answer) throws IOException {
     int size = answer.readInt();
     if (size == HTTP) {
       return Optional.of("it is an HTTP server: use the node's Kafka port");
     }
-    if (size < Integer.BYTES || size > ANSWER_MAX_BYTES || answer.readInt() != CORRELATION_ID) {
+    if (size < Integer.BYTES || size > RESPONSE_MAX_BYTES || answer.readInt() != CORRELATION_ID) {
       return Optional.of("it is not a Kafka listener");
     }
     return Optional.empty();

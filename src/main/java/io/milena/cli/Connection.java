@@ -4,7 +4,7 @@ import io.milena.node.certificates.ClientProperties;
 import io.milena.wire.PeerSecurity;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.login.SaslConfig;
-import io.milena.wire.transport.ShownCertificates;
+import io.milena.wire.transport.ServerCertificateChain;
 import io.milena.wire.transport.TlsContext;
 import java.io.IOException;
 import java.io.Reader;
@@ -95,7 +95,7 @@ public final class Connection {
   }
 
   /** Returns the caller's client properties, including the credentials. */
-  public Map<String, String> given() {
+  public Map<String, String> userProperties() {
     return Utils.propsToStringMap(givenProperties(bootstrap));
   }
 
@@ -118,7 +118,7 @@ public final class Connection {
   }
 
   /** Returns whether a broker responds at an address that the cluster advertised. */
-  public boolean isAnswered(String host, int port, Duration timeout) {
+  public boolean isReachable(String host, int port, Duration timeout) {
     boolean isPlaintext =
         protocol(givenProperties(bootstrap)) == SecurityProtocol.PLAINTEXT
             && protocol(givenProperties(host + ":" + port)) == SecurityProtocol.PLAINTEXT;
@@ -181,7 +181,7 @@ public final class Connection {
     if (commandConfig != null) {
       given.putAll(load(commandConfig));
     } else {
-      ownFile(addresses).ifPresent(file -> given.putAll(known(file)));
+      localNodeProperties(addresses).ifPresent(file -> given.putAll(known(file)));
     }
     given.putAll(properties);
     return given;
@@ -210,8 +210,8 @@ public final class Connection {
     }
   }
 
-  private static Optional<Path> ownFile(String addresses) {
-    return DataDirectory.loginAt(parseAll(addresses), Owners.caller());
+  private static Optional<Path> localNodeProperties(String addresses) {
+    return DataDirectory.clientPropertiesFor(parseAll(addresses), ProcessOwnership.caller());
   }
 
   private static SecurityProtocol protocol(Map<?, ?> given) {
@@ -227,14 +227,14 @@ public final class Connection {
 
   /** Returns a client for the Milena-specific APIs that standard Kafka clients do not support. */
   public PrivateClient privateClient() {
-    return privateClient(given());
+    return privateClient(userProperties());
   }
 
   /** Returns a client for private APIs that authenticates with the given client properties. */
   public static PrivateClient privateClient(Map<String, String> given) {
     SecurityProtocol protocol = protocol(given);
     try {
-      return PrivateClient.ofStranger(
+      return PrivateClient.ofNonMember(
           isEncrypted(protocol) ? new PeerSecurity(TlsContext.ofClient(given)) : PeerSecurity.NONE,
           protocol == SecurityProtocol.SASL_PLAINTEXT || protocol == SecurityProtocol.SASL_SSL
               ? SaslConfig.ofClient(given)
@@ -251,8 +251,8 @@ public final class Connection {
   /**
    * Returns the cluster's CA certificate, taken from the verified chain that the broker presents.
    */
-  X509Certificate authority() {
-    Map<String, String> given = given();
+  X509Certificate caCertificate() {
+    Map<String, String> given = userProperties();
     if (!isEncrypted(protocol(given))) {
       throw CliException.usage(
           "the cluster at %s is not secured (start --secure), so nodes join it without a token"
@@ -262,7 +262,7 @@ public final class Connection {
     try (Socket connected = new Socket()) {
       connected.connect(address, timeoutMs());
       connected.setSoTimeout(timeoutMs());
-      return ShownCertificates.of(
+      return ServerCertificateChain.of(
               TlsContext.ofClient(given)
                   .connect(connected, address.getHostString(), address.getPort()))
           .getLast();

@@ -85,15 +85,15 @@ public final class DataDirectory {
    * starting.
    */
   Map<String, String> readiness(ProcessHandle node) {
-    return said("milena.ready", node);
+    return readStatusFile("milena.ready", node);
   }
 
   /** Returns the node's current startup step, if it has reported one. */
-  Optional<String> doing(ProcessHandle node) {
-    return Optional.ofNullable(said("milena.starting", node).get("doing"));
+  Optional<String> startupStep(ProcessHandle node) {
+    return Optional.ofNullable(readStatusFile("milena.starting", node).get("doing"));
   }
 
-  private Map<String, String> said(String name, ProcessHandle node) {
+  private Map<String, String> readStatusFile(String name, ProcessHandle node) {
     Map<String, String> entries = parse(read(name).orElse(""));
     return Long.toString(node.pid()).equals(entries.get("pid")) ? entries : Map.of();
   }
@@ -101,7 +101,7 @@ public final class DataDirectory {
   /**
    * Deletes the status files of a stopped node so that they cannot refer to an unrelated process.
    */
-  void forgetNode() {
+  void deleteStatusFiles() {
     try {
       Files.deleteIfExists(directory.resolve("milena.pid"));
       Files.deleteIfExists(directory.resolve("milena.ready"));
@@ -134,7 +134,8 @@ public final class DataDirectory {
    * Returns the client properties file of the local node that listens at one of the addresses. The
    * node must belong to the caller, because another user's file could control the caller's client.
    */
-  static Optional<Path> loginAt(List<InetSocketAddress> addresses, UserPrincipal caller) {
+  static Optional<Path> clientPropertiesFor(
+      List<InetSocketAddress> addresses, UserPrincipal caller) {
     Set<String> ports =
         addresses.stream()
             .filter(DataDirectory::isOfThisMachine)
@@ -147,13 +148,15 @@ public final class DataDirectory {
         .flatMap(process ->
             dataOf(commandLine(process)).stream()
                 .map(data -> new DataDirectory(Path.of(data)))
-                .filter(node -> Owners.areOf(caller, process, node.directory, node.login()))
+                .filter(node ->
+                    ProcessOwnership.areOwnedBy(
+                        caller, process, node.directory, node.clientPropertiesFile()))
                 .filter(node -> node.servesAt(ports, process)))
-        .map(DataDirectory::login)
+        .map(DataDirectory::clientPropertiesFile)
         .findFirst();
   }
 
-  private Path login() {
+  private Path clientPropertiesFile() {
     return directory.resolve(ClientProperties.NAME);
   }
 

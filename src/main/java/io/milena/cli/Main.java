@@ -99,14 +99,14 @@ public final class Main {
   public static void main(String[] args) {
     ProcessLocale.useEnglish();
     logging(isDebug(args));
-    System.exit(commandLine(isDebug(args)).execute(ours(args)));
+    System.exit(commandLine(isDebug(args)).execute(translateKafkaTool(args)));
   }
 
   /**
    * Translates an invocation of a Kafka tool into the equivalent Milena arguments. Other arguments
    * are returned unchanged.
    */
-  private static String[] ours(String[] args) {
+  private static String[] translateKafkaTool(String[] args) {
     if (args.length == 0 || !KafkaTools.isTool(args[0])) {
       return args;
     }
@@ -147,7 +147,7 @@ public final class Main {
     PrintWriter err = at.getErr();
     List<String> arguments = Arrays.asList(args);
     Output.failure(err, arguments, inWords(failure), ExitCode.USAGE);
-    if (!Output.isJsonAsked(arguments)) {
+    if (!Output.isJsonRequested(arguments)) {
       CommandLine.UnmatchedArgumentException.printSuggestions(failure, err);
       err.println("Try: bin/" + at.getCommandSpec().qualifiedName() + " --help");
     }

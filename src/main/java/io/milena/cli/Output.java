@@ -81,7 +81,7 @@ public final class Output {
   /** Prints a command's failure to standard error, in the format that its arguments specify. */
   static void failure(PrintWriter err, List<String> arguments, String message, int exitCode) {
     err.println(
-        isJsonAsked(arguments)
+        isJsonRequested(arguments)
             ? object().put("error", message).put("exitCode", exitCode)
             : PREFIX + message);
   }
@@ -89,7 +89,7 @@ public final class Output {
   /**
    * Returns whether the arguments request JSON output. Works even if they are otherwise invalid.
    */
-  static boolean isJsonAsked(List<String> arguments) {
+  static boolean isJsonRequested(List<String> arguments) {
     for (int i = 0; i < arguments.size(); i++) {
       String argument = arguments.get(i);
       boolean isValueNext = argument.equals("--output") || argument.equals("-O");

@@ -28,16 +28,16 @@ public record PartitionOffsets(
       Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
   /** The lookup timeout. The admin client retries an offline partition until it expires. */
-  private static final Duration PATIENCE = Duration.ofSeconds(4);
+  private static final Duration TIMEOUT = Duration.ofSeconds(4);
 
   /** Requests one offset for each partition and waits for the responses. */
-  public static PartitionOffsets ask(
+  public static PartitionOffsets fetch(
       Admin admin, Collection<TopicPartition> partitions, OffsetSpec spec) {
     Map<TopicPartition, OffsetSpec> question = HashMap.newHashMap(partitions.size());
     partitions.forEach(partition -> question.put(partition, spec));
     ListOffsetsResult result =
         admin.listOffsets(
-            question, new ListOffsetsOptions().timeoutMs(Math.toIntExact(PATIENCE.toMillis())));
+            question, new ListOffsetsOptions().timeoutMs(Math.toIntExact(TIMEOUT.toMillis())));
     Map<TopicPartition, Long> known = HashMap.newHashMap(partitions.size());
     SortedMap<TopicPartition, String> missing = new TreeMap<>(ORDER);
     for (TopicPartition partition : question.keySet()) {
@@ -53,7 +53,7 @@ public record PartitionOffsets(
   }
 
   /** Prints a warning for each partition whose lookup failed. */
-  public void tellMissing(Output output) {
+  public void warnAboutMissing(Output output) {
     missing.forEach((partition, reason) -> output.warning(partition + ": " + reason));
   }
 }

@@ -44,7 +44,7 @@ import picocli.CommandLine.Spec;
 final class StatusCommand implements Callable<Integer> {
 
   /** How long to wait for a local node to respond if --timeout is not specified. */
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
 
   @Option(names = "--data", paramLabel = "DIR", description = "A node's data directory.")
   private @Nullable Path data;
@@ -54,7 +54,7 @@ final class StatusCommand implements Callable<Integer> {
   @Spec private @Nullable CommandSpec spec;
 
   /** The data directories of nodes that reported readiness but do not respond. */
-  private final Set<Path> silent = ConcurrentHashMap.newKeySet();
+  private final Set<Path> unresponsive = ConcurrentHashMap.newKeySet();
 
   @Override
   public Integer call() {
@@ -65,7 +65,7 @@ final class StatusCommand implements Callable<Integer> {
           new DataDirectory(data == null ? DataDirectory.defaultPath() : data);
       List<DataDirectory> nodes = directory.nodes();
       if (!isBootstrapGiven()) {
-        findSilent(nodes);
+        findUnresponsive(nodes);
       }
       boolean isReady =
           nodes.size() == 1
@@ -85,8 +85,8 @@ final class StatusCommand implements Callable<Integer> {
   }
 
   /** Probes all nodes concurrently, because several may be hung. */
-  private void findSilent(List<DataDirectory> directories) {
-    Duration timeout = isGiven("--timeout") ? connection.timeout() : ANSWER_TIMEOUT;
+  private void findUnresponsive(List<DataDirectory> directories) {
+    Duration timeout = isGiven("--timeout") ? connection.timeout() : RESPONSE_TIMEOUT;
     try (ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor()) {
       for (DataDirectory directory : directories) {
         asking.execute(() ->
@@ -95,8 +95,8 @@ final class StatusCommand implements Callable<Integer> {
                 .map(node -> directory.readiness(node).get("kafka"))
                 .map(kafka -> Connection.parse(reachable(kafka)))
                 .filter(kafka ->
-                    !connection.isAnswered(kafka.getHostString(), kafka.getPort(), timeout))
-                .ifPresent(_ -> silent.add(directory.path())));
+                    !connection.isReachable(kafka.getHostString(), kafka.getPort(), timeout))
+                .ifPresent(_ -> unresponsive.add(directory.path())));
       }
     }
   }
@@ -153,7 +153,7 @@ final class StatusCommand implements Callable<Integer> {
         lines.add("%-11s %s".formatted(key, value));
       }
     });
-    boolean isSilent = silent.contains(directory.path());
+    boolean isSilent = unresponsive.contains(directory.path());
     report.put("ready", !readiness.isEmpty() && !isSilent);
     if (isSilent) {
       String error = "not responding: the node is hung, stopping or overloaded";
@@ -162,7 +162,7 @@ final class StatusCommand implements Callable<Integer> {
       return false;
     }
     if (readiness.isEmpty()) {
-      String doing = directory.doing(node).map(text -> ": " + text).orElse("");
+      String doing = directory.startupStep(node).map(text -> ": " + text).orElse("");
       lines.add("not ready yet" + doing + " (log: " + directory.log() + ")");
       return false;
     }

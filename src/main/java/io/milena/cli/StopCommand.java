@@ -87,7 +87,7 @@ final class StopCommand implements Callable<Integer> {
     ArrayNode report = Output.array();
     for (Stopping each : running) {
       boolean isKilled = awaitEnd(each, deadline);
-      each.directory().forgetNode();
+      each.directory().deleteStatusFiles();
       report
           .addObject()
           .put("data", each.directory().path().toString())

@@ -58,7 +58,7 @@ final class TokenCommand implements Callable<Integer> {
       throw CliException.usage("--valid-for must be at least 1m");
     }
     try (Admin admin = connection.admin()) {
-      X509Certificate authority = connection.authority();
+      X509Certificate authority = connection.caCertificate();
       DelegationToken made =
           Failures.await(
               admin

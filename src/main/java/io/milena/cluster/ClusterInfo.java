@@ -79,7 +79,7 @@ public record ClusterInfo(
    * @param known the node's own view of its cluster
    * @return a human-readable reason, or empty if the node has not been evicted
    */
-  public Optional<String> hasGivenUp(int nodeId, long nodeEpoch, ClusterInfo known) {
+  public Optional<String> evictionReason(int nodeId, long nodeEpoch, ClusterInfo known) {
     if (!clusterId.equals(known.clusterId) || imageIndex <= known.imageIndex) {
       return Optional.empty();
     }

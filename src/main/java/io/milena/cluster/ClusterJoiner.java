@@ -27,14 +27,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner.Command> {
 
   enum Command {
-    LOOK
+    CHECK
   }
 
   private final Cluster cluster;
   private final int nodeId;
   private final MetadataService metadata;
-  private final AtomicBoolean lookWaits = new AtomicBoolean(true);
-  private List<Address> asked = List.of();
+  private final AtomicBoolean checkPending = new AtomicBoolean(true);
+  private List<Address> requestedSeeds = List.of();
 
   /** Starts joining in the background, as soon as the image shows this node as live. */
   public static void start(ActorSystem<?> system, int nodeId, MetadataService metadata) {
@@ -51,23 +51,23 @@ public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner
     this.metadata = metadata;
     var self = context.getSelf();
     metadata.subscribe((delta, _) -> {
-      if (!delta.nodes().isEmpty() && lookWaits.compareAndSet(false, true)) {
-        self.tell(Command.LOOK);
+      if (!delta.nodes().isEmpty() && checkPending.compareAndSet(false, true)) {
+        self.tell(Command.CHECK);
       }
     });
-    self.tell(Command.LOOK);
+    self.tell(Command.CHECK);
   }
 
   @Override
   public Behavior<Command> onMessage(Command command) {
-    lookWaits.set(false);
+    checkPending.set(false);
     if (!cluster.selfMember().status().equals(MemberStatus.removed())) {
       return Behaviors.stopped();
     }
     List<Address> seeds =
         seeds(metadata.image(), nodeId, cluster.selfMember().address().protocol(), system());
-    if (!seeds.isEmpty() && !seeds.equals(asked)) {
-      asked = seeds;
+    if (!seeds.isEmpty() && !seeds.equals(requestedSeeds)) {
+      requestedSeeds = seeds;
       cluster.manager().tell(new JoinSeedNodes(seeds));
     }
     return this;

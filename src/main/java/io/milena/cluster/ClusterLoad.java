@@ -19,7 +19,7 @@ public final class ClusterLoad {
   /**
    * Replaces the load with the sum of each node's report on the sets that it leads or recently led.
    */
-  void told(Iterable<Map<Integer, Long>> byNode) {
+  void update(Iterable<Map<Integer, Long>> byNode) {
     Map<Integer, Long> sum = new HashMap<>();
     byNode.forEach(loads -> loads.forEach((set, load) -> sum.merge(set, load, Long::sum)));
     bySet = Map.copyOf(sum);

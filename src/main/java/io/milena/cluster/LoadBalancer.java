@@ -35,7 +35,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
   private static final String NAME = "load";
 
   /** The number of checks after which a node's load report expires. */
-  private static final int TOLD_LOOKS_MAX = 3;
+  private static final int REPORT_EXPIRY_CHECKS = 3;
 
   /**
    * The load balancing settings.
@@ -52,7 +52,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
       implements Command, ClusterMessage {}
 
   private enum Internal implements Command {
-    LOOK
+    CHECK
   }
 
   private record Decided(
@@ -62,7 +62,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
       implements Command {}
 
   /** A load report and the check at which it was received. */
-  private record Heard(Map<Integer, Long> loadBySet, int atLook) {}
+  private record ReceivedReport(Map<Integer, Long> loadBySet, int atCheck) {}
 
   private final int nodeId;
   private final MetadataService metadata;
@@ -71,10 +71,10 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
   private final ClusterLoad load;
   private final ActorRefResolver resolver;
   private final LoadWindow window = new LoadWindow(System.nanoTime());
-  private final Map<Integer, Heard> heard = new HashMap<>();
+  private final Map<Integer, ReceivedReport> reports = new HashMap<>();
   private @Nullable LoadBalance planner;
-  private boolean hasToldSome;
-  private int look;
+  private boolean hasReportedLoad;
+  private int check;
 
   /**
    * Starts measuring the load, and planning moves whenever this node is the planner.
@@ -92,7 +92,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
         system.systemActorOf(
             Behaviors.<Command>setup(context ->
                 Behaviors.withTimers(timers -> {
-                  timers.startTimerWithFixedDelay(Internal.LOOK, settings.interval());
+                  timers.startTimerWithFixedDelay(Internal.CHECK, settings.interval());
                   return new LoadBalancer(context, nodeId, metadata, replicas, settings, load);
                 })),
             NAME,
@@ -118,28 +118,28 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
   @Override
   public Behavior<Command> onMessage(Command command) {
     switch (command) {
-      case Internal.LOOK -> look();
-      case Told told -> onTold(told);
+      case Internal.CHECK -> check();
+      case Told told -> onReport(told);
       case Decided decided -> onDecided(decided);
     }
     return this;
   }
 
-  private void onTold(Told told) {
+  private void onReport(Told told) {
     NodeImage node = metadata.image().nodes().get(told.nodeId());
     if (node != null && node.nodeEpoch() == told.nodeEpoch()) {
-      heard.put(told.nodeId(), new Heard(told.loadBySet(), look));
+      reports.put(told.nodeId(), new ReceivedReport(told.loadBySet(), check));
     }
   }
 
-  private void look() {
-    look++;
+  private void check() {
+    check++;
     MetadataImage image = metadata.image();
     Map<Integer, Long> own = window.sample(image, replicas.all(), System.nanoTime());
-    heard.put(nodeId, new Heard(own, look));
-    heard.values().removeIf(each -> look - each.atLook() > TOLD_LOOKS_MAX);
-    load.told(heard.values().stream().map(Heard::loadBySet).toList());
-    tellOthers(image, own);
+    reports.put(nodeId, new ReceivedReport(own, check));
+    reports.values().removeIf(each -> check - each.atCheck() > REPORT_EXPIRY_CHECKS);
+    load.update(reports.values().stream().map(ReceivedReport::loadBySet).toList());
+    broadcast(image, own);
     if (!isPlanner(image)) {
       planner = null;
       return;
@@ -147,15 +147,15 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
     if (planner == null) {
       planner = new LoadBalance(settings.enabled());
     }
-    planner.look(image, load.bySet()).ifPresent(this::submit);
+    planner.check(image, load.bySet()).ifPresent(this::submit);
   }
 
-  private void tellOthers(MetadataImage image, Map<Integer, Long> own) {
+  private void broadcast(MetadataImage image, Map<Integer, Long> own) {
     NodeImage self = image.nodes().get(nodeId);
-    if (self == null || (own.isEmpty() && !hasToldSome)) {
+    if (self == null || (own.isEmpty() && !hasReportedLoad)) {
       return;
     }
-    hasToldSome = !own.isEmpty();
+    hasReportedLoad = !own.isEmpty();
     Told told = new Told(nodeId, self.nodeEpoch(), own);
     for (NodeImage node : image.nodes().values()) {
       if (node.id() != nodeId && !node.fenced()) {

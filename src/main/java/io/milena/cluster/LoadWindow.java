@@ -17,7 +17,7 @@ final class LoadWindow {
   static final int SAMPLES_MAX = 6;
 
   /** The minimum reported load. A set that uses less than 0.01% of a core counts as idle. */
-  static final long WORTH_TELLING = 100;
+  static final long REPORTED_LOAD_MIN = 100;
 
   /**
    * Only this many of the busiest sets are reported, so that the report fits in a small message.
@@ -64,7 +64,7 @@ final class LoadWindow {
         sample.nanosBySet().forEach((set, nanos) -> nanosBySet.merge(set, nanos, Long::sum)));
     return nanosBySet.entrySet().stream()
         .map(set -> Map.entry(set.getKey(), Math.round(set.getValue() / elapsedNanos * 1e6)))
-        .filter(set -> set.getValue() >= WORTH_TELLING)
+        .filter(set -> set.getValue() >= REPORTED_LOAD_MIN)
         .sorted(Map.Entry.<Integer, Long>comparingByValue(Comparator.reverseOrder()))
         .limit(SETS_MAX)
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));

@@ -105,28 +105,28 @@ public final class MetadataMember {
   }
 
   /** Records a new address for another node, which applies until that node registers again. */
-  public void found(int nodeId, ClusterAddress address) {
-    peers.found(nodeId, address);
+  public void updateAddress(int nodeId, ClusterAddress address) {
+    peers.updateAddress(nodeId, address);
   }
 
   /**
    * Returns whether this node has had no contact with the quorum leader for longer than the given
    * time.
    */
-  public boolean isCutOffFor(Duration time) {
+  public boolean isDisconnectedFor(Duration time) {
     return contact.isLostFor(time);
   }
 
   /**
-   * Returns the time left until {@link #isCutOffFor} becomes true, or a negative duration if it
-   * already is.
+   * Returns the time left until {@link #isDisconnectedFor} becomes true, or a negative duration if
+   * it already is.
    */
-  public Duration timeUntilCutOffFor(Duration time) {
+  public Duration timeUntilDisconnectedFor(Duration time) {
     return contact.timeUntilLostFor(time);
   }
 
   /** Reports that the process registered with this node epoch has exited. */
-  public void gone(int goneNodeId, long nodeEpoch) {
+  public void reportExit(int goneNodeId, long nodeEpoch) {
     group.tell(new MetadataGroup.PeerGone(goneNodeId, nodeEpoch));
   }
 
@@ -156,12 +156,12 @@ public final class MetadataMember {
 
   private CompletionStage<Void> resign(RaftStatus status, int checksLeft) {
     boolean isLeader = status.role() == RaftStatus.RoleName.LEADER;
-    boolean isDone = !isLeader && status.leaderId() != HardState.NOBODY;
+    boolean isDone = !isLeader && status.leaderId() != HardState.NO_NODE;
     if (isDone || checksLeft == 0 || status.membership().voters().size() < 2) {
       return CompletableFuture.completedStage(null);
     }
     if (isLeader && checksLeft % TRANSFER_REPEAT_CHECKS == 0) {
-      group.tell(new MetadataGroup.TransferLeadership(HardState.NOBODY));
+      group.tell(new MetadataGroup.TransferLeadership(HardState.NO_NODE));
     }
     CompletableFuture<Void> later = new CompletableFuture<>();
     system

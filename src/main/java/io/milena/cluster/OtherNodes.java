@@ -25,7 +25,7 @@ public final class OtherNodes implements MetadataListener {
   private final Map<Integer, Long> gone = new ConcurrentHashMap<>();
 
   private final CompletableFuture<Void> noneStays = new CompletableFuture<>();
-  private volatile boolean asked;
+  private volatile boolean isWatching;
 
   /**
    * Creates the check.
@@ -42,13 +42,13 @@ public final class OtherNodes implements MetadataListener {
    */
   public void gone(int nodeId, long nodeEpoch) {
     gone.merge(nodeId, nodeEpoch, Math::max);
-    look(metadata.image());
+    check(metadata.image());
   }
 
   @Override
   public void onImage(MetadataDelta delta, MetadataImage image) {
     if (!delta.nodes().isEmpty()) {
-      look(image);
+      check(image);
     }
   }
 
@@ -58,14 +58,14 @@ public final class OtherNodes implements MetadataListener {
    * @return a stage that completes the first time that no other node is running; a node that
    *     returns later could not take over anyway
    */
-  public CompletionStage<Void> whenNoneStays() {
-    asked = true;
-    look(metadata.image());
+  public CompletionStage<Void> whenNoneRemains() {
+    isWatching = true;
+    check(metadata.image());
     return noneStays.minimalCompletionStage();
   }
 
-  private void look(MetadataImage image) {
-    if (asked && image.nodes().values().stream().noneMatch(this::stays)) {
+  private void check(MetadataImage image) {
+    if (isWatching && image.nodes().values().stream().noneMatch(this::stays)) {
       noneStays.complete(null);
     }
   }

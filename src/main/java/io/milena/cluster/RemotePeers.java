@@ -88,7 +88,7 @@ public final class RemotePeers implements Peers {
    * Records a new address that a node has announced. It applies until the node registers again,
    * which gives it an epoch higher than any known now.
    */
-  void found(int nodeId, ClusterAddress address) {
+  void updateAddress(int nodeId, ClusterAddress address) {
     long newest =
         Stream.concat(
                 known.values().stream().map(ClusterInfo.Member::nodeEpoch),

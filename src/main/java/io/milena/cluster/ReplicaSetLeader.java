@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * entity. After a failover, its node already is the leader by the time it claims.
  *
  * <p>The entity is not on the data path, because replicas read their leader from the metadata
- * image. {@link ReplicaSetKeeper} starts it and notifies it when its set changes.
+ * image. {@link ReplicaSetLeaderStarter} starts it and notifies it when its set changes.
  */
 public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSetLeader.Command> {
 
@@ -102,20 +102,20 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
    * The dependencies that all entities on a node share.
    *
    * @param nodeEpoch supplies the epoch of the node's registration
-   * @param keeper is notified of each entity that starts
+   * @param starter is notified of each entity that starts
    */
   record Environment(
       int nodeId,
       LongSupplier nodeEpoch,
       MetadataService metadata,
-      ActorRef<ReplicaSetKeeper.Command> keeper) {}
+      ActorRef<ReplicaSetLeaderStarter.Command> starter) {}
 
   private final int setId;
   private final Environment node;
   private final ActorRef<ClusterSharding.ShardCommand> shard;
   private final TimerScheduler<Command> timers;
   private Phase phase = Phase.CLAIMING;
-  private boolean claimIsUnderWay;
+  private boolean claimInFlight;
 
   static Behavior<Command> create(
       int setId, Environment node, ActorRef<ClusterSharding.ShardCommand> shard) {
@@ -134,7 +134,7 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
     this.node = node;
     this.shard = shard;
     this.timers = timers;
-    node.keeper().tell(new ReplicaSetKeeper.EntityStarted(setId, context.getSelf()));
+    node.starter().tell(new ReplicaSetLeaderStarter.EntityStarted(setId, context.getSelf()));
     review();
   }
 
@@ -176,10 +176,10 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
   }
 
   private void claim(ReplicaSetImage set) {
-    if (claimIsUnderWay) {
+    if (claimInFlight) {
       return;
     }
-    claimIsUnderWay = true;
+    claimInFlight = true;
     timers.cancel(Internal.CLAIM_AGAIN);
     getContext()
         .pipeToSelf(
@@ -191,7 +191,7 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
   }
 
   private Behavior<Command> onClaimDecided(MetadataReply.LeadershipDecided reply) {
-    claimIsUnderWay = false;
+    claimInFlight = false;
     if (phase == Phase.CLAIMING) {
       if (reply.error() == Errors.NONE) {
         phase = Phase.LEADING;
@@ -207,7 +207,7 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
   }
 
   private Behavior<Command> onClaimFailed(Throwable failure) {
-    claimIsUnderWay = false;
+    claimInFlight = false;
     if (phase == Phase.CLAIMING) {
       LOG.info(
           "The leadership claim for replica set {} is not decided yet: {}",

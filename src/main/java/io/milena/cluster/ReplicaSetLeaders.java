@@ -14,11 +14,12 @@ import java.util.function.LongSupplier;
 public final class ReplicaSetLeaders {
 
   private final ActorSystem<?> system;
-  private final ActorRef<ReplicaSetKeeper.Command> keeper;
+  private final ActorRef<ReplicaSetLeaderStarter.Command> starter;
 
-  private ReplicaSetLeaders(ActorSystem<?> system, ActorRef<ReplicaSetKeeper.Command> keeper) {
+  private ReplicaSetLeaders(
+      ActorSystem<?> system, ActorRef<ReplicaSetLeaderStarter.Command> starter) {
     this.system = system;
-    this.keeper = keeper;
+    this.starter = starter;
   }
 
   /**
@@ -38,7 +39,7 @@ public final class ReplicaSetLeaders {
     return new ReplicaSetLeaders(
         system,
         system.systemActorOf(
-            ReplicaSetKeeper.create(nodeId, nodeEpoch, metadata, balance),
+            ReplicaSetLeaderStarter.create(nodeId, nodeEpoch, metadata, balance),
             "replica-sets",
             Props.empty()));
   }
@@ -51,6 +52,7 @@ public final class ReplicaSetLeaders {
    *     failover
    */
   public CompletionStage<?> handOver(Duration timeout) {
-    return AskPattern.ask(keeper, ReplicaSetKeeper.HandOver::new, timeout, system.scheduler());
+    return AskPattern.ask(
+        starter, ReplicaSetLeaderStarter.HandOver::new, timeout, system.scheduler());
   }
 }

@@ -38,17 +38,17 @@ public final class BytesReader {
   }
 
   /** Runs a reader that must consume exactly the remaining bytes, and returns its result. */
-  public <T> T whole(Supplier<T> reader) {
+  public <T> T readFully(Supplier<T> reader) {
     T result;
     try {
       result = reader.get();
     } catch (BufferUnderflowException e) {
-      throw damaged("ends too early");
+      throw corrupt("ends too early");
     } catch (IllegalStateException | IllegalArgumentException e) {
-      throw damaged("is inconsistent: " + e.getMessage());
+      throw corrupt("is inconsistent: " + e.getMessage());
     }
     if (bytes.hasRemaining()) {
-      throw damaged("has " + bytes.remaining() + " trailing bytes");
+      throw corrupt("has " + bytes.remaining() + " trailing bytes");
     }
     return result;
   }
@@ -60,7 +60,7 @@ public final class BytesReader {
   public boolean bool() {
     int value = u8();
     if (value > 1) {
-      throw damaged("has " + value + " where 0 or 1 is expected");
+      throw corrupt("has " + value + " where 0 or 1 is expected");
     }
     return value == 1;
   }
@@ -74,13 +74,13 @@ public final class BytesReader {
         return (raw >>> 1) ^ -(raw & 1);
       }
     }
-    throw damaged("has a number of more than ten bytes");
+    throw corrupt("has a number of more than ten bytes");
   }
 
   public int int32() {
     long value = number();
     if (value != (int) value) {
-      throw damaged("has " + value + " where a 32-bit number is expected");
+      throw corrupt("has " + value + " where a 32-bit number is expected");
     }
     return (int) value;
   }
@@ -92,7 +92,7 @@ public final class BytesReader {
   public int count() {
     int count = int32();
     if (count < 0 || count > bytes.remaining()) {
-      throw damaged("declares " + count + " items in " + bytes.remaining() + " bytes");
+      throw corrupt("declares " + count + " items in " + bytes.remaining() + " bytes");
     }
     return count;
   }
@@ -129,7 +129,7 @@ public final class BytesReader {
   }
 
   /** Returns an exception that reports corruption at the current position. */
-  public UnreadableBytesException damaged(String how) {
+  public UnreadableBytesException corrupt(String how) {
     return new UnreadableBytesException(
         what + " is corrupt at byte " + bytes.position() + ": it " + how);
   }

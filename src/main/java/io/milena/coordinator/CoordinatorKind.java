@@ -13,7 +13,7 @@ public interface CoordinatorKind {
   CoordinatorSettings settings();
 
   /** Creates the state machine of an entity that has no state yet. */
-  Coordinated create(String key);
+  CoordinatorStateMachine create(String key);
 
   /** Serializes the key of a record. */
   ByteBuffer encodeKey(CoordinatorRecord record);
@@ -35,7 +35,7 @@ public interface CoordinatorKind {
    * @param coordinatorEpoch the leader epoch of the coordinator topic's partition in which the task
    *     was requested
    */
-  default CompletableFuture<Void> run(Errand errand, int coordinatorEpoch) {
+  default CompletableFuture<Void> run(CoordinatorTask errand, int coordinatorEpoch) {
     throw new IllegalArgumentException(settings().topic() + " does not support the task " + errand);
   }
 }

@@ -14,13 +14,13 @@ public interface CoordinatorRequest<A extends Message> {
   String key();
 
   /** Returns a response that contains only the given error. */
-  A refusal(Errors error);
+  A errorResponse(Errors error);
 
   /**
    * Returns whether this request is rejected while too many appends are in flight. This applies to
    * requests that clients can send in any number without waiting for responses.
    */
-  default boolean isRefusedWhenBusy() {
+  default boolean isRejectedWhenBusy() {
     return false;
   }
 }

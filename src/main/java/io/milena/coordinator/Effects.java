@@ -7,18 +7,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The actions that a state machine requests in a step. The caller writes the {@link #appends} in
- * order and reports the outcome of each to {@link Coordinated#appended}, sends the {@link #replies}
- * immediately, and starts the {@link #errands}. A response that depends on an append is emitted
- * only after that append has been reported as complete.
+ * order and reports the outcome of each to {@link CoordinatorStateMachine#appended}, sends the
+ * {@link #replies} immediately, and starts the {@link #tasks}. A response that depends on an append
+ * is emitted only after that append has been reported as complete.
  */
 public final class Effects {
 
   /** The request ID that indicates that no client is waiting for a response. */
-  public static final long NOBODY = -1;
+  public static final long NO_REQUEST = -1;
 
   private final List<Append> appends = new ArrayList<>(1);
   private final List<Reply> replies = new ArrayList<>(1);
-  private final List<Errand> errands = new ArrayList<>(0);
+  private final List<CoordinatorTask> tasks = new ArrayList<>(0);
 
   /**
    * A batch of records to append.
@@ -63,8 +63,8 @@ public final class Effects {
   }
 
   /** Returns the tasks to start. */
-  public List<Errand> errands() {
-    return errands;
+  public List<CoordinatorTask> tasks() {
+    return tasks;
   }
 
   /** Appends records. */
@@ -85,15 +85,15 @@ public final class Effects {
     appends.add(new Append(appendId, List.of(record), null, requiresSync));
   }
 
-  /** Responds to a request. Does nothing if the request ID is {@link #NOBODY}. */
+  /** Responds to a request. Does nothing if the request ID is {@link #NO_REQUEST}. */
   public void reply(long requestId, Message response) {
-    if (requestId != NOBODY) {
+    if (requestId != NO_REQUEST) {
       replies.add(new Reply(requestId, response));
     }
   }
 
   /** Requests that a task be started. */
-  public void send(Errand errand) {
-    errands.add(errand);
+  public void startTask(CoordinatorTask errand) {
+    tasks.add(errand);
   }
 }

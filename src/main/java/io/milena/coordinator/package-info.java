@@ -4,9 +4,9 @@
  * leader of that partition.
  *
  * <p>A new type of coordinator consists of a state machine ({@link
- * io.milena.coordinator.Coordinated}), its records and its requests, combined in a {@link
- * io.milena.coordinator.CoordinatorKind}. The actors in {@code coordinator.actor} provide the rest:
- * loading, a single writer per entity, appending, replication, replay and failover.
+ * io.milena.coordinator.CoordinatorStateMachine}), its records and its requests, combined in a
+ * {@link io.milena.coordinator.CoordinatorKind}. The actors in {@code coordinator.actor} provide
+ * the rest: loading, a single writer per entity, appending, replication, replay and failover.
  */
 @NullMarked
 package io.milena.coordinator;

@@ -21,7 +21,7 @@ public final class FileBudget {
    * A running node has about 130 files open besides connections and logs, and about 30 threads that
    * each open one file at a time.
    */
-  static final int SET_ASIDE = 256;
+  static final int RESERVED = 256;
 
   private static final FileBudget PROCESS = new FileBudget(FileLimit.ofProcess());
 
@@ -34,7 +34,7 @@ public final class FileBudget {
    */
   FileBudget(int limit) {
     this.limit = limit;
-    this.shared = limit - Math.min(SET_ASIDE, limit / 2);
+    this.shared = limit - Math.min(RESERVED, limit / 2);
   }
 
   /** Returns the budget of this process. */
@@ -51,8 +51,8 @@ public final class FileBudget {
    * Returns whether the limit is so low that even a lightly loaded node may run out of file
    * descriptors.
    */
-  public boolean isShort() {
-    return limit < 2 * SET_ASIDE;
+  public boolean isTooLow() {
+    return limit < 2 * RESERVED;
   }
 
   /** Returns the maximum number of connections. */
@@ -61,7 +61,7 @@ public final class FileBudget {
   }
 
   /** Returns whether the budget allows another connection. */
-  public boolean hasRoomForConnection() {
+  public boolean hasCapacityForConnection() {
     return connections.get() < connectionsMax();
   }
 

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Bounds the number of open log files. Opening a file beyond the limit closes the least recently
- * used ones, and {@link #restIdle} closes all idle files. This class is thread-safe.
+ * used ones, and {@link #closeIdle} closes all idle files. This class is thread-safe.
  */
 public final class OpenFiles {
 
@@ -20,7 +20,7 @@ public final class OpenFiles {
    * The number of extra files to close when the limit is exceeded, so that the next files can be
    * opened without evicting others.
    */
-  private static final int REST_AT_ONCE = 16;
+  private static final int EVICTION_BATCH = 16;
 
   private static final OpenFiles PROCESS = new OpenFiles(FileBudget.ofProcess()::logFilesMax);
 
@@ -30,7 +30,7 @@ public final class OpenFiles {
    * The open files in the order of the CLOCK algorithm: a file that was used since it was last
    * visited stays open and moves to the end. Guarded by this.
    */
-  private final ArrayDeque<RestingFile> open = new ArrayDeque<>();
+  private final ArrayDeque<ReopenableFileChannel> open = new ArrayDeque<>();
 
   /**
    * @param max supplies the maximum number of open files, which is exceeded only if more are in use
@@ -46,8 +46,8 @@ public final class OpenFiles {
   }
 
   /** Returns a channel that opens its file on first use. */
-  public RestingFile file(RestingFile.Source source) {
-    return new RestingFile(this, source);
+  public ReopenableFileChannel file(ReopenableFileChannel.Source source) {
+    return new ReopenableFileChannel(this, source);
   }
 
   /** Returns the number of open files. */
@@ -58,24 +58,24 @@ public final class OpenFiles {
   /**
    * Closes the files that have not been used again since they were opened or since the last call.
    */
-  public void restIdle() {
-    rest(Integer.MAX_VALUE, count(), false);
+  public void closeIdle() {
+    releaseFiles(Integer.MAX_VALUE, count(), false);
   }
 
   /**
-   * Opens a file and registers a call on it (see {@link RestingFile}). The caller must not hold the
-   * lock of any file.
+   * Opens a file and registers a call on it (see {@link ReopenableFileChannel}). The caller must
+   * not hold the lock of any file.
    */
-  FileChannel open(RestingFile file) throws IOException {
+  FileChannel open(ReopenableFileChannel file) throws IOException {
     int tooMany = count() + 1 - max.getAsInt();
     if (tooMany > 0) {
-      makeRoom(tooMany + REST_AT_ONCE);
+      evict(tooMany + EVICTION_BATCH);
     }
     while (true) {
       try {
         return file.openAndEnter();
       } catch (IOException failure) {
-        if (!makeRoomAfter(failure)) {
+        if (!evictAfter(failure)) {
           throw failure;
         }
       }
@@ -88,32 +88,32 @@ public final class OpenFiles {
    *
    * @return whether the operation is worth retrying
    */
-  public boolean makeRoomAfter(IOException failure) {
-    return Shortage.of(failure) == Shortage.FILES && makeRoom(REST_AT_ONCE) > 0;
+  public boolean evictAfter(IOException failure) {
+    return ResourceShortage.of(failure) == ResourceShortage.FILES && evict(EVICTION_BATCH) > 0;
   }
 
-  synchronized void opened(RestingFile file) {
+  synchronized void opened(ReopenableFileChannel file) {
     open.add(file);
   }
 
   /** Closes files, preferring those that were not used recently, and returns how many it closed. */
-  private int makeRoom(int wanted) {
-    int resting = rest(wanted, 2 * count(), false);
-    return resting == 0 ? rest(wanted, count(), true) : resting;
+  private int evict(int wanted) {
+    int resting = releaseFiles(wanted, 2 * count(), false);
+    return resting == 0 ? releaseFiles(wanted, count(), true) : resting;
   }
 
   /**
    * @param wanted the maximum number of files to close
    * @param looks the maximum number of files to examine
    */
-  private int rest(int wanted, int looks, boolean evenFresh) {
+  private int releaseFiles(int wanted, int looks, boolean evenFresh) {
     int resting = 0;
     for (int i = 0; i < looks && resting < wanted; i++) {
-      RestingFile next = next();
+      ReopenableFileChannel next = next();
       if (next == null) {
         break;
       }
-      if (rests(next, evenFresh)) {
+      if (tryRelease(next, evenFresh)) {
         resting++;
       } else {
         opened(next);
@@ -122,13 +122,13 @@ public final class OpenFiles {
     return resting;
   }
 
-  private synchronized @Nullable RestingFile next() {
+  private synchronized @Nullable ReopenableFileChannel next() {
     return open.poll();
   }
 
-  private static boolean rests(RestingFile file, boolean evenFresh) {
+  private static boolean tryRelease(ReopenableFileChannel file, boolean evenFresh) {
     try {
-      return file.rest(evenFresh);
+      return file.releaseDescriptor(evenFresh);
     } catch (IOException failure) {
       // The descriptor is released regardless. A write-back error is reported by the next flush.
       LOG.warn("Failed to close a log file: {}", failure.toString());

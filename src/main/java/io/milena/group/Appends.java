@@ -11,17 +11,17 @@ import org.jspecify.annotations.Nullable;
 /** The appends that a group has in flight, in the order in which they were started. */
 final class Appends {
 
-  private final Map<Long, PendingAppend> underWay = new LinkedHashMap<>();
+  private final Map<Long, PendingAppend> inFlight = new LinkedHashMap<>();
   private long nextId;
 
   void begin(Effects out, PendingAppend append) {
     long id = nextId++;
-    underWay.put(id, append);
+    inFlight.put(id, append);
     out.append(id, append.records(), append.producer());
   }
 
   PendingAppend end(long appendId) {
-    @Nullable PendingAppend append = underWay.remove(appendId);
+    @Nullable PendingAppend append = inFlight.remove(appendId);
     if (append == null) {
       throw new IllegalStateException("append " + appendId + " is not in flight");
     }
@@ -29,16 +29,16 @@ final class Appends {
   }
 
   int count() {
-    return underWay.size();
+    return inFlight.size();
   }
 
   boolean isEmpty() {
-    return underWay.isEmpty();
+    return inFlight.isEmpty();
   }
 
   /** Returns true while the assignment of the given generation is being written. */
   boolean hasAssignmentOf(int generation) {
-    return underWay.values().stream()
+    return inFlight.values().stream()
         .anyMatch(append ->
             append instanceof PendingAppend.Assignment assignment
                 && assignment.generation() == generation);
@@ -47,7 +47,7 @@ final class Appends {
   /** Returns the partitions with an offset commit in flight. A deletion must cover these too. */
   Set<TopicPartition> partitionsBeingStored() {
     Set<TopicPartition> partitions = new HashSet<>();
-    for (PendingAppend append : underWay.values()) {
+    for (PendingAppend append : inFlight.values()) {
       for (GroupRecord record : append.records()) {
         if (record instanceof GroupRecord.OffsetStored stored) {
           partitions.add(stored.partition());

@@ -1,11 +1,11 @@
 package io.milena.group;
 
-import io.milena.coordinator.Coordinated;
+import io.milena.coordinator.CoordinatorEvent;
 import io.milena.coordinator.CoordinatorRecord;
 import io.milena.coordinator.CoordinatorRequest;
+import io.milena.coordinator.CoordinatorStateMachine;
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
-import io.milena.coordinator.Notice;
 import io.milena.coordinator.WriteErrors;
 import io.milena.group.GroupRequest.CommitOffsets;
 import io.milena.group.GroupRequest.Delete;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * pending requests, is lost when the coordinator moves. The protocol allows this, because members
  * then rejoin.
  */
-public final class ClassicGroup implements Coordinated {
+public final class ClassicGroup implements CoordinatorStateMachine {
 
   /** The group type that ListGroups reports for this protocol (KIP-848). */
   public static final String TYPE = "classic";
@@ -94,7 +94,7 @@ public final class ClassicGroup implements Coordinated {
 
   /** Returns whether the latest stored generation has members, which may still be alive. */
   @Override
-  public boolean isAtWork() {
+  public boolean needsActorOnResume() {
     GroupMetadata newest = stored;
     return newest != null && !newest.members().isEmpty();
   }
@@ -117,7 +117,7 @@ public final class ClassicGroup implements Coordinated {
   }
 
   @Override
-  public int appendsUnderWay() {
+  public int appendsInFlight() {
     return appends.count();
   }
 
@@ -127,9 +127,9 @@ public final class ClassicGroup implements Coordinated {
   public void replay(CoordinatorRecord record) {
     switch ((GroupRecord) record) {
       case GroupRecord.OffsetStored it -> offsets.table().put(it.partition(), it.offset());
-      case GroupRecord.OffsetForgotten it -> offsets.table().remove(it.partition());
+      case GroupRecord.OffsetTombstone it -> offsets.table().remove(it.partition());
       case GroupRecord.GenerationStored it -> stored = it.metadata();
-      case GroupRecord.GroupForgotten _ -> stored = null;
+      case GroupRecord.GroupTombstone _ -> stored = null;
       case GroupRecord.Unknown _ -> {}
     }
   }
@@ -137,7 +137,7 @@ public final class ClassicGroup implements Coordinated {
   @Override
   public void replay(CoordinatorRecord record, long producerId) {
     if (record instanceof GroupRecord.OffsetStored it) {
-      offsets.table().await(it.partition(), producerId, it.offset());
+      offsets.table().addPending(it.partition(), producerId, it.offset());
     } else {
       throw new IllegalStateException("group " + groupId + " has " + record + " in a transaction");
     }
@@ -168,18 +168,18 @@ public final class ClassicGroup implements Coordinated {
       }
     }
     switch (append) {
-      case PendingAppend.Answer it ->
+      case PendingAppend.Response it ->
           out.reply(
               it.requestId(), error == Errors.NONE ? it.ifWritten() : it.ifFailed().apply(error));
       case PendingAppend.Assignment it -> memberRules.assignmentStored(it, error, now, out);
       case PendingAppend.StaticMemberReturned it -> joins.staticMemberReturned(it, error, now, out);
       case PendingAppend.Deletion it -> {
         if (WriteErrors.isInLog(error)) {
-          rebalance.beginAnew();
+          rebalance.reset();
         } else {
           rebalance.reviveAsEmpty();
         }
-        out.reply(it.requestId(), it.request().refusal(WriteErrors.toClient(error)));
+        out.reply(it.requestId(), it.request().errorResponse(WriteErrors.toClient(error)));
       }
       case PendingAppend.Bookkeeping _ -> {}
     }
@@ -192,7 +192,7 @@ public final class ClassicGroup implements Coordinated {
   public Effects handle(long requestId, CoordinatorRequest<?> request, Moment now) {
     Effects out = new Effects();
     switch ((GroupRequest<?>) request) {
-      case Heartbeat it -> out.reply(requestId, it.refusal(memberRules.heartbeat(it, now)));
+      case Heartbeat it -> out.reply(requestId, it.errorResponse(memberRules.heartbeat(it, now)));
       case CommitOffsets it -> offsets.commit(requestId, it, exists(), now, out);
       case FetchOffsets it -> offsets.fetch(requestId, it, out);
       case Join it -> joins.join(requestId, it, now, out);
@@ -215,16 +215,16 @@ public final class ClassicGroup implements Coordinated {
 
   private void delete(long requestId, Delete request, Effects out) {
     if (!exists() || isDead()) {
-      out.reply(requestId, request.refusal(Errors.GROUP_ID_NOT_FOUND));
+      out.reply(requestId, request.errorResponse(Errors.GROUP_ID_NOT_FOUND));
     } else if (rebalance.state() != GroupState.EMPTY) {
-      out.reply(requestId, request.refusal(Errors.NON_EMPTY_GROUP));
+      out.reply(requestId, request.errorResponse(Errors.NON_EMPTY_GROUP));
     } else {
-      bury(requestId, request, offsets.forgetAll(), out);
+      deleteGroup(requestId, request, offsets.tombstonesForAll(), out);
     }
   }
 
-  private void bury(long requestId, Delete request, List<GroupRecord> records, Effects out) {
-    records.add(new GroupRecord.GroupForgotten(groupId));
+  private void deleteGroup(long requestId, Delete request, List<GroupRecord> records, Effects out) {
+    records.add(new GroupRecord.GroupTombstone(groupId));
     members.pending().clear();
     rebalance.toDead();
     appends.begin(out, new PendingAppend.Deletion(List.copyOf(records), requestId, request));
@@ -265,7 +265,7 @@ public final class ClassicGroup implements Coordinated {
   }
 
   @Override
-  public Optional<GroupStatus> listed() {
+  public Optional<GroupStatus> listingEntry() {
     if (!exists() || isDead()) {
       return Optional.empty();
     }
@@ -310,7 +310,7 @@ public final class ClassicGroup implements Coordinated {
   public Effects expire(Moment now) {
     Effects out = new Effects();
     if (!isDead()) {
-      forget(offsets.expired(now.wallClockMs()), true, out);
+      appendTombstones(offsets.expired(now.wallClockMs()), true, out);
     }
     return out;
   }
@@ -320,26 +320,27 @@ public final class ClassicGroup implements Coordinated {
    * has ended.
    */
   @Override
-  public Effects take(Notice notice, Moment now) {
+  public Effects onEvent(CoordinatorEvent notice, Moment now) {
     Effects out = new Effects();
     switch (notice) {
-      case Notice.TopicsDeleted(Set<String> topics) -> {
+      case CoordinatorEvent.TopicsDeleted(Set<String> topics) -> {
         if (!isDead()) {
-          forget(offsets.forgetTopics(topics), false, out);
+          appendTombstones(offsets.tombstonesForTopics(topics), false, out);
         }
       }
-      case Notice.TransactionEnded(long producerId, boolean committed) ->
+      case CoordinatorEvent.TransactionEnded(long producerId, boolean committed) ->
           offsets.table().end(producerId, committed);
     }
     return out;
   }
 
   @Override
-  public boolean isConcernedBy(Notice notice) {
+  public boolean isAffectedBy(CoordinatorEvent notice) {
     return switch (notice) {
-      case Notice.TopicsDeleted(Set<String> topics) -> !offsets.forgetTopics(topics).isEmpty();
-      case Notice.TransactionEnded(long producerId, boolean _) ->
-          offsets.table().awaits(producerId);
+      case CoordinatorEvent.TopicsDeleted(Set<String> topics) ->
+          !offsets.tombstonesForTopics(topics).isEmpty();
+      case CoordinatorEvent.TransactionEnded(long producerId, boolean _) ->
+          offsets.table().hasPending(producerId);
     };
   }
 
@@ -350,10 +351,10 @@ public final class ClassicGroup implements Coordinated {
             || !offsets.expired(now.wallClockMs()).isEmpty());
   }
 
-  private void forget(List<GroupRecord> records, boolean thenGroup, Effects out) {
-    boolean all = exists() && isDormant() && records.size() == offsets.forgetAll().size();
+  private void appendTombstones(List<GroupRecord> records, boolean thenGroup, Effects out) {
+    boolean all = exists() && isDormant() && records.size() == offsets.tombstonesForAll().size();
     if (thenGroup && all) {
-      bury(Effects.NOBODY, new Delete(groupId), records, out);
+      deleteGroup(Effects.NO_REQUEST, new Delete(groupId), records, out);
     } else if (!records.isEmpty()) {
       appends.begin(out, new PendingAppend.Bookkeeping(List.copyOf(records)));
     }
@@ -364,8 +365,8 @@ public final class ClassicGroup implements Coordinated {
   public Effects stop() {
     Effects out = new Effects();
     for (Member member : List.copyOf(members.all())) {
-      rebalance.answerJoin(member, Rebalance.error(Errors.NOT_COORDINATOR, member.memberId), out);
-      rebalance.answerSync(member, Rebalance.syncError(Errors.NOT_COORDINATOR), out);
+      rebalance.completeJoin(member, Rebalance.error(Errors.NOT_COORDINATOR, member.memberId), out);
+      rebalance.completeSync(member, Rebalance.syncError(Errors.NOT_COORDINATOR), out);
     }
     rebalance.stop();
     return out;

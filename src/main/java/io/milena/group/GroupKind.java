@@ -1,9 +1,9 @@
 package io.milena.group;
 
-import io.milena.coordinator.Coordinated;
 import io.milena.coordinator.CoordinatorKind;
 import io.milena.coordinator.CoordinatorRecord;
 import io.milena.coordinator.CoordinatorSettings;
+import io.milena.coordinator.CoordinatorStateMachine;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import org.apache.kafka.common.config.TopicConfig;
@@ -31,7 +31,7 @@ public record GroupKind(GroupConfig config) implements CoordinatorKind {
   }
 
   @Override
-  public Coordinated create(String groupId) {
+  public CoordinatorStateMachine create(String groupId) {
     return new ClassicGroup(groupId, config);
   }
 

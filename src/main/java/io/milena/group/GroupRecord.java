@@ -19,13 +19,13 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       implements GroupRecord {}
 
   /** A committed offset expired or was deleted (a tombstone). */
-  record OffsetForgotten(String groupId, TopicPartition partition) implements GroupRecord {}
+  record OffsetTombstone(String groupId, TopicPartition partition) implements GroupRecord {}
 
   /** A group has a new generation, or one of its static members rejoined with a new member ID. */
   record GenerationStored(String groupId, GroupMetadata metadata) implements GroupRecord {}
 
   /** A group was deleted (a tombstone). */
-  record GroupForgotten(String groupId) implements GroupRecord {}
+  record GroupTombstone(String groupId) implements GroupRecord {}
 
   /**
    * A record whose type or version this coordinator does not know. It is ignored, as in Kafka.

@@ -61,9 +61,9 @@ public final class GroupRecordCodec {
     RecordWriter out = new RecordWriter();
     switch (record) {
       case GroupRecord.OffsetStored stored -> offsetKey(out, stored.groupId(), stored.partition());
-      case GroupRecord.OffsetForgotten gone -> offsetKey(out, gone.groupId(), gone.partition());
+      case GroupRecord.OffsetTombstone gone -> offsetKey(out, gone.groupId(), gone.partition());
       case GroupRecord.GenerationStored stored -> groupKey(out, stored.groupId());
-      case GroupRecord.GroupForgotten gone -> groupKey(out, gone.groupId());
+      case GroupRecord.GroupTombstone gone -> groupKey(out, gone.groupId());
       case GroupRecord.Unknown unknown ->
           throw new IllegalArgumentException(
               "cannot write a record of an unknown type: " + unknown);
@@ -79,7 +79,7 @@ public final class GroupRecordCodec {
     return switch (record) {
       case GroupRecord.OffsetStored stored -> offsetValue(stored.offset());
       case GroupRecord.GenerationStored stored -> groupValue(stored.metadata());
-      case GroupRecord.OffsetForgotten _, GroupRecord.GroupForgotten _ -> null;
+      case GroupRecord.OffsetTombstone _, GroupRecord.GroupTombstone _ -> null;
       case GroupRecord.Unknown unknown ->
           throw new IllegalArgumentException(
               "cannot write a record of an unknown type: " + unknown);
@@ -100,7 +100,7 @@ public final class GroupRecordCodec {
         String groupId = readString(keyIn);
         TopicPartition partition = new TopicPartition(readString(keyIn), keyIn.readInt());
         if (value == null) {
-          yield new GroupRecord.OffsetForgotten(groupId, partition);
+          yield new GroupRecord.OffsetTombstone(groupId, partition);
         }
         Readable in = new ByteBufferAccessor(value.duplicate());
         short version = in.readShort();
@@ -111,7 +111,7 @@ public final class GroupRecordCodec {
       case GROUP_KEY -> {
         String groupId = readString(keyIn);
         if (value == null) {
-          yield new GroupRecord.GroupForgotten(groupId);
+          yield new GroupRecord.GroupTombstone(groupId);
         }
         Readable in = new ByteBufferAccessor(value.duplicate());
         short version = in.readShort();

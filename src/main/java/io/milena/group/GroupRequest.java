@@ -62,11 +62,11 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
 
     @Override
-    public JoinGroupResponseData refusal(Errors error) {
-      return refusal(error, data.memberId());
+    public JoinGroupResponseData errorResponse(Errors error) {
+      return errorResponse(error, data.memberId());
     }
 
-    JoinGroupResponseData refusal(Errors error, String memberId) {
+    JoinGroupResponseData errorResponse(Errors error, String memberId) {
       return new JoinGroupResponseData()
           .setErrorCode(error.code())
           .setMemberId(memberId)
@@ -102,7 +102,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
 
     @Override
-    public SyncGroupResponseData refusal(Errors error) {
+    public SyncGroupResponseData errorResponse(Errors error) {
       // If the coordinator is loading, this request's rebalance is lost and must be restarted.
       Errors told =
           error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.REBALANCE_IN_PROGRESS : error;
@@ -118,7 +118,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
 
     @Override
-    public HeartbeatResponseData refusal(Errors error) {
+    public HeartbeatResponseData errorResponse(Errors error) {
       // Clients do not expect COORDINATOR_LOAD_IN_PROGRESS here and would treat it as fatal.
       Errors told = error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.NONE : error;
       return new HeartbeatResponseData().setErrorCode(told.code());
@@ -137,7 +137,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
 
     @Override
-    public LeaveGroupResponseData refusal(Errors error) {
+    public LeaveGroupResponseData errorResponse(Errors error) {
       return new LeaveGroupResponseData().setErrorCode(error.code());
     }
   }
@@ -163,13 +163,13 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
 
     @Override
-    public boolean isRefusedWhenBusy() {
+    public boolean isRejectedWhenBusy() {
       return true;
     }
 
     @Override
-    public OffsetCommitResponseData refusal(Errors error) {
-      return OffsetReplies.refuseCommit(data, error);
+    public OffsetCommitResponseData errorResponse(Errors error) {
+      return OffsetResponses.commitError(data, error);
     }
   }
 
@@ -188,7 +188,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
 
     @Override
-    public OffsetFetchResponseGroup refusal(Errors error) {
+    public OffsetFetchResponseGroup errorResponse(Errors error) {
       return new OffsetFetchResponseGroup().setGroupId(groupId()).setErrorCode(error.code());
     }
   }
@@ -202,7 +202,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     }
 
     @Override
-    public OffsetDeleteResponseData refusal(Errors error) {
+    public OffsetDeleteResponseData errorResponse(Errors error) {
       return new OffsetDeleteResponseData().setErrorCode(error.code());
     }
   }
@@ -216,7 +216,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     private static final short FIRST_VERSION_WITH_NOT_FOUND = 6;
 
     @Override
-    public DescribedGroup refusal(Errors error) {
+    public DescribedGroup errorResponse(Errors error) {
       return new DescribedGroup().setGroupId(groupId).setErrorCode(error.code());
     }
 
@@ -234,7 +234,7 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
   /** A DeleteGroups request for one group. It deletes an empty group and its offsets. */
   record Delete(String groupId) implements GroupRequest<DeletableGroupResult> {
     @Override
-    public DeletableGroupResult refusal(Errors error) {
+    public DeletableGroupResult errorResponse(Errors error) {
       return new DeletableGroupResult().setGroupId(groupId).setErrorCode(error.code());
     }
   }

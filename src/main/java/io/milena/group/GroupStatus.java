@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param protocolType the protocol type, such as "consumer" or "connect", or empty if the group
  *     only stores offsets
  * @param sinceMs the time of the last state change, or -1 if the group has never had members
- * @param rebalances the last {@value #REBALANCES_KEPT} rebalances on this coordinator, newest first
+ * @param rebalances the last {@value #REBALANCE_HISTORY_SIZE} rebalances on this coordinator,
+ *     newest first
  * @param offsets the committed offsets by topic and partition
  */
 public record GroupStatus(
@@ -29,7 +30,7 @@ public record GroupStatus(
     List<Cause> rebalances,
     Map<String, ? extends Map<Integer, CommittedOffset>> offsets) {
 
-  public static final int REBALANCES_KEPT = 5;
+  public static final int REBALANCE_HISTORY_SIZE = 5;
 
   /**
    * The status of a member.

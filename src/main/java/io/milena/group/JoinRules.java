@@ -36,15 +36,16 @@ final class JoinRules {
     List<Member.Protocol> protocols = protocols(request);
     if (request.data().sessionTimeoutMs() < config.minSessionTimeoutMs()
         || request.data().sessionTimeoutMs() > config.maxSessionTimeoutMs()) {
-      out.reply(requestId, request.refusal(Errors.INVALID_SESSION_TIMEOUT));
+      out.reply(requestId, request.errorResponse(Errors.INVALID_SESSION_TIMEOUT));
     } else if (rebalance.state() == GroupState.DEAD) {
-      out.reply(requestId, request.refusal(Errors.COORDINATOR_NOT_AVAILABLE));
-    } else if (!hasRoomFor(memberId)) {
-      giveUp(memberId, now, out);
+      out.reply(requestId, request.errorResponse(Errors.COORDINATOR_NOT_AVAILABLE));
+    } else if (!hasCapacityFor(memberId)) {
+      removeOverLimit(memberId, now, out);
       out.reply(
-          requestId, request.refusal(Errors.GROUP_MAX_SIZE_REACHED, Membership.UNKNOWN_MEMBER_ID));
+          requestId,
+          request.errorResponse(Errors.GROUP_MAX_SIZE_REACHED, Membership.UNKNOWN_MEMBER_ID));
     } else if (!members.supports(request.data().protocolType(), protocols)) {
-      out.reply(requestId, request.refusal(Errors.INCONSISTENT_GROUP_PROTOCOL));
+      out.reply(requestId, request.errorResponse(Errors.INCONSISTENT_GROUP_PROTOCOL));
     } else if (memberId.isEmpty()) {
       joinNew(requestId, request, protocols, now, out);
     } else if (members.pending().containsKey(memberId)) {
@@ -54,7 +55,7 @@ final class JoinRules {
     }
   }
 
-  private void giveUp(String memberId, Moment now, Effects out) {
+  private void removeOverLimit(String memberId, Moment now, Effects out) {
     Member member = members.find(memberId);
     boolean pendingWent = members.pending().remove(memberId) != null;
     if (member != null) {
@@ -70,7 +71,7 @@ final class JoinRules {
     }
   }
 
-  private boolean hasRoomFor(String memberId) {
+  private boolean hasCapacityFor(String memberId) {
     Member member = members.find(memberId);
     return switch (rebalance.state()) {
       case EMPTY, DEAD -> true;
@@ -94,7 +95,7 @@ final class JoinRules {
       }
     } else if (request.requiresKnownMemberId()) {
       rebalance.addPending(memberId, request.data().sessionTimeoutMs(), now);
-      out.reply(requestId, request.refusal(Errors.MEMBER_ID_REQUIRED, memberId));
+      out.reply(requestId, request.errorResponse(Errors.MEMBER_ID_REQUIRED, memberId));
     } else {
       add(requestId, request, memberId, protocols, now, out);
     }
@@ -130,7 +131,7 @@ final class JoinRules {
     Errors error = members.validate(memberId, request.data().groupInstanceId());
     Member member = members.find(memberId);
     if (error != Errors.NONE || member == null) {
-      out.reply(requestId, request.refusal(error));
+      out.reply(requestId, request.errorResponse(error));
       return;
     }
     boolean unchanged = member.offersExactly(protocols);
@@ -144,11 +145,11 @@ final class JoinRules {
           case STABLE -> unchanged && !members.isLeader(memberId);
         };
     if (answerAtOnce) {
-      out.reply(requestId, rebalance.generationAsSeenBy(member));
+      out.reply(requestId, rebalance.joinResponseFor(member));
       return;
     }
     // Fail any older request from this member; its client has abandoned that connection.
-    rebalance.answerJoin(
+    rebalance.completeJoin(
         member, Rebalance.error(Errors.REBALANCE_IN_PROGRESS, member.memberId), out);
     members.update(
         member,
@@ -156,7 +157,8 @@ final class JoinRules {
         request.rebalanceTimeoutMs(),
         request.data().sessionTimeoutMs(),
         requestId);
-    rebalance.prepareOrComplete(member.did("joined again", request.data().reason()), now, out);
+    rebalance.prepareOrComplete(
+        member.describeAction("joined again", request.data().reason()), now, out);
   }
 
   private void replaceStatic(
@@ -167,8 +169,9 @@ final class JoinRules {
       Moment now,
       Effects out) {
     String formerLeader = members.leaderId() == null ? "" : members.leaderId();
-    rebalance.answerJoin(former, Rebalance.error(Errors.FENCED_INSTANCE_ID, former.memberId), out);
-    rebalance.answerSync(former, Rebalance.syncError(Errors.FENCED_INSTANCE_ID), out);
+    rebalance.completeJoin(
+        former, Rebalance.error(Errors.FENCED_INSTANCE_ID, former.memberId), out);
+    rebalance.completeSync(former, Rebalance.syncError(Errors.FENCED_INSTANCE_ID), out);
     rebalance.syncArrived(former.memberId); // The replaced member will never sync.
     Member current =
         new Member(
@@ -240,15 +243,15 @@ final class JoinRules {
       return; // A rebalance or a newer incarnation has completed the request, or will.
     }
     if (error != Errors.NONE) {
-      rebalance.answerJoin(
+      rebalance.completeJoin(
           current,
-          append.request().refusal(WriteErrors.toClient(error), Membership.UNKNOWN_MEMBER_ID),
+          append.request().errorResponse(WriteErrors.toClient(error), Membership.UNKNOWN_MEMBER_ID),
           out);
       members.replace(current, append.former());
       rebalance.keepAlive(append.former(), now);
       return;
     }
-    JoinGroupResponseData response = rebalance.generationAsSeenBy(current);
+    JoinGroupResponseData response = rebalance.joinResponseFor(current);
     if (append.request().supportsSkippingAssignment()) {
       response.setSkipAssignment(members.isLeader(current.memberId));
     } else {
@@ -256,7 +259,7 @@ final class JoinRules {
       // is never used. Returning the previous leader's ID makes it act as a follower.
       response.setLeader(append.formerLeader()).setMembers(List.of());
     }
-    rebalance.answerJoin(current, response, out);
+    rebalance.completeJoin(current, response, out);
     rebalance.keepAlive(current, now);
   }
 

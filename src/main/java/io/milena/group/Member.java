@@ -18,7 +18,7 @@ final class Member {
    * The maximum number of characters of a client ID or reason that is retained for display
    * (KIP-800).
    */
-  private static final int SAID_MAX = 255;
+  private static final int DISPLAY_LENGTH_MAX = 255;
 
   final String memberId;
   final @Nullable String groupInstanceId;
@@ -29,11 +29,11 @@ final class Member {
   List<Protocol> protocols;
   byte[] assignment = NO_BYTES;
 
-  /** The ID of this member's pending JoinGroup request, or {@link Effects#NOBODY}. */
-  long joinRequestId = Effects.NOBODY;
+  /** The ID of this member's pending JoinGroup request, or {@link Effects#NO_REQUEST}. */
+  long joinRequestId = Effects.NO_REQUEST;
 
-  /** The ID of this member's pending SyncGroup request, or {@link Effects#NOBODY}. */
-  long syncRequestId = Effects.NOBODY;
+  /** The ID of this member's pending SyncGroup request, or {@link Effects#NO_REQUEST}. */
+  long syncRequestId = Effects.NO_REQUEST;
 
   /**
    * True until the member's first generation starts. A member cannot send heartbeats before it
@@ -105,22 +105,22 @@ final class Member {
   }
 
   static String name(String clientId, String clientHost) {
-    return cut(clientId) + " at " + clientHost.substring(clientHost.indexOf('/') + 1);
+    return truncate(clientId) + " at " + clientHost.substring(clientHost.indexOf('/') + 1);
   }
 
   /**
    * Returns a human-readable description of this member's action, including the client's reason if
    * it gave one.
    */
-  String did(String what, @Nullable String reason) {
+  String describeAction(String what, @Nullable String reason) {
     return name()
         + " "
         + what
-        + (reason == null || reason.isEmpty() ? "" : " (" + cut(reason) + ")");
+        + (reason == null || reason.isEmpty() ? "" : " (" + truncate(reason) + ")");
   }
 
-  private static String cut(String said) {
-    return said.substring(0, Math.min(said.length(), SAID_MAX));
+  private static String truncate(String said) {
+    return said.substring(0, Math.min(said.length(), DISPLAY_LENGTH_MAX));
   }
 
   boolean isStatic() {
@@ -128,11 +128,11 @@ final class Member {
   }
 
   boolean isAwaitingJoin() {
-    return joinRequestId != Effects.NOBODY;
+    return joinRequestId != Effects.NO_REQUEST;
   }
 
   boolean isAwaitingSync() {
-    return syncRequestId != Effects.NOBODY;
+    return syncRequestId != Effects.NO_REQUEST;
   }
 
   /**

@@ -34,16 +34,16 @@ final class MemberRules {
     Errors error = validateSync(request);
     Member member = members.find(request.data().memberId());
     if (error != Errors.NONE || member == null) {
-      out.reply(requestId, request.refusal(error));
+      out.reply(requestId, request.errorResponse(error));
       return;
     }
     switch (rebalance.state()) {
-      case EMPTY, DEAD -> out.reply(requestId, request.refusal(Errors.UNKNOWN_MEMBER_ID));
+      case EMPTY, DEAD -> out.reply(requestId, request.errorResponse(Errors.UNKNOWN_MEMBER_ID));
       case PREPARING_REBALANCE ->
-          out.reply(requestId, request.refusal(Errors.REBALANCE_IN_PROGRESS));
+          out.reply(requestId, request.errorResponse(Errors.REBALANCE_IN_PROGRESS));
       case COMPLETING_REBALANCE -> {
         // Fail any older request from this member; its client has abandoned that connection.
-        rebalance.answerSync(member, Rebalance.syncError(Errors.REBALANCE_IN_PROGRESS), out);
+        rebalance.completeSync(member, Rebalance.syncError(Errors.REBALANCE_IN_PROGRESS), out);
         member.syncRequestId = requestId;
         rebalance.syncArrived(member.memberId);
         if (members.isLeader(member.memberId) && !appends.hasAssignmentOf(rebalance.generation())) {
@@ -139,7 +139,7 @@ final class MemberRules {
 
   void leave(long requestId, Leave request, Moment now, Effects out) {
     if (rebalance.state() == GroupState.DEAD) {
-      out.reply(requestId, request.refusal(Errors.COORDINATOR_NOT_AVAILABLE));
+      out.reply(requestId, request.errorResponse(Errors.COORDINATOR_NOT_AVAILABLE));
       return;
     }
     List<MemberResponse> responses = new ArrayList<>();
@@ -155,7 +155,7 @@ final class MemberRules {
         Member member = find(identity);
         if (error == Errors.NONE && member != null) {
           rebalance.remove(member, out);
-          cause = member.did("left", identity.reason());
+          cause = member.describeAction("left", identity.reason());
           anyWent = true;
         }
       }

@@ -143,15 +143,15 @@ final class Membership {
   }
 
   /**
-   * Clears a member's pending JoinGroup request and returns its ID, or {@link Effects#NOBODY} if
-   * there is none.
+   * Clears a member's pending JoinGroup request and returns its ID, or {@link Effects#NO_REQUEST}
+   * if there is none.
    */
   long takeJoinRequest(Member member) {
     long requestId = member.joinRequestId;
-    if (requestId != Effects.NOBODY && members.get(member.memberId) == member) {
+    if (requestId != Effects.NO_REQUEST && members.get(member.memberId) == member) {
       awaitingJoinCount--;
     }
-    member.joinRequestId = Effects.NOBODY;
+    member.joinRequestId = Effects.NO_REQUEST;
     return requestId;
   }
 

@@ -60,7 +60,7 @@ final class OffsetRules {
     OffsetCommitRequestData data = request.data();
     Errors error = validateCommit(request, groupExists);
     if (error != Errors.NONE) {
-      out.reply(requestId, request.refusal(error));
+      out.reply(requestId, request.errorResponse(error));
       return;
     }
     Member member = members.find(data.memberId());
@@ -107,12 +107,12 @@ final class OffsetRules {
     } else {
       appends.begin(
           out,
-          new PendingAppend.Answer(
+          new PendingAppend.Response(
               records,
               request.producer(),
               requestId,
               response,
-              failure -> request.refusal(toCommitError(failure))));
+              failure -> request.errorResponse(toCommitError(failure))));
     }
   }
 
@@ -160,17 +160,17 @@ final class OffsetRules {
     out.reply(
         requestId,
         rebalance.state() == GroupState.DEAD
-            ? request.refusal(Errors.GROUP_ID_NOT_FOUND)
-            : OffsetReplies.fetched(request.data(), offsets, request.requireStable()));
+            ? request.errorResponse(Errors.GROUP_ID_NOT_FOUND)
+            : OffsetResponses.fetched(request.data(), offsets, request.requireStable()));
   }
 
   void delete(long requestId, DeleteOffsets request, boolean groupExists, Effects out) {
     if (!groupExists || rebalance.state() == GroupState.DEAD) {
-      out.reply(requestId, request.refusal(Errors.GROUP_ID_NOT_FOUND));
+      out.reply(requestId, request.errorResponse(Errors.GROUP_ID_NOT_FOUND));
       return;
     }
     if (rebalance.state() != GroupState.EMPTY && !members.isConsumerGroup()) {
-      out.reply(requestId, request.refusal(Errors.NON_EMPTY_GROUP));
+      out.reply(requestId, request.errorResponse(Errors.NON_EMPTY_GROUP));
       return;
     }
     Set<TopicPartition> beingStored = appends.partitionsBeingStored();
@@ -185,7 +185,7 @@ final class OffsetRules {
             && (beingStored.contains(partition)
                 || offsets.isPending(partition)
                 || offsets.find(partition.topic(), partition.partition()) != null)) {
-          records.add(new GroupRecord.OffsetForgotten(groupId, partition));
+          records.add(new GroupRecord.OffsetTombstone(groupId, partition));
         }
         answer
             .partitions()
@@ -201,11 +201,11 @@ final class OffsetRules {
     } else {
       appends.begin(
           out,
-          new PendingAppend.Answer(
+          new PendingAppend.Response(
               records,
               requestId,
               response,
-              failure -> request.refusal(WriteErrors.toClient(failure))));
+              failure -> request.errorResponse(WriteErrors.toClient(failure))));
     }
   }
 
@@ -220,22 +220,22 @@ final class OffsetRules {
    * Returns tombstones for all offsets that are committed, pending in a transaction or being
    * written.
    */
-  List<GroupRecord> forgetAll() {
+  List<GroupRecord> tombstonesForAll() {
     Set<TopicPartition> partitions = appends.partitionsBeingStored();
     offsets.forEach((partition, _) -> partitions.add(partition));
     offsets.pending().forEach(partitions::add);
     List<GroupRecord> records = new ArrayList<>();
     for (TopicPartition partition : partitions) {
-      records.add(new GroupRecord.OffsetForgotten(groupId, partition));
+      records.add(new GroupRecord.OffsetTombstone(groupId, partition));
     }
     return records;
   }
 
   /** Returns tombstones for the offsets of deleted topics. */
-  List<GroupRecord> forgetTopics(Set<String> topics) {
+  List<GroupRecord> tombstonesForTopics(Set<String> topics) {
     List<GroupRecord> records = new ArrayList<>();
-    for (GroupRecord record : forgetAll()) {
-      if (record instanceof GroupRecord.OffsetForgotten forgotten
+    for (GroupRecord record : tombstonesForAll()) {
+      if (record instanceof GroupRecord.OffsetTombstone forgotten
           && topics.contains(forgotten.partition().topic())) {
         records.add(record);
       }
@@ -274,7 +274,7 @@ final class OffsetRules {
               || offsets.isPending(partition)
               || (!empty && isSubscribed(partition.topic()));
       if (over && !needed) {
-        records.add(new GroupRecord.OffsetForgotten(groupId, partition));
+        records.add(new GroupRecord.OffsetTombstone(groupId, partition));
       }
     });
     return records;

@@ -89,7 +89,7 @@ final class OffsetTable {
   }
 
   /** Adds an offset that was written in a transaction. */
-  void await(TopicPartition partition, long producerId, CommittedOffset offset) {
+  void addPending(TopicPartition partition, long producerId, CommittedOffset offset) {
     pending
         .computeIfAbsent(partition, _ -> new ArrayList<>(1))
         .add(new Pending(producerId, offset));
@@ -98,7 +98,7 @@ final class OffsetTable {
   /**
    * Returns whether the producer has pending offsets, so that {@link #end} would have an effect.
    */
-  boolean awaits(long producerId) {
+  boolean hasPending(long producerId) {
     return pending.values().stream()
         .anyMatch(each -> each.stream().anyMatch(offset -> offset.producerId() == producerId));
   }

@@ -19,14 +19,14 @@ sealed interface PendingAppend {
   }
 
   /** A response is waiting for offsets to be stored or deleted. */
-  record Answer(
+  record Response(
       List<GroupRecord> records,
       Effects.@Nullable Producer producer,
       long requestId,
       Message ifWritten,
       java.util.function.Function<Errors, Message> ifFailed)
       implements PendingAppend {
-    Answer(
+    Response(
         List<GroupRecord> records,
         long requestId,
         Message ifWritten,

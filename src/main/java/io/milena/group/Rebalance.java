@@ -147,7 +147,7 @@ final class Rebalance {
    * Resets the state after a deletion was stored. A later group with the same ID starts from
    * scratch.
    */
-  void beginAnew() {
+  void reset() {
     reviveAsEmpty();
     previousState = GroupState.EMPTY;
     generation = 0;
@@ -242,8 +242,8 @@ final class Rebalance {
 
   /** Removes a member and fails its pending requests with UNKNOWN_MEMBER_ID. */
   void remove(Member member, Effects out) {
-    answerJoin(member, error(Errors.UNKNOWN_MEMBER_ID, Membership.UNKNOWN_MEMBER_ID), out);
-    answerSync(member, syncError(Errors.UNKNOWN_MEMBER_ID), out);
+    completeJoin(member, error(Errors.UNKNOWN_MEMBER_ID, Membership.UNKNOWN_MEMBER_ID), out);
+    completeSync(member, syncError(Errors.UNKNOWN_MEMBER_ID), out);
     members.remove(member);
     syncArrived(member.memberId);
   }
@@ -291,7 +291,7 @@ final class Rebalance {
   void prepare(String cause, Moment now, Effects out) {
     causes =
         Stream.concat(Stream.of(new GroupStatus.Cause(now.wallClockMs(), cause)), causes.stream())
-            .limit(GroupStatus.REBALANCES_KEPT)
+            .limit(GroupStatus.REBALANCE_HISTORY_SIZE)
             .toList();
     if (state == GroupState.COMPLETING_REBALANCE) {
       resetAssignments(Errors.REBALANCE_IN_PROGRESS, now, out);
@@ -367,7 +367,7 @@ final class Rebalance {
     moveTo(GroupState.COMPLETING_REBALANCE, now);
     for (Member member : members.all()) {
       awaitedSync.add(member.memberId);
-      answerJoin(member, generationAsSeenBy(member), out);
+      completeJoin(member, joinResponseFor(member), out);
       member.isNew = false;
       keepAlive(member, now);
     }
@@ -376,7 +376,7 @@ final class Rebalance {
   }
 
   /** Returns the JoinGroup response for a member. Only the leader's response lists all members. */
-  JoinGroupResponseData generationAsSeenBy(Member member) {
+  JoinGroupResponseData joinResponseFor(Member member) {
     JoinGroupResponseData response =
         new JoinGroupResponseData()
             .setMemberId(member.memberId)
@@ -432,7 +432,7 @@ final class Rebalance {
   void settle(Map<String, byte[]> assignments, Moment now, Effects out) {
     for (Member member : members.all()) {
       member.assignment = assignments.getOrDefault(member.memberId, Member.NO_BYTES);
-      if (answerSync(member, assignmentOf(member), out)) {
+      if (completeSync(member, assignmentOf(member), out)) {
         keepAlive(member, now);
       }
     }
@@ -443,7 +443,7 @@ final class Rebalance {
   void resetAssignments(Errors error, Moment now, Effects out) {
     for (Member member : members.all()) {
       member.assignment = Member.NO_BYTES;
-      if (answerSync(member, syncError(error), out)) {
+      if (completeSync(member, syncError(error), out)) {
         keepAlive(member, now);
       }
     }
@@ -477,14 +477,14 @@ final class Rebalance {
 
   // ---- pending requests
 
-  void answerJoin(Member member, JoinGroupResponseData response, Effects out) {
+  void completeJoin(Member member, JoinGroupResponseData response, Effects out) {
     out.reply(members.takeJoinRequest(member), response);
   }
 
-  boolean answerSync(Member member, SyncGroupResponseData response, Effects out) {
+  boolean completeSync(Member member, SyncGroupResponseData response, Effects out) {
     boolean waited = member.isAwaitingSync();
     out.reply(member.syncRequestId, response);
-    member.syncRequestId = Effects.NOBODY;
+    member.syncRequestId = Effects.NO_REQUEST;
     return waited;
   }
 

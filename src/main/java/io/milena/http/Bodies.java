@@ -6,7 +6,7 @@ import akka.http.javadsl.model.MediaTypes;
 import akka.http.javadsl.model.RequestEntity;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.notation.SentJson;
+import io.milena.notation.StrictJson;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -138,7 +138,7 @@ public final class Bodies {
   public CompletionStage<JsonNode> json(Exchange exchange) {
     return object(exchange)
         .thenApply(body -> {
-          SentFields.check(exchange.endpoint(), body);
+          RequestFieldCheck.check(exchange.endpoint(), body);
           return body;
         });
   }
@@ -148,7 +148,7 @@ public final class Bodies {
     requireJson(exchange);
     return read(exchange, TREE_BODY_BYTES_MAX)
         .thenApply(read -> {
-          read.keep((long) TREE_BYTES_PER_BYTE * read.bytes().length);
+          read.retain((long) TREE_BYTES_PER_BYTE * read.bytes().length);
           JsonNode body = parse(read.bytes());
           if (!body.isObject()) {
             throw HttpFailure.badRequest("the body must be a JSON object");
@@ -159,14 +159,14 @@ public final class Bodies {
 
   private static JsonNode parse(byte[] bytes) {
     if (bytes.length == 0) {
-      return Answers.object();
+      return Responses.object();
     }
-    try (JsonParser json = SentJson.parser(bytes)) {
-      JsonNode body = Answers.JSON.readTree(json);
-      SentJson.end(json);
-      return body == null ? Answers.object() : body;
+    try (JsonParser json = StrictJson.parser(bytes)) {
+      JsonNode body = Responses.JSON.readTree(json);
+      StrictJson.end(json);
+      return body == null ? Responses.object() : body;
     } catch (IOException wrong) {
-      throw SentJson.notJson("the body", wrong);
+      throw StrictJson.notJson("the body", wrong);
     }
   }
 
@@ -201,12 +201,12 @@ public final class Bodies {
           entity
               .getDataBytes()
               .runWith(
-                  new Collected((int) expected, maxBytes, progress, share),
+                  new BodyCollector((int) expected, maxBytes, progress, share),
                   exchange.materializer());
     }
     // This also covers a body that is still arriving after its request was rejected.
     var _ =
-        CompletableFuture.allOf(whole.handle((_, _) -> null), exchange.answered())
+        CompletableFuture.allOf(whole.handle((_, _) -> null), exchange.responded())
             .thenRun(share::release);
     return whole.thenApply(bytes -> new Body(bytes, share));
   }

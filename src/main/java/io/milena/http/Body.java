@@ -34,11 +34,11 @@ public final class Body {
           "the body has more than %d records: send them in several requests"
               .formatted(RECORDS_MAX));
     }
-    keep(keptBytes);
+    retain(keptBytes);
   }
 
   /** Accounts for other memory derived from the body. */
-  void keep(long keptBytes) {
+  void retain(long keptBytes) {
     share.add(keptBytes);
   }
 }

@@ -30,12 +30,12 @@ final class ClientOrigin {
    */
   static String of(HttpRequest request, String ownScheme) {
     String scheme =
-        said(request, "proto", "X-Forwarded-Proto")
+        forwarded(request, "proto", "X-Forwarded-Proto")
             .map(each -> each.toLowerCase(Locale.ROOT))
             .filter(each -> SCHEME.matcher(each).matches())
             .orElse(ownScheme);
     String host =
-        said(request, "host", "X-Forwarded-Host")
+        forwarded(request, "host", "X-Forwarded-Host")
             .filter(each -> HOST.matcher(each).matches())
             .or(() -> header(request, "Host"))
             .orElseGet(() -> request.getUri().host().toString());
@@ -43,7 +43,7 @@ final class ClientOrigin {
   }
 
   /** Returns the value from the first proxy, which is the one that the client connects to. */
-  private static Optional<String> said(HttpRequest request, String parameter, String header) {
+  private static Optional<String> forwarded(HttpRequest request, String parameter, String header) {
     return header(request, "Forwarded")
         .flatMap(forwarded -> parameter(first(forwarded), parameter))
         .or(() -> header(request, header).map(ClientOrigin::first));

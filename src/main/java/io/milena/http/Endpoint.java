@@ -41,7 +41,7 @@ public record Endpoint(String method, String pattern, Handler handler) {
         method,
         pattern,
         exchange -> {
-          exchange.apis().requireRoom(QuotaType.CONSUMER_BYTE_RATE);
+          exchange.apis().requireQuota(QuotaType.CONSUMER_BYTE_RATE);
           return handler
               .handle(exchange)
               .thenApply(answer -> {
@@ -65,7 +65,7 @@ public record Endpoint(String method, String pattern, Handler handler) {
         method,
         pattern,
         exchange -> {
-          exchange.apis().requireRoom(QuotaType.PRODUCER_BYTE_RATE);
+          exchange.apis().requireQuota(QuotaType.PRODUCER_BYTE_RATE);
           exchange.socket().streamsFrom(exchange.client().principal().getName());
           return handler.handle(exchange);
         });

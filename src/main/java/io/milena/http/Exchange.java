@@ -20,7 +20,7 @@ public final class Exchange {
   private final Endpoint endpoint;
   private final Map<String, String> path;
   private final Materializer materializer;
-  private final CompletableFuture<Void> answered = new CompletableFuture<>();
+  private final CompletableFuture<Void> responded = new CompletableFuture<>();
   private @Nullable Map<String, List<String>> query;
 
   /** Creates an exchange. The router calls this after authentication and routing. */
@@ -66,8 +66,8 @@ public final class Exchange {
   /**
    * Returns a future that completes with the request, after which its resources can be released.
    */
-  public CompletableFuture<Void> answered() {
-    return answered;
+  public CompletableFuture<Void> responded() {
+    return responded;
   }
 
   /** Returns the matched endpoint. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpFailure extends RuntimeException {
 
   /** The REST Proxy's {@code error_code} for an authorization failure. */
-  public static final int WITHOUT_RIGHT = 40301;
+  public static final int NOT_AUTHORIZED = 40301;
 
   private static final long serialVersionUID = 1;
 
@@ -126,7 +126,7 @@ public final class HttpFailure extends RuntimeException {
           CLUSTER_AUTHORIZATION_FAILED,
           TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
           DELEGATION_TOKEN_AUTHORIZATION_FAILED ->
-          WITHOUT_RIGHT;
+          NOT_AUTHORIZED;
       case NOT_LEADER_OR_FOLLOWER, LEADER_NOT_AVAILABLE -> 50003;
       default -> status;
     };

@@ -10,7 +10,7 @@ import io.milena.wire.PrivateClient;
 import io.milena.wire.WireMetrics;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.NodeIdentity;
-import io.milena.wire.login.RequestLogins;
+import io.milena.wire.login.RequestAuthenticator;
 import io.milena.wire.report.NodeReporter;
 import io.milena.wire.schema.SchemaStore;
 import java.util.List;
@@ -47,7 +47,7 @@ public record HttpNode(
     List<ApiHandler> apis,
     Authorizer authorizer,
     HttpQuotas quotas,
-    @Nullable RequestLogins logins,
+    @Nullable RequestAuthenticator logins,
     boolean isLoginRequired,
     Optional<String> advertised,
     Supplier<Readiness> readiness,

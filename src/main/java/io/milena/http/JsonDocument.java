@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import io.milena.notation.InputException;
-import io.milena.notation.SentJson;
+import io.milena.notation.StrictJson;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -22,12 +22,12 @@ public final class JsonDocument {
    * @return null if the bytes are not exactly one JSON document
    */
   public static @Nullable JsonNode parse(byte[] bytes) {
-    try (JsonParser json = SentJson.parser(bytes)) {
+    try (JsonParser json = StrictJson.parser(bytes)) {
       if (json.nextToken() == null) {
         return null;
       }
-      String text = StandardCharsets.UTF_8.decode(SentJson.raw(json, bytes)).toString();
-      SentJson.end(json);
+      String text = StandardCharsets.UTF_8.decode(StrictJson.raw(json, bytes)).toString();
+      StrictJson.end(json);
       return new POJONode(new RawValue(text.replace('\n', ' ').replace('\r', ' ')));
     } catch (IOException | InputException _) {
       return null;

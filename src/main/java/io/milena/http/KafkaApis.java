@@ -122,7 +122,7 @@ public final class KafkaApis {
   }
 
   /** Fails with 429 while the client is throttled. */
-  void requireRoom(QuotaType type) {
+  void requireQuota(QuotaType type) {
     long seconds = Math.ceilDiv(quotas.debtMs(client.principal().getName(), type), 1000);
     if (seconds > 0) {
       throw new HttpFailure(
@@ -157,7 +157,7 @@ public final class KafkaApis {
             (partitions, isStrict) ->
                 client.isNode()
                     || quotas.admitsMutations(client.principal().getName(), partitions, isStrict))
-        .ask(handler(api), request, answer);
+        .invoke(handler(api), request, answer);
   }
 
   /** Calls an API on any node, in the latest version that this node supports. */
@@ -233,7 +233,7 @@ public final class KafkaApis {
   }
 
   /** Returns the leader's description of the metadata quorum, which shows if there is no leader. */
-  public CompletionStage<DescribeQuorumResponseData.PartitionData> metadataGroup() {
+  public CompletionStage<DescribeQuorumResponseData.PartitionData> describeQuorum() {
     DescribeQuorumRequestData request =
         new DescribeQuorumRequestData()
             .setTopics(

@@ -22,7 +22,7 @@ public final class OpenApi {
 
   /** Returns the endpoint that serves the document. */
   public static List<Endpoint> endpoints() {
-    return List.of(new Endpoint("GET", "/openapi.json", _ -> Answers.now(document())));
+    return List.of(new Endpoint("GET", "/openapi.json", _ -> Responses.now(document())));
   }
 
   private static HttpResponse document() throws IOException {

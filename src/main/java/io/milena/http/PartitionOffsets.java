@@ -118,7 +118,7 @@ public final class PartitionOffsets {
     return CompletableFuture.allOf(
         byLeader.entrySet().stream()
             .map(each ->
-                ask(each.getKey(), each.getValue(), time, committedOnly)
+                listOffsets(each.getKey(), each.getValue(), time, committedOnly)
                     .thenAccept(response -> found.accept(offsets(response)))
                     .exceptionally(failure -> {
                       LOG.debug(
@@ -150,7 +150,7 @@ public final class PartitionOffsets {
     for (Map.Entry<Integer, List<TopicPartition>> each : byLeader.entrySet()) {
       all =
           all.thenCombine(
-              ask(each.getKey(), each.getValue(), time, committedOnly)
+              listOffsets(each.getKey(), each.getValue(), time, committedOnly)
                   .thenApply(response -> {
                     check(response);
                     return offsets(response);
@@ -163,7 +163,7 @@ public final class PartitionOffsets {
     return all;
   }
 
-  private CompletionStage<ListOffsetsResponseData> ask(
+  private CompletionStage<ListOffsetsResponseData> listOffsets(
       int leader, List<TopicPartition> partitions, long time, boolean committedOnly) {
     ListOffsetsRequestData request =
         new ListOffsetsRequestData()

@@ -43,9 +43,9 @@ public final class Partitions {
       Exchange exchange, String topic, int partition, Reading reading) throws Exception {
     exchange.client().require(AclOperation.READ, ResourceType.TOPIC, topic);
     Replica replica = node.replicas().find(new TopicPartition(topic, partition));
-    String trouble = replica == null ? null : trouble(replica);
+    String trouble = replica == null ? null : unreadableReason(replica);
     if (replica != null && trouble == null) {
-      return Answers.now(reading.of(replica.view()));
+      return Responses.now(reading.of(replica.view()));
     }
     List<Integer> others = others(topic, partition);
     return addresses
@@ -63,7 +63,7 @@ public final class Partitions {
   }
 
   /** Returns why a replica cannot be read, or null if it can. */
-  private static @Nullable String trouble(Replica replica) {
+  private static @Nullable String unreadableReason(Replica replica) {
     if (replica.view().role() == ReplicaRole.OFFLINE) {
       return "the log of " + replica.partition() + " is offline on this node";
     }

@@ -9,5 +9,5 @@ public interface RequestMeter {
    * @param pattern the endpoint's path pattern, or "none"
    * @param startNanos the start of the request, from {@link System#nanoTime()}
    */
-  void answered(String method, String pattern, int status, long startNanos);
+  void recordResponse(String method, String pattern, int status, long startNanos);
 }

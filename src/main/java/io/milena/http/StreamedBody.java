@@ -22,7 +22,7 @@ public final class StreamedBody {
    * @return the same chunk
    * @throws HttpFailure if no memory is available
    */
-  public ByteString came(ByteString part) {
+  public ByteString received(ByteString part) {
     share.add(part.size());
     lastPartBytes = part.size();
     incompleteBytes += lastPartBytes;

@@ -1,6 +1,6 @@
 package io.milena.journal;
 
-import io.milena.files.Shortage;
+import io.milena.files.ResourceShortage;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -35,7 +35,7 @@ final class EventJournal implements Closeable {
    * The maximum number of requests queued for the writer; further ones are rejected. Each actor has
    * at most one outstanding.
    */
-  static final int WAITING_MAX = 65_536;
+  static final int QUEUED_REQUESTS_MAX = 65_536;
 
   /** The maximum number of requests in one group commit, which bounds the size of a flush. */
   private static final int GROUP_MAX = 1_024;
@@ -67,17 +67,17 @@ final class EventJournal implements Closeable {
   private record Stop(CompletableFuture<@Nullable Void> reply) implements Request {}
 
   /** A write failed for lack of disk space or file descriptors, and left nothing in the journal. */
-  private static final class ShortException extends IOException {
+  private static final class ResourceShortageException extends IOException {
     private static final long serialVersionUID = 1;
 
-    ShortException(Shortage shortage, IOException cause) {
+    ResourceShortageException(ResourceShortage shortage, IOException cause) {
       super(shortage.remedy(), cause);
     }
 
     /** Wraps the failure if a resource shortage caused it, and otherwise returns it unchanged. */
     static IOException of(IOException failure) {
-      Shortage shortage = Shortage.of(failure);
-      return shortage == null ? failure : new ShortException(shortage, failure);
+      ResourceShortage shortage = ResourceShortage.of(failure);
+      return shortage == null ? failure : new ResourceShortageException(shortage, failure);
     }
   }
 
@@ -89,7 +89,7 @@ final class EventJournal implements Closeable {
   private final int segmentBytes;
   private final Disk disk;
   private final FileChannel lockChannel;
-  private final LinkedBlockingQueue<Request> waiting = new LinkedBlockingQueue<>(WAITING_MAX);
+  private final LinkedBlockingQueue<Request> queue = new LinkedBlockingQueue<>(QUEUED_REQUESTS_MAX);
   private final JournalIndex index = new JournalIndex();
   private final List<JournalSegment> sealed = new ArrayList<>();
   private JournalSegment active;
@@ -103,13 +103,13 @@ final class EventJournal implements Closeable {
   private boolean isFull;
 
   /** Whether the active segment's directory entry is durable. Writer thread only. */
-  private boolean isNamed = true;
+  private boolean isDirectoryFlushed = true;
 
   /**
    * Whether the last attempt to preallocate the reserve failed for lack of space. Writer thread
    * only.
    */
-  private boolean isShort;
+  private boolean isReserveUnavailable;
 
   private final Thread writer;
 
@@ -117,7 +117,7 @@ final class EventJournal implements Closeable {
    * Opens a journal. Reads its segments and truncates a torn final write.
    *
    * @param segmentBytes the size at which a new segment is rolled
-   * @throws JournalDamagedException if acknowledged data is corrupt
+   * @throws JournalCorruptedException if acknowledged data is corrupt
    */
   EventJournal(Path directory, int segmentBytes, Disk disk) throws IOException {
     this.directory = Files.createDirectories(directory);
@@ -202,7 +202,7 @@ final class EventJournal implements Closeable {
     var reply = new CompletableFuture<@Nullable Void>();
     isClosed = true;
     try {
-      waiting.put(new Stop(reply));
+      queue.put(new Stop(reply));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return;
@@ -218,12 +218,12 @@ final class EventJournal implements Closeable {
       request
           .reply()
           .completeExceptionally(new IllegalStateException("Journal " + directory + " is closed"));
-    } else if (!waiting.offer(request)) {
+    } else if (!queue.offer(request)) {
       request
           .reply()
           .completeExceptionally(
               new IllegalStateException(
-                  WAITING_MAX
+                  QUEUED_REQUESTS_MAX
                       + " requests are already queued for journal "
                       + directory
                       + "; the disk may be too slow"));
@@ -236,11 +236,11 @@ final class EventJournal implements Closeable {
     while (!isStopping) {
       group.clear();
       try {
-        group.add(waiting.take());
+        group.add(queue.take());
       } catch (InterruptedException _) {
         continue;
       }
-      waiting.drainTo(group, GROUP_MAX - 1);
+      queue.drainTo(group, GROUP_MAX - 1);
       isStopping = serve(group);
     }
   }
@@ -250,7 +250,7 @@ final class EventJournal implements Closeable {
     IOException earlier = failure;
     try {
       if (earlier != null) {
-        refuse(group, earlier);
+        reject(group, earlier);
       } else {
         commit(group);
       }
@@ -258,15 +258,15 @@ final class EventJournal implements Closeable {
         switch (request) {
           case Write(_, _, var reply) -> reply.complete(null);
           case Delete(_, _, var reply) -> reply.complete(null);
-          case Query query -> answer(query);
+          case Query query -> runQuery(query);
           case Stop _ -> {}
         }
       }
       if (earlier == null && group.stream().anyMatch(Delete.class::isInstance)) {
         reclaim();
       }
-    } catch (ShortException e) {
-      refuseForNow(group, e);
+    } catch (ResourceShortageException e) {
+      rejectTemporarily(group, e);
     } catch (IOException | RuntimeException | Error e) {
       // Catch Error too: if the writer thread died silently, every later request would hang.
       fail(group, e instanceof IOException io ? io : new IOException(e));
@@ -275,8 +275,8 @@ final class EventJournal implements Closeable {
       if (request instanceof Stop(var reply)) {
         closeFiles();
         var late = new ArrayList<Request>();
-        waiting.drainTo(late);
-        refuse(late, new IOException("closed"));
+        queue.drainTo(late);
+        reject(late, new IOException("closed"));
         reply.complete(null);
         return true;
       }
@@ -321,10 +321,10 @@ final class EventJournal implements Closeable {
     if (frames.isEmpty()) {
       return;
     }
-    if (keepReserve() && active.sizeBytes() >= segmentBytes) {
+    if (ensureReserve() && active.sizeBytes() >= segmentBytes) {
       roll();
     }
-    name();
+    flushDirectoryIfNeeded();
     var locations = write(encoded.toArray(ByteBuffer[]::new));
     disk.force(active.channel());
     if (isFull) {
@@ -344,20 +344,20 @@ final class EventJournal implements Closeable {
    * @return false if there is no space for the reserve, in which case no new segment can be rolled
    *     either
    */
-  private boolean keepReserve() throws IOException {
+  private boolean ensureReserve() throws IOException {
     if (active.reservedBytes() >= RESERVE_BYTES / 2) {
       return true;
     }
     try {
       active.reserve(RESERVE_BYTES);
-      isShort = false;
+      isReserveUnavailable = false;
       return true;
     } catch (IOException e) {
-      if (Shortage.of(e) == null) {
+      if (ResourceShortage.of(e) == null) {
         throw e;
       }
-      if (!isShort) {
-        isShort = true;
+      if (!isReserveUnavailable) {
+        isReserveUnavailable = true;
         LOG.warn(
             "Journal {} is out of disk space and is using its remaining {} reserved bytes, which"
                 + " are intended for deleting topics or reducing their retention",
@@ -376,13 +376,13 @@ final class EventJournal implements Closeable {
     try {
       return active.append(encoded);
     } catch (IOException e) {
-      if (Shortage.of(e) == null) {
+      if (ResourceShortage.of(e) == null) {
         throw e;
       }
       // The partial write is only in the page cache and has not been read, so it is safe to roll
       // back.
       active.restore(before);
-      throw ShortException.of(e);
+      throw ResourceShortageException.of(e);
     }
   }
 
@@ -396,27 +396,27 @@ final class EventJournal implements Closeable {
       JournalSegment next = JournalSegment.open(directory, active.number() + 1);
       sealed.add(active);
       active = next;
-      isNamed = false;
+      isDirectoryFlushed = false;
     } catch (IOException e) {
-      if (Shortage.of(e) == null) {
+      if (ResourceShortage.of(e) == null) {
         throw e;
       }
     }
-    keepReserve();
+    ensureReserve();
   }
 
   /**
    * Flushes the directory after a roll, so that a crash cannot lose the new segment and its
    * content.
    */
-  private void name() throws IOException {
-    if (!isNamed) {
+  private void flushDirectoryIfNeeded() throws IOException {
+    if (!isDirectoryFlushed) {
       try {
         disk.forceDirectory(directory);
       } catch (IOException e) {
-        throw ShortException.of(e);
+        throw ResourceShortageException.of(e);
       }
-      isNamed = true;
+      isDirectoryFlushed = true;
     }
   }
 
@@ -450,7 +450,7 @@ final class EventJournal implements Closeable {
     return found;
   }
 
-  private void answer(Query query) {
+  private void runQuery(Query query) {
     try {
       query.action().run();
     } catch (IOException | RuntimeException e) {
@@ -459,7 +459,7 @@ final class EventJournal implements Closeable {
     }
   }
 
-  private void refuseForNow(List<Request> group, ShortException cause) {
+  private void rejectTemporarily(List<Request> group, ResourceShortageException cause) {
     if (!isFull) {
       isFull = true;
       LOG.error(
@@ -469,7 +469,7 @@ final class EventJournal implements Closeable {
     }
     for (Request request : group) {
       if (request instanceof Query query) {
-        answer(query);
+        runQuery(query);
       } else if (!(request instanceof Stop)) {
         request
             .reply()
@@ -494,10 +494,10 @@ final class EventJournal implements Closeable {
     failed.complete(cause);
     LOG.error(
         "Failed to write to journal {}; it will reject all further requests", directory, cause);
-    refuse(group, cause);
+    reject(group, cause);
   }
 
-  private void refuse(List<Request> group, IOException cause) {
+  private void reject(List<Request> group, IOException cause) {
     group.stream()
         .filter(request -> !(request instanceof Stop))
         .forEach(request -> request.reply().completeExceptionally(failed(cause)));
@@ -516,10 +516,11 @@ final class EventJournal implements Closeable {
       JournalSegment segment = JournalSegment.open(directory, number);
       long intactBytes = segment.scan(0, index::add);
       if (isLast && segment.isZeroFrom(intactBytes)) {
-        segment.endsAt(intactBytes);
+        segment.setEnd(intactBytes);
       } else if (intactBytes < segment.sizeBytes()) {
         if (!isLast || isAcknowledged(segment, intactBytes)) {
-          throw new JournalDamagedException(segment.file() + " is corrupt at byte " + intactBytes);
+          throw new JournalCorruptedException(
+              segment.file() + " is corrupt at byte " + intactBytes);
         }
         LOG.warn(
             "Truncating {}: discarding {} bytes of an incomplete write that was never acknowledged",
@@ -547,7 +548,7 @@ final class EventJournal implements Closeable {
   private boolean isAcknowledged(JournalSegment segment, long damagedFrame) throws IOException {
     var missing = new ArrayList<JournalFrame>();
     segment.scan(
-        segment.behind(damagedFrame),
+        segment.positionAfter(damagedFrame),
         (frame, _) -> {
           if (frame instanceof JournalFrame.Events(String id, var events)
               && events.getFirst().sequenceNumber() > index.highest(id) + 1) {

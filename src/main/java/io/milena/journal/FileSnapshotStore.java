@@ -80,7 +80,7 @@ public final class FileSnapshotStore extends SnapshotStore {
               SelectedSnapshot.create(
                   new SnapshotMetadata(persistenceId, name.sequenceNumber(), name.timestampMs()),
                   snapshot.data()));
-        } catch (JournalDamagedException e) {
+        } catch (JournalCorruptedException e) {
           LOG.warn("{}; falling back to the previous snapshot", e.getMessage());
         }
       }

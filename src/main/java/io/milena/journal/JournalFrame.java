@@ -111,7 +111,7 @@ sealed interface JournalFrame {
         yield new Events(persistenceId, events);
       }
       case DELETION -> new Deletion(persistenceId, body.getLong(), body.getLong());
-      default -> throw new JournalDamagedException("A journal frame has unknown kind " + kind);
+      default -> throw new JournalCorruptedException("A journal frame has unknown kind " + kind);
     };
   }
 

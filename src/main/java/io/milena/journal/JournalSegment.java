@@ -109,7 +109,7 @@ final class JournalSegment implements Closeable {
    * Returns the position of the frame after a corrupt frame if the corrupt frame's length is
    * plausible, and otherwise the end of the segment.
    */
-  long behind(long damagedFrame) throws IOException {
+  long positionAfter(long damagedFrame) throws IOException {
     var header = ByteBuffer.allocate(JournalFrame.HEADER_BYTES);
     readFully(header, damagedFrame);
     long end = damagedFrame + JournalFrame.HEADER_BYTES + header.getInt(0);
@@ -140,7 +140,7 @@ final class JournalSegment implements Closeable {
   }
 
   /** Sets the position at which the frames end. The rest of the file is the reserve. */
-  void endsAt(long position) {
+  void setEnd(long position) {
     sizeBytes = position;
   }
 
@@ -220,7 +220,7 @@ final class JournalSegment implements Closeable {
             && frame.getInt(0) == location.sizeBytes() - JournalFrame.HEADER_BYTES
             && JournalFrame.isIntact(frame);
     if (!isWhole) {
-      throw new JournalDamagedException(file + " is corrupt at byte " + location.positionBytes());
+      throw new JournalCorruptedException(file + " is corrupt at byte " + location.positionBytes());
     }
     return JournalFrame.decode(frame);
   }

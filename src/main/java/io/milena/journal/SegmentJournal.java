@@ -39,7 +39,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
     try {
       journal =
           new EventJournal(directory, Math.toIntExact(config.getBytes("segment-bytes")), Disk.REAL);
-    } catch (IOException | JournalDamagedException failure) {
+    } catch (IOException | JournalCorruptedException failure) {
       events.publish(new JournalFailed(directory, failure));
       throw failure;
     }

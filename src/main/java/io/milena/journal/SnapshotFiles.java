@@ -42,7 +42,7 @@ final class SnapshotFiles {
 
   /** Returns an actor's snapshots, newest first. */
   List<Name> list(String persistenceId) throws IOException {
-    Path home = home(persistenceId);
+    Path home = directoryOf(persistenceId);
     if (!Files.isDirectory(home)) {
       return List.of();
     }
@@ -63,7 +63,7 @@ final class SnapshotFiles {
    * a time.
    */
   void save(Name name, byte[] data) throws IOException {
-    Path home = home(name.persistenceId());
+    Path home = directoryOf(name.persistenceId());
     if (!Files.isDirectory(home)) {
       Files.createDirectories(home);
       AtomicFileWriter.syncDirectory(directory);
@@ -79,7 +79,7 @@ final class SnapshotFiles {
   }
 
   byte[] load(Name name) throws IOException {
-    Path file = home(name.persistenceId()).resolve(name.fileName());
+    Path file = directoryOf(name.persistenceId()).resolve(name.fileName());
     var bytes = ByteBuffer.wrap(Files.readAllBytes(file));
     if (bytes.remaining() >= 4) {
       int expected = bytes.getInt();
@@ -89,14 +89,14 @@ final class SnapshotFiles {
         return data;
       }
     }
-    throw new JournalDamagedException("Snapshot " + file + " is corrupt");
+    throw new JournalCorruptedException("Snapshot " + file + " is corrupt");
   }
 
   void delete(Name name) throws IOException {
-    Files.deleteIfExists(home(name.persistenceId()).resolve(name.fileName()));
+    Files.deleteIfExists(directoryOf(name.persistenceId()).resolve(name.fileName()));
   }
 
-  private Path home(String persistenceId) {
+  private Path directoryOf(String persistenceId) {
     // The prefix prevents the IDs "." and ".." from being interpreted as special directories.
     String name = "p-" + URLEncoder.encode(persistenceId, StandardCharsets.UTF_8);
     if (name.length() > DIRECTORY_NAME_MAX) {

@@ -1,8 +1,8 @@
 package io.milena.log;
 
-import io.milena.log.compaction.CompactionPace;
 import io.milena.log.compaction.CompactionPlanner;
 import io.milena.log.compaction.CompactionSource;
+import io.milena.log.compaction.CompactionThrottle;
 import io.milena.log.compaction.LogCompactor;
 import io.milena.log.producer.ProducerStates;
 import io.milena.log.segment.CompactionState;
@@ -87,7 +87,7 @@ public final class CleanableLog {
    * @param lastStableOffset the exclusive upper bound of what may be compacted
    * @param highWatermark the high watermark, read at the same time
    */
-  public static CleanableLog survey(
+  public static CleanableLog snapshot(
       PartitionLog log, long lastStableOffset, long highWatermark, long nowMs) {
     log.rollForCompaction(nowMs);
     CompactionPlanner.Candidate candidate =
@@ -128,7 +128,7 @@ public final class CleanableLog {
    * @param nowMs the wall-clock time
    * @throws IOException if a segment cannot be read or written; the log remains intact and usable
    */
-  public Result compact(long dedupeBufferBytes, CompactionPace pace, long nowMs, Owner owner)
+  public Result compact(long dedupeBufferBytes, CompactionThrottle pace, long nowMs, Owner owner)
       throws IOException, InterruptedException {
     LogCompactor.Outcome outcome =
         new LogCompactor(directory, candidate.log().config(), dedupeBufferBytes, pace)

@@ -96,10 +96,10 @@ final class LogAppender {
       bytes.putInt(at + BatchLayout.LEADER_EPOCH, leaderEpoch);
       next += BatchLayout.lastOffsetDelta(bytes, at) + 1L;
     }
-    AppendOutcome.Rejected refused = origin.refusal();
+    AppendOutcome.Rejected refused = origin.rejection();
     if (refused != null) {
       if (refused.error().exception() instanceof RetriableException) {
-        log.producers.expectAgain(bytes, start, nowMs);
+        log.producers.expectRetry(bytes, start, nowMs);
       }
       return refused;
     }
@@ -107,7 +107,7 @@ final class LogAppender {
       append(bytes, start, end, next - 1, valid.maxTimestampMs(), nowMs);
     } catch (LogFailedException failure) {
       if (failure.kind() == LogFailedException.Kind.SHORTAGE) {
-        log.producers.expectAgain(bytes, start, nowMs);
+        log.producers.expectRetry(bytes, start, nowMs);
       }
       throw failure;
     }
@@ -130,7 +130,7 @@ final class LogAppender {
         if (batch.sizeBytes() > bytes.limit() - at) {
           break;
         }
-        refusal = checkFollowed(bytes, at, batch, last + 1);
+        refusal = validateFollowerBatch(bytes, at, batch, last + 1);
         if (refusal != null) {
           break;
         }
@@ -156,7 +156,7 @@ final class LogAppender {
         : new AppendOutcome.Appended(baseOffset, log.logEndOffset - 1, -1);
   }
 
-  private AppendOutcome.@Nullable Rejected checkFollowed(
+  private AppendOutcome.@Nullable Rejected validateFollowerBatch(
       ByteBuffer bytes, int at, BatchHeader batch, long expectedOffset) {
     if (batch.sizeBytes() < BatchLayout.HEADER_BYTES
         || batch.magic() != BatchLayout.CURRENT_MAGIC
@@ -203,7 +203,7 @@ final class LogAppender {
       }
       active = log.segments.active();
       if (Math.abs(nowMs - checkedMs) >= CHECK_INTERVAL_MS) {
-        active.checkInPlace();
+        active.checkFileExists();
         checkedMs = nowMs;
       }
       previousSize = active.sizeBytes();
@@ -218,8 +218,8 @@ final class LogAppender {
       int interval = log.config.indexIntervalBytes();
       for (int at = start; at < end; ) {
         BatchHeader batch = BatchHeader.read(bytes, at);
-        active.noteBatch(batch, interval);
-        ProducerReplay.note(log.producers, active, bytes, at);
+        active.indexBatch(batch, interval);
+        ProducerReplay.applyBatch(log.producers, active, bytes, at);
         if (batch.requiresSync()) {
           log.requireSync(batch.baseOffset(), batch.nextOffset());
         }

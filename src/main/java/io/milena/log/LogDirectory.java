@@ -138,7 +138,7 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /** Returns whether a node has ever used the path as a log directory. */
-  public static boolean isOne(Path path) {
+  public static boolean isLogDirectory(Path path) {
     return Files.exists(path.resolve(LOCK));
   }
 
@@ -180,7 +180,7 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /** Returns the given partitions that have no directory here, using a single directory listing. */
-  public List<TopicPartition> without(Collection<TopicPartition> partitions) {
+  public List<TopicPartition> missingPartitions(Collection<TopicPartition> partitions) {
     try {
       Set<String> names = LogFiles.names(path);
       return partitions.stream()
@@ -254,7 +254,7 @@ public final class LogDirectory implements AutoCloseable {
    * the name immediately, and {@link #deleteLeftovers} deletes the files later. A machine crash may
    * undo the rename until {@link #force} is called.
    */
-  public void setAside(TopicPartition partition) {
+  public void markForDeletion(TopicPartition partition) {
     rename(partition, LogFiles.deletedName(partition));
   }
 
@@ -462,7 +462,7 @@ public final class LogDirectory implements AutoCloseable {
       if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
         throw failure;
       }
-      forgetBootId();
+      deleteBootId();
     }
     try {
       if (Files.deleteIfExists(path.resolve(CLEAN_SHUTDOWN))) {
@@ -476,7 +476,7 @@ public final class LogDirectory implements AutoCloseable {
   /**
    * Lets a node start on a full disk. Without the file, a later crash counts as a machine crash.
    */
-  private void forgetBootId() {
+  private void deleteBootId() {
     try {
       Files.deleteIfExists(path.resolve(BOOT_ID));
     } catch (IOException e) {

@@ -32,12 +32,12 @@ final class LogIdentity {
    * @throws LogFailedException if the file has a different topic ID, or is empty although the log
    *     was flushed
    */
-  static void settle(Path directory, TopicPartition partition, Uuid topicId, OpenState state)
+  static void ensureTopicId(Path directory, TopicPartition partition, Uuid topicId, OpenState state)
       throws IOException {
     Optional<Uuid> stored = PartitionMetadataFile.read(directory);
     if (stored.isEmpty()) {
       if (hasRecords(directory)) {
-        putAside(directory, partition, topicId, state);
+        quarantine(directory, partition, topicId, state);
       }
       PartitionMetadataFile.write(directory, topicId);
     } else if (!stored.get().equals(topicId)) {
@@ -51,7 +51,7 @@ final class LogIdentity {
     }
   }
 
-  private static void putAside(
+  private static void quarantine(
       Path directory, TopicPartition partition, Uuid topicId, OpenState state) throws IOException {
     if (state.recoveryPoint() > 0) {
       throw LogFailedException.corrupt(

@@ -12,7 +12,7 @@ import io.milena.log.recovery.RecoveryReport;
 import io.milena.log.recovery.RecoveryScan;
 import io.milena.log.segment.BatchScanner;
 import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.DamagedRecordsException;
+import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.LeaderEpochHistory;
 import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
@@ -138,7 +138,7 @@ public final class LogLoader {
       try {
         load(damagedIndexes, scanFrom, whole);
         return;
-      } catch (DamagedRecordsException damage) {
+      } catch (CorruptSegmentException damage) {
         if (whole && damage.baseOffset() >= scanFrom) {
           throw damage;
         }
@@ -169,7 +169,7 @@ public final class LogLoader {
         first != null
             && first.sizeBytes() > 0
             && !damagedIndexes.contains(first.file().toString())
-            && first.hasSoundIndexes();
+            && first.hasValidIndexes();
     long checkedEnd = whole || !isIndexed ? scanFrom : checkedEnd(scanFrom);
     if (checkedEnd == scanFrom) {
       loadProducers(scanFrom);
@@ -227,15 +227,15 @@ public final class LogLoader {
         segment.openTransactions();
       }
       if (segment.sizeBytes() > 0
-          && (!sound(indexes, prefix + LogFiles.OFFSET_INDEX, SegmentIndex.Kind.OFFSET)
-              || !sound(indexes, prefix + LogFiles.TIME_INDEX, SegmentIndex.Kind.TIME))) {
+          && (!hasValidSize(indexes, prefix + LogFiles.OFFSET_INDEX, SegmentIndex.Kind.OFFSET)
+              || !hasValidSize(indexes, prefix + LogFiles.TIME_INDEX, SegmentIndex.Kind.TIME))) {
         damaged.add(segment.file().toString());
       }
     }
     return damaged;
   }
 
-  private boolean sound(Set<String> present, String name, SegmentIndex.Kind kind)
+  private boolean hasValidSize(Set<String> present, String name, SegmentIndex.Kind kind)
       throws IOException {
     return present.contains(name) && Files.size(directory.resolve(name)) % kind.entryBytes == 0;
   }
@@ -265,10 +265,10 @@ public final class LogLoader {
     segment.resetSize();
     BatchScanner scanner = BatchScanner.headers(segment.channel(), 0, size);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
-      segment.noteBatch(batch, config.indexIntervalBytes());
+      segment.indexBatch(batch, config.indexIntervalBytes());
     }
     if (scanner.fault() != null) {
-      throw new DamagedRecordsException(segment, scanner.fault());
+      throw new CorruptSegmentException(segment, scanner.fault());
     }
     segment.seal();
     segment.writeIndexes(true);

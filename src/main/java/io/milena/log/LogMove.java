@@ -3,7 +3,7 @@ package io.milena.log;
 import io.milena.common.Clock;
 import io.milena.files.AtomicFileWriter;
 import io.milena.log.batch.AppendOutcome;
-import io.milena.log.compaction.CompactionPace;
+import io.milena.log.compaction.CompactionThrottle;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogFailedException;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogMove {
 
   /** The most that the owner thread copies itself, which blocks it for a few milliseconds. */
-  static final long REST_BYTES_MAX = 1 << 20;
+  static final long REMAINING_BYTES_MAX = 1 << 20;
 
   private static final int CHUNK_BYTES = 1 << 20;
 
@@ -91,7 +91,7 @@ public final class LogMove {
    * @throws LogFailedException if the copy cannot be written or the log is corrupt
    * @throws IOException if the log cannot be read
    */
-  public boolean copy(CompactionPace pace) throws IOException {
+  public boolean copy(CompactionThrottle pace) throws IOException {
     PartitionLog to = copy;
     if (to == null) {
       to = begin();
@@ -101,7 +101,7 @@ public final class LogMove {
     while (true) {
       LogView from = source.view();
       if (from.logStartOffset() > to.logEndOffset()) {
-        startAnew(to, from);
+        restartCopy(to, from);
       }
       if (to.logEndOffset() >= Math.min(end, from.logEndOffset())) {
         break;
@@ -130,7 +130,7 @@ public final class LogMove {
   }
 
   /** Restarts the copy at the log start offset, or at the start of the batch that contains it. */
-  private static void startAnew(PartitionLog to, LogView from) throws IOException {
+  private static void restartCopy(PartitionLog to, LogView from) throws IOException {
     long start = from.logStartOffset();
     FileRegion first = from.read(start, 1, from.logEndOffset(), false);
     to.truncateFullyAndStartAt(Math.min(start, first.firstBatchBaseOffset()));
@@ -178,7 +178,7 @@ public final class LogMove {
   public Finished finish(
       PartitionLog owned,
       long highWatermark,
-      java.util.function.Consumer<PartitionLog.LeftBehind> onMoved)
+      java.util.function.Consumer<PartitionLog.OldFiles> onMoved)
       throws IOException {
     PartitionLog to = copy;
     if (owned != source || to == null) {
@@ -193,7 +193,7 @@ public final class LogMove {
     }
     if (from.logStartOffset() > to.logEndOffset()
         || (to.logEndOffset() < from.logEndOffset()
-            && from.availableBytes(to.logEndOffset(), from.logEndOffset()) > REST_BYTES_MAX)) {
+            && from.availableBytes(to.logEndOffset(), from.logEndOffset()) > REMAINING_BYTES_MAX)) {
       return Finished.NOT_YET;
     }
     while (to.logEndOffset() < from.logEndOffset()) {

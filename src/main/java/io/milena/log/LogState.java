@@ -138,7 +138,7 @@ final class LogState {
   }
 
   /** Like {@link #saveEpochs}, but tolerates a full disk, on which truncation must still work. */
-  void noteEpochs() throws IOException {
+  void trySaveEpochs() throws IOException {
     try {
       writeEpochs();
     } catch (IOException e) {
@@ -186,7 +186,7 @@ final class LogState {
    * Records that the log has been validated up to its end, so that later startups need not scan it
    * again once it is flushed. If the disk is full, the next startup repeats the scan.
    */
-  void noteChecked() throws IOException {
+  void markValidated() throws IOException {
     try {
       segments.active().writeIndexes(false);
       writeEpochs();

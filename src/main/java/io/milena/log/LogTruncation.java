@@ -20,7 +20,7 @@ final class LogTruncation {
     }
     SegmentList segments = log.segments;
     if (offset < segments.get(0).baseOffset() || offset < log.logStartOffset) {
-      startAnew(log, offset);
+      truncateFully(log, offset);
       return log.logEndOffset;
     }
     try {
@@ -28,7 +28,7 @@ final class LogTruncation {
       SegmentReader.Located first = log.view.reader(last).find(offset);
       if (first != null && first.header().baseOffset() < log.logStartOffset) {
         // The batch to remove contains the log start offset, so no records remain.
-        startAnew(log, log.logStartOffset);
+        truncateFully(log, log.logStartOffset);
         return log.logEndOffset;
       }
       log.truncations++;
@@ -46,7 +46,7 @@ final class LogTruncation {
       log.epochs = log.epochs.truncatedToEnd(end);
       log.truncateProducers();
       log.publish();
-      log.noteEpochs();
+      log.trySaveEpochs();
       return end;
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "truncating to offset " + offset, e);
@@ -54,7 +54,7 @@ final class LogTruncation {
   }
 
   /** See {@link PartitionLog#truncateFullyAndStartAt}. */
-  static void startAnew(LogState log, long offset) {
+  static void truncateFully(LogState log, long offset) {
     try {
       log.truncations++;
       // The newest files go first, so that a crash leaves a valid prefix of the log. A remaining
@@ -78,7 +78,7 @@ final class LogTruncation {
       } finally {
         log.publish();
       }
-      log.noteEpochs();
+      log.trySaveEpochs();
     } catch (IOException e) {
       throw LogFailedException.of(
           log.directory, "truncating fully and restarting at offset " + offset, e);

@@ -14,7 +14,7 @@ import io.milena.log.recovery.OpenState;
 import io.milena.log.recovery.RecoveryReport;
 import io.milena.log.segment.BatchScanner;
 import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.DamagedRecordsException;
+import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.LogView;
@@ -97,7 +97,7 @@ public final class PartitionLog implements ReplicatedLog {
         Files.createDirectories(directory);
       }
       if (topicId.isPresent()) {
-        LogIdentity.settle(directory, partition, topicId.get(), state);
+        LogIdentity.ensureTopicId(directory, partition, topicId.get(), state);
       }
       LogLoader loader =
           new LogLoader(
@@ -116,7 +116,7 @@ public final class PartitionLog implements ReplicatedLog {
         log.requireSync(log.recoveryPoint, log.logEndOffset);
       }
       if (loader.report.scannedBytes > 0) {
-        log.noteChecked();
+        log.markValidated();
       }
       return new Opened(
           new PartitionLog(log),
@@ -227,7 +227,7 @@ public final class PartitionLog implements ReplicatedLog {
   public void checkFiles() {
     try {
       for (Segment segment : log.segments.array()) {
-        segment.checkInPlace();
+        segment.checkFileExists();
       }
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "checking that its files exist", e);
@@ -465,7 +465,7 @@ public final class PartitionLog implements ReplicatedLog {
   /** Deletes all records and restarts the empty log at an offset. */
   @Override
   public void truncateFullyAndStartAt(long offset) {
-    LogTruncation.startAnew(log, offset);
+    LogTruncation.truncateFully(log, offset);
   }
 
   // ---- compaction
@@ -592,7 +592,7 @@ public final class PartitionLog implements ReplicatedLog {
    * @param highWatermark the high watermark (exclusive)
    * @return the old files, which remain readable through older views until they are deleted
    */
-  LeftBehind switchTo(PartitionLog other, long highWatermark) {
+  OldFiles switchTo(PartitionLog other, long highWatermark) {
     LogState old = log;
     other.updateConfig(old.config);
     other.log.producers = old.producers;
@@ -602,16 +602,16 @@ public final class PartitionLog implements ReplicatedLog {
     }
     appender = other.appender;
     log = other.log;
-    return new LeftBehind(old);
+    return new OldFiles(old);
   }
 
   /**
    * The old files of a log that has moved. Any thread may use this class, but only one at a time.
    */
-  public static final class LeftBehind {
+  public static final class OldFiles {
     private final LogState old;
 
-    LeftBehind(LogState old) {
+    OldFiles(LogState old) {
       this.old = old;
     }
 
@@ -621,7 +621,7 @@ public final class PartitionLog implements ReplicatedLog {
     }
 
     /** Durably renames the directory to mark it for deletion, so that a crash cannot restore it. */
-    public void setAside() {
+    public void markForDeletion() {
       rename(old);
       forceParent(old);
       for (Segment segment : old.segments.array()) {
@@ -735,7 +735,7 @@ public final class PartitionLog implements ReplicatedLog {
       return scanner.next() == null
           ? Optional.of(reader.segment().file().getFileName() + ": " + scanner.fault())
           : Optional.empty();
-    } catch (DamagedRecordsException damage) {
+    } catch (CorruptSegmentException damage) {
       return Optional.of(String.valueOf(damage.getMessage()));
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "checking it at offset " + offset, e);

@@ -92,7 +92,7 @@ final class PublishedView implements LogView {
   }
 
   @Override
-  public FileRegion readSound(
+  public FileRegion readVerified(
       long startOffset,
       int maxBytes,
       long upperBoundOffset,
@@ -143,7 +143,7 @@ final class PublishedView implements LogView {
         reader.segment().hints().add(Math.min(bound, endOffset(i)), limit);
       }
       if (budget != null && i < segments.length - 1 && size >= first.header().sizeBytes()) {
-        size = reader.soundBytes(first, size, budget);
+        size = reader.verifiedBytes(first, size, budget);
       }
       return size <= 0
           ? SegmentRegion.empty(startOffset)

@@ -2,7 +2,7 @@ package io.milena.metadata;
 
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.placement.ReplicaRoom;
+import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -20,7 +20,7 @@ final class Assignments {
    * Validates the manual assignment of a new topic and returns its replica lists in partition
    * order.
    *
-   * @throws Refusal if a partition is missing or a replica list is invalid
+   * @throws Rejection if a partition is missing or a replica list is invalid
    */
   static List<List<Integer>> ofNewTopic(
       MetadataImage image, Map<Integer, List<Integer>> assignments) {
@@ -28,7 +28,7 @@ final class Assignments {
     for (int partition = 0; partition < assignments.size(); partition++) {
       List<Integer> replicas = assignments.get(partition);
       if (replicas == null) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REPLICA_ASSIGNMENT,
             "partitions should be a consecutive 0-based integer sequence, but partition "
                 + partition
@@ -45,7 +45,7 @@ final class Assignments {
    *
    * @param lists the replica lists, starting with that of {@code firstPartition}
    * @param replicationFactor the required size of each list
-   * @throws Refusal if a replica list is invalid
+   * @throws Rejection if a replica list is invalid
    */
   static void check(
       MetadataImage image, List<List<Integer>> lists, int firstPartition, int replicationFactor) {
@@ -55,7 +55,7 @@ final class Assignments {
       checkNodes(image, replicas);
       checkUncordoned(image, replicas);
       if (replicas.size() != replicationFactor) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REPLICA_ASSIGNMENT,
             "The manual partition assignment includes a partition with "
                 + replicas.size()
@@ -64,7 +64,7 @@ final class Assignments {
                 + " replica(s).");
       }
       if (replicas.stream().noneMatch(node -> image.canLead(node))) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REPLICA_ASSIGNMENT,
             "All brokers specified in the manual partition assignment for partition "
                 + partition
@@ -76,25 +76,25 @@ final class Assignments {
   /**
    * Validates the node IDs of a replica list.
    *
-   * @throws Refusal if the list is empty or contains a duplicate or unregistered node
+   * @throws Rejection if the list is empty or contains a duplicate or unregistered node
    */
   static void checkNodes(MetadataImage image, List<Integer> replicas) {
     if (replicas.isEmpty()) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_REPLICA_ASSIGNMENT,
           "The manual partition assignment includes an empty replica list.");
     }
     Set<Integer> seen = new HashSet<>();
     for (int node : replicas) {
       if (!image.nodes().containsKey(node)) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REPLICA_ASSIGNMENT,
             "The manual partition assignment includes broker "
                 + node
                 + ", but no such broker is registered.");
       }
       if (!seen.add(node)) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REPLICA_ASSIGNMENT,
             "The manual partition assignment includes the broker " + node + " more than once.");
       }
@@ -104,12 +104,12 @@ final class Assignments {
   /**
    * Checks nodes that are to receive a new replica.
    *
-   * @throws Refusal if all log directories of one of them are cordoned
+   * @throws Rejection if all log directories of one of them are cordoned
    */
   static void checkUncordoned(MetadataImage image, List<Integer> nodes) {
     for (int node : nodes) {
       if (CordonedDirs.isNodeCordoned(image, node)) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REPLICA_ASSIGNMENT,
             "The manual partition assignment includes broker %d, but all its log directories are cordoned."
                 .formatted(node));
@@ -121,13 +121,13 @@ final class Assignments {
    * Reserves capacity for new replicas, whether they were assigned manually or automatically.
    *
    * @param lists the replicas of each partition
-   * @throws Refusal if a node's heap is too small for its new replicas
+   * @throws Rejection if a node's heap is too small for its new replicas
    */
-  static void requireRoom(ReplicaRoom room, List<List<Integer>> lists) {
+  static void requireCapacity(ReplicaCapacity room, List<List<Integer>> lists) {
     OptionalInt full = room.findFull(lists);
     if (full.isPresent()) {
-      throw new Refusal(Errors.POLICY_VIOLATION, room.describe(full.getAsInt(), lists));
+      throw new Rejection(Errors.POLICY_VIOLATION, room.describe(full.getAsInt(), lists));
     }
-    room.take(lists);
+    room.reserve(lists);
   }
 }

@@ -52,13 +52,13 @@ final class ConfigRules {
       ConfigResource resource = changes.resource();
       try {
         if (twice.contains(resource)) {
-          throw new Refusal(
+          throw new Rejection(
               Errors.INVALID_REQUEST,
               "Each resource must appear at most once; " + resource + " appears more often.");
         }
         alterOne(draft, changes, context);
         results.add(new MetadataReply.ItemResult<>(resource, Errors.NONE, ""));
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         results.add(new MetadataReply.ItemResult<>(resource, refusal.error(), refusal.reason()));
       }
     }
@@ -77,15 +77,15 @@ final class ConfigRules {
     Set<String> seen = new HashSet<>();
     for (ConfigChange change : changes.changes()) {
       if (!seen.add(change.name())) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REQUEST,
             "Config " + change.name() + " appears more than once for " + resource + ".");
       }
       applyChange(draft.image(), resource, change, before, after, context);
     }
-    ClusterMinimum.check(resource, after, context);
-    checkSchemasAreKept(resource, before, after);
-    ClusterReplicationFactor.check(resource, before, after);
+    DefaultMinIsr.check(resource, after, context);
+    checkSchemaTopicIsCompacted(resource, before, after);
+    DefaultReplicationFactor.check(resource, before, after);
     validate(draft.image(), resource, after, context);
     Map<String, Optional<String>> difference = difference(before, after);
     if (!difference.isEmpty()) {
@@ -114,7 +114,7 @@ final class ConfigRules {
           before.replicaSets().values().stream()
               .anyMatch(set -> promised.contains(set.id()) && set.elr().contains(node.id()));
       if (isEligible) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_CONFIG,
             "Node "
                 + node.id()
@@ -127,13 +127,13 @@ final class ConfigRules {
   /**
    * Keeps the schema topic compacted. Records in other topics are unreadable without their schemas.
    */
-  private static void checkSchemasAreKept(
+  private static void checkSchemaTopicIsCompacted(
       ConfigResource resource, Map<String, String> before, Map<String, String> after) {
     String policy = TopicConfig.CLEANUP_POLICY_CONFIG;
     if (resource.equals(new ConfigResource(ConfigResource.Type.TOPIC, SchemaValidation.TOPIC))
         && TopicConfig.CLEANUP_POLICY_COMPACT.equals(before.get(policy))
         && !TopicConfig.CLEANUP_POLICY_COMPACT.equals(after.get(policy))) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_CONFIG,
           "Topic %s stores the schema registry's schemas, so its %s must remain compact."
               .formatted(resource.name(), policy));
@@ -147,10 +147,10 @@ final class ConfigRules {
         try {
           Topic.validate(name);
         } catch (InvalidTopicException e) {
-          throw new Refusal(Errors.INVALID_TOPIC_EXCEPTION, String.valueOf(e.getMessage()));
+          throw new Rejection(Errors.INVALID_TOPIC_EXCEPTION, String.valueOf(e.getMessage()));
         }
         if (image.topic(name) == null) {
-          throw new Refusal(
+          throw new Rejection(
               Errors.UNKNOWN_TOPIC_OR_PARTITION, "The topic '" + name + "' does not exist.");
         }
       }
@@ -161,12 +161,12 @@ final class ConfigRules {
       }
       case GROUP -> {
         if (name.isEmpty()) {
-          throw new Refusal(
+          throw new Rejection(
               Errors.INVALID_REQUEST, "Default group resources are not allowed: name a group.");
         }
       }
       case BROKER_LOGGER, CLIENT_METRICS, UNKNOWN ->
-          throw new Refusal(
+          throw new Rejection(
               Errors.INVALID_REQUEST, "Unsupported config resource type " + resource.type() + ".");
     }
   }
@@ -176,15 +176,15 @@ final class ConfigRules {
     try {
       nodeId = Integer.parseInt(name);
     } catch (NumberFormatException e) {
-      throw new Refusal(Errors.INVALID_REQUEST, "Node id must be an integer, but it is: " + name);
+      throw new Rejection(Errors.INVALID_REQUEST, "Node id must be an integer, but it is: " + name);
     }
     if (!name.equals(Integer.toString(nodeId))) {
       // Nodes look their overrides up by the canonical name, so these would never take effect.
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_REQUEST, "Node id must be written as " + nodeId + ", not " + name);
     }
     if (!image.nodes().containsKey(nodeId)) {
-      throw new Refusal(Errors.BROKER_ID_NOT_REGISTERED, "No node with id " + nodeId + " found.");
+      throw new Rejection(Errors.BROKER_ID_NOT_REGISTERED, "No node with id " + nodeId + " found.");
     }
   }
 
@@ -197,7 +197,7 @@ final class ConfigRules {
       DecisionContext context) {
     String name = change.name();
     if (name.isEmpty()) {
-      throw new Refusal(Errors.INVALID_REQUEST, "Empty config name for " + resource + ".");
+      throw new Rejection(Errors.INVALID_REQUEST, "Empty config name for " + resource + ".");
     }
     switch (change.operation()) {
       case SET -> after.put(name, required(change));
@@ -223,7 +223,7 @@ final class ConfigRules {
     return change
         .value()
         .orElseThrow(() ->
-            new Refusal(
+            new Rejection(
                 Errors.INVALID_REQUEST,
                 "Null value not supported for " + change.operation() + " of " + change.name()));
   }
@@ -241,7 +241,7 @@ final class ConfigRules {
       ConfigChange change) {
     ConfigKey key = ConfigDefinitions.definition(resource.type(), name);
     if (key == null || key.type != ConfigDef.Type.LIST) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_CONFIG,
           "Can't " + change.operation() + " to key " + name + " because its type is not LIST.");
     }
@@ -292,7 +292,7 @@ final class ConfigRules {
           resource.type() == ConfigResource.Type.BROKER
               ? Errors.INVALID_REQUEST
               : Errors.INVALID_CONFIG;
-      throw new Refusal(error, String.valueOf(e.getMessage()));
+      throw new Rejection(error, String.valueOf(e.getMessage()));
     }
   }
 

@@ -87,7 +87,7 @@ final class DetachedSets {
         set = done;
         changed = true;
       }
-      changed |= bringBack(draft, set);
+      changed |= mergeBack(draft, set);
     }
     if (changed) {
       ReplicaSets.reviewEligibility(draft, nodeConfig);
@@ -98,7 +98,7 @@ final class DetachedSets {
    * Tries to merge a detached set into the shared set with the same replicas, or to make it that
    * shared set. Returns whether it succeeded.
    */
-  private static boolean bringBack(Draft draft, ReplicaSetImage detached) {
+  private static boolean mergeBack(Draft draft, ReplicaSetImage detached) {
     if (!detached.offline().isEmpty()) {
       return false;
     }
@@ -140,15 +140,16 @@ final class DetachedSets {
   /**
    * Looks up a partition.
    *
-   * @throws Refusal with Kafka's message if the partition does not exist
+   * @throws Rejection with Kafka's message if the partition does not exist
    */
   static PartitionImage existing(MetadataImage image, TopicPartition partition) {
     TopicImage topic = image.topic(partition.topic());
     if (topic == null) {
-      throw new Refusal(Errors.UNKNOWN_TOPIC_OR_PARTITION, "No such topic as " + partition.topic());
+      throw new Rejection(
+          Errors.UNKNOWN_TOPIC_OR_PARTITION, "No such topic as " + partition.topic());
     }
     if (partition.partition() < 0 || partition.partition() >= topic.partitions().size()) {
-      throw new Refusal(Errors.UNKNOWN_TOPIC_OR_PARTITION, "No such partition as " + partition);
+      throw new Rejection(Errors.UNKNOWN_TOPIC_OR_PARTITION, "No such partition as " + partition);
     }
     return topic.partitions().get(partition.partition());
   }

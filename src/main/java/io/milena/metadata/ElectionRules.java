@@ -35,7 +35,7 @@ final class ElectionRules {
     List<TopicPartition> partitions = command.partitions().orElseGet(() -> all(image));
     Map<Integer, Result> bySet = new HashMap<>();
     if (command.unclean()) {
-      uncleanly(draft, partitions, bySet);
+      electUncleanLeaders(draft, partitions, bySet);
     }
     List<ItemResult<TopicPartition>> results = new ArrayList<>();
     for (TopicPartition partition : partitions) {
@@ -43,7 +43,7 @@ final class ElectionRules {
       try {
         ReplicaSetImage set = image.replicaSetOf(DetachedSets.existing(image, partition));
         result = bySet.computeIfAbsent(set.id(), _ -> preferred(draft, set));
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         result = new Result(refusal.error(), refusal.reason());
       }
       if (command.partitions().isPresent() || result.error() != Errors.ELECTION_NOT_NEEDED) {
@@ -97,7 +97,7 @@ final class ElectionRules {
   }
 
   /** Runs one unclean election per replica set for the requested partitions. */
-  private static void uncleanly(
+  private static void electUncleanLeaders(
       Draft draft, List<TopicPartition> partitions, Map<Integer, Result> bySet) {
     MetadataImage image = draft.image();
     Map<Integer, Map<Uuid, List<Integer>>> asked = new LinkedHashMap<>();
@@ -137,7 +137,7 @@ final class ElectionRules {
    * Elects an unclean leader for each leaderless partition whose topic has {@code
    * unclean.leader.election.enable} set. This runs after a command has been decided.
    */
-  static void electWhereLossIsAccepted(Draft draft, Map<String, String> nodeConfig) {
+  static void electUncleanWhereEnabled(Draft draft, Map<String, String> nodeConfig) {
     List<ReplicaSetImage> leaderless =
         draft.image().replicaSets().values().stream()
             .filter(set -> set.leader() == ReplicaSetImage.NO_LEADER)
@@ -157,7 +157,7 @@ final class ElectionRules {
             TopicImage topic = image.topic(id);
             return topic == null
                 || !accepted.computeIfAbsent(
-                    topic.name(), name -> acceptsLoss(image, nodeConfig, name));
+                    topic.name(), name -> isUncleanElectionEnabled(image, nodeConfig, name));
           });
       if (!members.isEmpty()) {
         electUnclean(draft, set, members);
@@ -165,7 +165,7 @@ final class ElectionRules {
     }
   }
 
-  private static boolean acceptsLoss(
+  private static boolean isUncleanElectionEnabled(
       MetadataImage image, Map<String, String> nodeConfig, String topic) {
     return Boolean.parseBoolean(
         EffectiveConfigs.effectiveTopicValue(

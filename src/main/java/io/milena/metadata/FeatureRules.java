@@ -30,7 +30,7 @@ final class FeatureRules {
           draft.add(new MetadataRecord.FeatureChanged(update.name(), update.level()));
         }
         results.add(new ItemResult<>(update.name(), Errors.NONE, ""));
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         refused = true;
         results.add(new ItemResult<>(update.name(), refusal.error(), refusal.reason()));
       }
@@ -44,11 +44,11 @@ final class FeatureRules {
     Feature feature = ClusterFeatures.find(update.name());
     String wanted = "Invalid update version " + update.level() + " for feature " + update.name();
     if (feature == null) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_UPDATE_VERSION, wanted + ". This cluster does not support this feature.");
     }
     if (update.level() < feature.minLevel() || update.level() > feature.maxLevel()) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_UPDATE_VERSION,
           wanted
               + ". This cluster only supports versions "
@@ -58,29 +58,29 @@ final class FeatureRules {
     }
     short present = ClusterFeatures.level(image, feature);
     if (update.level() < present && !update.mayDowngrade()) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_UPDATE_VERSION,
           wanted
               + ". Can't downgrade the version of this feature without setting the upgrade type to"
               + " either safe or unsafe downgrade.");
     }
     if (update.level() > present && update.mayDowngrade()) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_UPDATE_VERSION, wanted + ". Can't downgrade to a newer version.");
     }
     if (update.level() == present) {
       return false;
     }
     if (update.level() < present && feature.name().equals(ClusterFeatures.FORMATS)) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_UPDATE_VERSION,
           wanted
               + ". This feature cannot be downgraded, because data written at this level is"
               + " unreadable at a lower one.");
     }
     for (NodeImage node : new TreeMap<>(image.nodes()).values()) {
-      if (!ClusterFeatures.knows(node.features(), feature.name(), update.level())) {
-        throw new Refusal(
+      if (!ClusterFeatures.supports(node.features(), feature.name(), update.level())) {
+        throw new Rejection(
             Errors.INVALID_UPDATE_VERSION,
             wanted
                 + ". Node "

@@ -244,7 +244,7 @@ public final class Leadership {
    * Marks a replica as offline and also removes it from the ELR, because its logs have lost
    * records.
    */
-  static ReplicaSetImage withDamaged(
+  static ReplicaSetImage withCorruptReplica(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
     ReplicaSetImage offline = withOffline(set, node, minIsr, canLead);
     return samePartitionEpoch(withoutRecords(offline, node, true), offline.partitionEpoch());
@@ -393,7 +393,7 @@ public final class Leadership {
   }
 
   /** Increments the partition epoch to invalidate pending ISR proposals. */
-  static ReplicaSetImage withNothingProposed(ReplicaSetImage set) {
+  static ReplicaSetImage withNextPartitionEpoch(ReplicaSetImage set) {
     return changed(set, set.partitionEpoch() + 1, set.offline());
   }
 

@@ -46,8 +46,8 @@ final class LeadershipRules {
       ReplicaSetImage claimed = Leadership.grant(set, node.id(), minIsr);
       draft.add(new MetadataRecord.ReplicaSetChanged(claimed));
       return draft.decided(granted(claimed));
-    } catch (Refusal refusal) {
-      return refused(image, command.setId(), refusal);
+    } catch (Rejection refusal) {
+      return rejected(image, command.setId(), refusal);
     }
   }
 
@@ -66,7 +66,7 @@ final class LeadershipRules {
       checkLeaderEpoch(set, command.leaderEpoch());
       OptionalInt successor = LeaderPlacement.successor(set, node.id(), canLead(image));
       if (successor.isEmpty()) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
             "No other in-sync replica of set "
                 + set.id()
@@ -79,8 +79,8 @@ final class LeadershipRules {
       ReplicaSetImage handedOver = Leadership.grant(set, successor.getAsInt(), 1);
       draft.add(new MetadataRecord.ReplicaSetChanged(handedOver));
       return draft.decided(granted(handedOver));
-    } catch (Refusal refusal) {
-      return refused(image, command.setId(), refusal);
+    } catch (Rejection refusal) {
+      return rejected(image, command.setId(), refusal);
     }
   }
 
@@ -93,7 +93,7 @@ final class LeadershipRules {
       ReplicaSetImage set = existing(image, command.setId());
       checkLeaderEpoch(set, command.leaderEpoch());
       if (command.partitionEpoch() != set.partitionEpoch()) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_UPDATE_VERSION,
             "Replica set "
                 + set.id()
@@ -108,8 +108,8 @@ final class LeadershipRules {
         draft.add(new MetadataRecord.ReplicaSetChanged(placed));
       }
       return draft.decided(granted(set));
-    } catch (Refusal refusal) {
-      return refused(image, command.setId(), refusal);
+    } catch (Rejection refusal) {
+      return rejected(image, command.setId(), refusal);
     }
   }
 
@@ -118,14 +118,14 @@ final class LeadershipRules {
       return;
     }
     if (set.detached() || image.isAwaited(set)) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INELIGIBLE_REPLICA,
           "Cannot place the leader of replica set "
               + set.id()
               + ": the set is detached, or a detached set is waiting to merge into it");
     }
     if (!set.isr().contains(nodeId) || !image.canLead(nodeId)) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INELIGIBLE_REPLICA,
           "Node "
               + nodeId
@@ -140,19 +140,19 @@ final class LeadershipRules {
   /**
    * Looks up a replica set.
    *
-   * @throws Refusal if the set does not exist
+   * @throws Rejection if the set does not exist
    */
   static ReplicaSetImage existing(MetadataImage image, int setId) {
     ReplicaSetImage set = image.replicaSets().get(setId);
     if (set == null) {
-      throw new Refusal(Errors.RESOURCE_NOT_FOUND, "There is no replica set " + setId);
+      throw new Rejection(Errors.RESOURCE_NOT_FOUND, "There is no replica set " + setId);
     }
     return set;
   }
 
   private static void checkCanLead(MetadataImage image, NodeImage node) {
     if (!image.canLead(node.id())) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.BROKER_NOT_AVAILABLE,
           "Node "
               + node.id()
@@ -167,7 +167,7 @@ final class LeadershipRules {
    */
   static void checkLeaderEpoch(ReplicaSetImage set, int leaderEpoch) {
     if (leaderEpoch < set.leaderEpoch()) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.FENCED_LEADER_EPOCH,
           "Replica set "
               + set.id()
@@ -177,7 +177,7 @@ final class LeadershipRules {
               + leaderEpoch);
     }
     if (leaderEpoch > set.leaderEpoch()) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.UNKNOWN_LEADER_EPOCH,
           "Replica set "
               + set.id()
@@ -199,7 +199,7 @@ final class LeadershipRules {
             && eligibleOnes.contains(nodeId)
             && set.isr().stream().noneMatch(canLead(image)::test);
     if (!inSync && !eligible) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INELIGIBLE_REPLICA,
           "Node "
               + nodeId
@@ -220,8 +220,8 @@ final class LeadershipRules {
     return new LeadershipDecided(Errors.NONE, "", set.leader(), set.leaderEpoch());
   }
 
-  private static Decision<LeadershipDecided> refused(
-      MetadataImage image, int setId, Refusal refusal) {
+  private static Decision<LeadershipDecided> rejected(
+      MetadataImage image, int setId, Rejection refusal) {
     ReplicaSetImage set = image.replicaSets().get(setId);
     return new Draft(image)
         .decided(

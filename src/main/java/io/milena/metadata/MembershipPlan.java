@@ -47,12 +47,12 @@ public final class MembershipPlan {
   }
 
   /** The outcome of validating a {@link MetadataCommand.ChangeVoter}. */
-  public sealed interface Requested {
+  public sealed interface VoterChangeResult {
     /** The request is valid and requires this membership change. */
-    record Due(MembershipChange change) implements Requested {}
+    record Accepted(MembershipChange change) implements VoterChangeResult {}
 
     /** The request is rejected with this reply. */
-    record Refused(MetadataReply.Done reply) implements Requested {}
+    record Rejected(MetadataReply.Done reply) implements VoterChangeResult {}
   }
 
   /**
@@ -60,27 +60,27 @@ public final class MembershipPlan {
    * rejected if {@link #next} would promote the node again, because a successful reply would be
    * misleading.
    */
-  public static Requested requested(
+  public static VoterChangeResult validateVoterChange(
       MetadataImage image, Membership now, MetadataCommand.ChangeVoter command, int votersTarget) {
     int node = command.nodeId();
     boolean isVoter = now.voters().contains(node);
     if (command.votes()) {
       return isVoter
-          ? refused(Errors.DUPLICATE_VOTER, "Node " + node + " is already a voter")
-          : new Requested.Due(new MembershipChange.AddVoter(node));
+          ? rejected(Errors.DUPLICATE_VOTER, "Node " + node + " is already a voter")
+          : new VoterChangeResult.Accepted(new MembershipChange.AddVoter(node));
     }
     if (!isVoter) {
-      return refused(Errors.VOTER_NOT_FOUND, "Node " + node + " is not a voter");
+      return rejected(Errors.VOTER_NOT_FOUND, "Node " + node + " is not a voter");
     }
     if (now.voters().size() == 1) {
-      return refused(
+      return rejected(
           Errors.INVALID_REQUEST, "Node " + node + " is the only voter: add another one first");
     }
     MembershipChange change = new MembershipChange.AddLearner(node);
     Optional<MembershipChange> next =
         promotion(image, now.with(change), now.members(), votersTarget);
     if (next.isPresent() && next.get().nodeId() == node) {
-      return refused(
+      return rejected(
           Errors.INVALID_REQUEST,
           "Node "
               + node
@@ -88,11 +88,11 @@ public final class MembershipPlan {
               + votersTarget
               + ": add another voter first, or stop the node");
     }
-    return new Requested.Due(change);
+    return new VoterChangeResult.Accepted(change);
   }
 
-  private static Requested refused(Errors error, String reason) {
-    return new Requested.Refused(new MetadataReply.Done(error, reason));
+  private static VoterChangeResult rejected(Errors error, String reason) {
+    return new VoterChangeResult.Rejected(new MetadataReply.Done(error, reason));
   }
 
   private static Optional<MembershipChange> promotion(

@@ -21,10 +21,10 @@ public final class MetadataCore {
    */
   public static Decision<? extends MetadataReply> decide(
       MetadataImage image, MetadataCommand<?> command, DecisionContext context) {
-    return SetReview.of(decideAlone(image, command, context), context);
+    return ReplicaSetReconciler.of(decideCommand(image, command, context), context);
   }
 
-  private static Decision<? extends MetadataReply> decideAlone(
+  private static Decision<? extends MetadataReply> decideCommand(
       MetadataImage image, MetadataCommand<?> command, DecisionContext context) {
     return switch (command) {
       case MetadataCommand.RegisterNode register -> NodeRules.register(image, register, context);
@@ -38,8 +38,7 @@ public final class MetadataCore {
       case MetadataCommand.ClaimLeadership claim -> LeadershipRules.claim(image, claim, context);
       case MetadataCommand.ResignLeadership resign -> LeadershipRules.resign(image, resign);
       case MetadataCommand.PlaceLeader place -> LeadershipRules.place(image, place);
-      case MetadataCommand.ChangeInSyncReplicas change ->
-          InSyncRules.change(image, change, context);
+      case MetadataCommand.ChangeInSyncReplicas change -> IsrRules.change(image, change, context);
       case MetadataCommand.LeaveInSync leave -> NodeRules.leaveInSync(image, leave, context);
       case MetadataCommand.ReportOffline report -> OfflineRules.report(image, report, context);
       case MetadataCommand.ReportUsable report -> OfflineRules.reportUsable(image, report, context);

@@ -3,7 +3,7 @@ package io.milena.metadata;
 import io.milena.metadata.command.MetadataCommand.FenceNode;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
-import io.milena.metadata.placement.NodeLives;
+import io.milena.metadata.placement.NodeUptimeTracker;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,9 +17,9 @@ import java.util.Set;
  * member tracks heartbeats, so that a new leader knows how long the previous leader has been
  * unresponsive. This class is not thread-safe.
  *
- * <p>Time advances only through {@link #pass}, and covers only periods in which this node was
- * running. A node that was paused or blocked on its disk therefore does not fence others for the
- * heartbeats that it could not receive.
+ * <p>Time advances only through {@link #advanceClock}, and covers only periods in which this node
+ * was running. A node that was paused or blocked on its disk therefore does not fence others for
+ * the heartbeats that it could not receive.
  */
 public final class NodeLiveness {
 
@@ -34,7 +34,7 @@ public final class NodeLiveness {
    * heartbeats irregularly on a busy machine. Fencing it would force it to start over, and could
    * leave partitions with too few replicas during a rolling restart.
    */
-  private static final long YOUNG_NANOS = 5_000_000_000L;
+  private static final long STARTUP_GRACE_NANOS = 5_000_000_000L;
 
   /**
    * A node with other activity within this window is considered slow rather than failed. A node
@@ -42,16 +42,16 @@ public final class NodeLiveness {
    * That delay plus this window must fit within the heartbeat timeout, or such a node would be
    * fenced later than it would be without this rule.
    */
-  private static final long AT_WORK_NANOS = 500_000_000;
+  private static final long RECENT_ACTIVITY_NANOS = 500_000_000;
 
   /**
    * The factor by which the heartbeat timeout is extended for a recently started or active node.
    * The extension is bounded, because a process may keep replicating while it no longer handles
    * metadata.
    */
-  private static final int PATIENCE = 3;
+  private static final int GRACE_TIMEOUT_FACTOR = 3;
 
-  private static final int NOBODY = -1;
+  private static final int NO_NODE = -1;
   private static final long NEVER = -1;
 
   /**
@@ -59,23 +59,23 @@ public final class NodeLiveness {
    *
    * @param reason a human-readable phrase that completes "node 2 ..."
    */
-  public record Verdict(FenceNode command, String reason) {}
+  public record FenceDecision(FenceNode command, String reason) {}
 
   private final int self;
-  private final long silenceNanos;
+  private final long heartbeatTimeoutNanos;
 
-  private final Map<Integer, Long> heardNanos = new HashMap<>();
-  private final Map<Integer, Long> sawNanos = new HashMap<>();
-  private final Map<Integer, Long> goneByEpoch = new HashMap<>();
+  private final Map<Integer, Long> lastHeartbeatNanos = new HashMap<>();
+  private final Map<Integer, Long> lastActivityNanos = new HashMap<>();
+  private final Map<Integer, Long> exitedEpochs = new HashMap<>();
 
   /** The uptime of the unfenced nodes. */
-  private final NodeLives lives = new NodeLives();
+  private final NodeUptimeTracker uptimes = new NodeUptimeTracker();
 
   /** The time of the last fence command for each node epoch. */
-  private final Map<Long, Long> askedNanos = new HashMap<>();
+  private final Map<Long, Long> fenceRequestedNanos = new HashMap<>();
 
-  private long seesSinceNanos = NEVER;
-  private int lastLeader = NOBODY;
+  private long firstImageNanos = NEVER;
+  private int lastLeader = NO_NODE;
   private long leadsSinceNanos;
   private long nowNanos;
 
@@ -83,15 +83,16 @@ public final class NodeLiveness {
    * Creates a tracker.
    *
    * @param self the ID of this node, which never fences itself
-   * @param silenceNanos the heartbeat timeout, measured on this object's clock; 0 disables it
+   * @param heartbeatTimeoutNanos the heartbeat timeout, measured on this object's clock; 0 disables
+   *     it
    */
-  public NodeLiveness(int self, long silenceNanos) {
+  public NodeLiveness(int self, long heartbeatTimeoutNanos) {
     this.self = self;
-    this.silenceNanos = silenceNanos;
+    this.heartbeatTimeoutNanos = heartbeatTimeoutNanos;
   }
 
   /** Advances the clock by a period in which this node was running. */
-  public void pass(long nanos) {
+  public void advanceClock(long nanos) {
     nowNanos += nanos;
   }
 
@@ -100,30 +101,30 @@ public final class NodeLiveness {
    * the leader. Nodes in the first non-empty image started at an unknown time before this process,
    * and get no grace period.
    */
-  public void see(MetadataImage image) {
-    if (seesSinceNanos == NEVER && !image.nodes().isEmpty()) {
-      seesSinceNanos = nowNanos;
+  public void observe(MetadataImage image) {
+    if (firstImageNanos == NEVER && !image.nodes().isEmpty()) {
+      firstImageNanos = nowNanos;
     }
-    lives.see(image, node -> !node.fenced(), nowNanos);
+    uptimes.observe(image, node -> !node.fenced(), nowNanos);
   }
 
   /** Records that a metadata quorum message arrived from a node. */
-  public void heard(int nodeId) {
-    heardNanos.put(nodeId, nowNanos);
+  public void recordHeartbeat(int nodeId) {
+    lastHeartbeatNanos.put(nodeId, nowNanos);
   }
 
   /** Records activity of a node other than a metadata quorum message. */
-  public void saw(int nodeId) {
-    sawNanos.put(nodeId, nowNanos);
+  public void recordActivity(int nodeId) {
+    lastActivityNanos.put(nodeId, nowNanos);
   }
 
   /**
    * Returns the milliseconds since the last message from each node, on this object's clock. Nodes
    * that have never sent one are omitted.
    */
-  public Map<Integer, Long> silentMs() {
+  public Map<Integer, Long> msSinceHeartbeat() {
     Map<Integer, Long> silentMs = new HashMap<>();
-    heardNanos.forEach((node, heard) -> silentMs.put(node, (nowNanos - heard) / 1_000_000));
+    lastHeartbeatNanos.forEach((node, heard) -> silentMs.put(node, (nowNanos - heard) / 1_000_000));
     return silentMs;
   }
 
@@ -131,8 +132,8 @@ public final class NodeLiveness {
    * Records that the process with the given registration has exited. Later registrations of the
    * node are not affected.
    */
-  public void gone(int nodeId, long nodeEpoch) {
-    goneByEpoch.merge(nodeId, nodeEpoch, Math::max);
+  public void recordExit(int nodeId, long nodeEpoch) {
+    exitedEpochs.merge(nodeId, nodeEpoch, Math::max);
   }
 
   /**
@@ -140,19 +141,20 @@ public final class NodeLiveness {
    * their timeouts restart now. The previous leader's timeout keeps running, because its missed
    * heartbeats caused the election.
    */
-  public void lead(int lastLeader) {
+  public void becomeLeader(int lastLeader) {
     this.lastLeader = lastLeader;
     leadsSinceNanos = nowNanos;
-    heardNanos.replaceAll((node, heard) -> node == lastLeader ? heard : Long.valueOf(nowNanos));
-    askedNanos.clear();
+    lastHeartbeatNanos.replaceAll(
+        (node, heard) -> node == lastLeader ? heard : Long.valueOf(nowNanos));
+    fenceRequestedNanos.clear();
   }
 
   /**
    * Returns the nodes to fence now. A registration is returned again if it is still unfenced after
    * the retry delay.
    */
-  public List<Verdict> verdicts(MetadataImage image) {
-    List<Verdict> verdicts = new ArrayList<>();
+  public List<FenceDecision> fenceDecisions(MetadataImage image) {
+    List<FenceDecision> verdicts = new ArrayList<>();
     Set<Long> live = new HashSet<>();
     for (NodeImage node : image.nodes().values()) {
       if (node.fenced() || node.id() == self) {
@@ -160,54 +162,57 @@ public final class NodeLiveness {
       }
       live.add(node.nodeEpoch());
       String reason = reason(node);
-      if (!reason.isEmpty() && isToBeAsked(node.nodeEpoch())) {
-        verdicts.add(new Verdict(new FenceNode(node.id(), node.nodeEpoch()), reason));
+      if (!reason.isEmpty() && isFenceRequestDue(node.nodeEpoch())) {
+        verdicts.add(new FenceDecision(new FenceNode(node.id(), node.nodeEpoch()), reason));
       }
     }
-    askedNanos.keySet().retainAll(live);
+    fenceRequestedNanos.keySet().retainAll(live);
     return verdicts;
   }
 
   private String reason(NodeImage node) {
-    Long gone = goneByEpoch.get(node.id());
+    Long gone = exitedEpochs.get(node.id());
     if (gone != null && gone == node.nodeEpoch()) {
       if (node.controlledShutdown()) {
         return "has stopped";
       }
       return "has exited: its connections were closed and its port refuses new ones";
     }
-    long silent = nowNanos - heardNanos.computeIfAbsent(node.id(), _ -> nowNanos);
-    return silenceNanos > 0 && silent > silenceNanos && !isGivenTime(node, silent)
+    long silent = nowNanos - lastHeartbeatNanos.computeIfAbsent(node.id(), _ -> nowNanos);
+    return heartbeatTimeoutNanos > 0
+            && silent > heartbeatTimeoutNanos
+            && !isInGracePeriod(node, silent)
         ? "has sent no heartbeat for " + silent / 1_000_000 + " ms"
         : "";
   }
 
-  private boolean isGivenTime(NodeImage node, long silent) {
-    return silent <= PATIENCE * silenceNanos && (isAtWork(node) || isYoung(node));
+  private boolean isInGracePeriod(NodeImage node, long silent) {
+    return silent <= GRACE_TIMEOUT_FACTOR * heartbeatTimeoutNanos
+        && (isRecentlyActive(node) || isRecentlyStarted(node));
   }
 
-  private boolean isAtWork(NodeImage node) {
-    Long saw = sawNanos.get(node.id());
-    return saw != null && nowNanos - saw < AT_WORK_NANOS;
+  private boolean isRecentlyActive(NodeImage node) {
+    Long saw = lastActivityNanos.get(node.id());
+    return saw != null && nowNanos - saw < RECENT_ACTIVITY_NANOS;
   }
 
   /**
    * Returns whether a node is in its startup grace period. The previous leader gets none unless it
    * has restarted since the election, because the cluster has already waited for it.
    */
-  private boolean isYoung(NodeImage node) {
-    long since = lives.since(node, nowNanos - YOUNG_NANOS);
-    return since > seesSinceNanos
-        && nowNanos - since < YOUNG_NANOS
+  private boolean isRecentlyStarted(NodeImage node) {
+    long since = uptimes.since(node, nowNanos - STARTUP_GRACE_NANOS);
+    return since > firstImageNanos
+        && nowNanos - since < STARTUP_GRACE_NANOS
         && (node.id() != lastLeader || since >= leadsSinceNanos);
   }
 
-  private boolean isToBeAsked(long nodeEpoch) {
-    Long asked = askedNanos.get(nodeEpoch);
+  private boolean isFenceRequestDue(long nodeEpoch) {
+    Long asked = fenceRequestedNanos.get(nodeEpoch);
     if (asked != null && nowNanos - asked < REPEAT_NANOS) {
       return false;
     }
-    askedNanos.put(nodeEpoch, nowNanos);
+    fenceRequestedNanos.put(nodeEpoch, nowNanos);
     return true;
   }
 }

@@ -35,9 +35,9 @@ final class NodeRules {
     Draft draft = new Draft(image);
     try {
       checkRegistration(command);
-      checkBelongs(image, command);
+      checkIdentity(image, command);
       checkFeatures(image, command);
-    } catch (Refusal refusal) {
+    } catch (Rejection refusal) {
       return draft.decided(new MetadataReply.NodeRegistered(refusal.error(), refusal.reason(), -1));
     }
     NodeImage known = image.nodes().get(command.nodeId());
@@ -52,8 +52,8 @@ final class NodeRules {
           new MetadataRecord.FeatureChanged(
               ClusterFeatures.TRANSACTION_VERSION, ClusterFeatures.TRANSACTION_VERSION_MAX));
     }
-    ClusterMinimum.settle(draft, context);
-    ClusterReplicationFactor.settle(draft, context);
+    DefaultMinIsr.initialize(draft, context);
+    DefaultReplicationFactor.initialize(draft, context);
     RegisteredSettings.replace(
             image, command.nodeId(), Objects.requireNonNullElse(command.settings(), Map.of()))
         .ifPresent(draft::add);
@@ -61,9 +61,9 @@ final class NodeRules {
       fence(draft, known, context);
     }
     if (known == null || command.recordsMayBeLost()) {
-      loseRecords(draft, command.nodeId(), known);
+      removeFromElrs(draft, command.nodeId(), known);
     }
-    OfflineRules.forget(draft, command.nodeId());
+    OfflineRules.clearOffline(draft, command.nodeId());
     long nodeEpoch = image.next().nodeEpoch();
     draft.add(
         new MetadataRecord.NodeRegistered(
@@ -93,7 +93,7 @@ final class NodeRules {
    * @param before the node's previous registration; null if it starts empty or has been
    *     unregistered
    */
-  private static void loseRecords(Draft draft, int nodeId, @Nullable NodeImage before) {
+  private static void removeFromElrs(Draft draft, int nodeId, @Nullable NodeImage before) {
     List<ReplicaSetImage> sets =
         setsOf(draft.image(), nodeId).stream()
             .filter(set -> set.elr().contains(nodeId) || set.lastKnownElr().contains(nodeId))
@@ -131,9 +131,9 @@ final class NodeRules {
 
   /** Rejects a node that does not support the cluster's current feature levels. */
   private static void checkFeatures(MetadataImage image, MetadataCommand.RegisterNode command) {
-    List<String> unknown = ClusterFeatures.unknownTo(image, features(command));
+    List<String> unknown = ClusterFeatures.unsupportedLevels(image, features(command));
     if (!unknown.isEmpty()) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.UNSUPPORTED_VERSION,
           "The release of node "
               + command.nodeId()
@@ -145,17 +145,17 @@ final class NodeRules {
 
   private static void checkRegistration(MetadataCommand.RegisterNode command) {
     if (command.nodeId() < 0) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_REGISTRATION, "Node id " + command.nodeId() + " is negative");
     }
     if (command.endpoints().isEmpty()) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_REGISTRATION, "Node " + command.nodeId() + " has no listener");
     }
     Set<String> listeners = new HashSet<>();
     for (NodeImage.Endpoint endpoint : command.endpoints()) {
       if (!listeners.add(endpoint.listener())) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REGISTRATION,
             "Node " + command.nodeId() + " specifies listener " + endpoint.listener() + " twice");
       }
@@ -186,9 +186,9 @@ final class NodeRules {
   /**
    * Checks that the node belongs to this cluster and that no other data directory uses its node ID.
    */
-  private static void checkBelongs(MetadataImage image, MetadataCommand.RegisterNode command) {
+  private static void checkIdentity(MetadataImage image, MetadataCommand.RegisterNode command) {
     if (image.clusterId().isPresent() && !image.clusterId().get().equals(command.clusterId())) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INCONSISTENT_CLUSTER_ID,
           "Node "
               + command.nodeId()
@@ -201,7 +201,7 @@ final class NodeRules {
     if (known != null
         && !known.logDirs().equals(command.logDirs())
         && Collections.disjoint(known.logDirs(), command.logDirs())) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.DUPLICATE_BROKER_REGISTRATION,
           "Node id "
               + command.nodeId()
@@ -227,7 +227,7 @@ final class NodeRules {
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
-    } catch (Refusal refusal) {
+    } catch (Rejection refusal) {
       return new Draft(image).decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
     }
   }
@@ -241,7 +241,7 @@ final class NodeRules {
         fence(draft, node, context);
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
-    } catch (Refusal refusal) {
+    } catch (Rejection refusal) {
       return new Draft(image).decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
     }
   }
@@ -265,7 +265,7 @@ final class NodeRules {
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
-    } catch (Refusal refusal) {
+    } catch (Rejection refusal) {
       return new Draft(image).decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
     }
   }
@@ -286,7 +286,7 @@ final class NodeRules {
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
-    } catch (Refusal refusal) {
+    } catch (Rejection refusal) {
       return new Draft(image).decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
     }
   }
@@ -301,7 +301,7 @@ final class NodeRules {
       // Increment the partition epoch even if the node was not in the ISR. The leader no longer
       // waits for it, so an earlier proposal must not add it to the ISR if the same incarnation is
       // unfenced again.
-      change(draft, set, without.equals(set) ? Leadership.withNothingProposed(set) : without);
+      change(draft, set, without.equals(set) ? Leadership.withNextPartitionEpoch(set) : without);
     }
   }
 
@@ -365,7 +365,7 @@ final class NodeRules {
     Draft draft = new Draft(image);
     try {
       NodeImage _ = registered(image, command.nodeId(), command.nodeEpoch());
-    } catch (Refusal refusal) {
+    } catch (Rejection refusal) {
       return draft.decided(new MetadataReply.ProducerIdBlock(refusal.error(), -1, 0));
     }
     long first = image.next().producerId();
@@ -380,15 +380,15 @@ final class NodeRules {
   /**
    * Returns the registration that a command refers to.
    *
-   * @throws Refusal if the node is not registered or has a different epoch
+   * @throws Rejection if the node is not registered or has a different epoch
    */
   static NodeImage registered(MetadataImage image, int nodeId, long nodeEpoch) {
     @Nullable NodeImage node = image.nodes().get(nodeId);
     if (node == null) {
-      throw new Refusal(Errors.BROKER_ID_NOT_REGISTERED, "Node " + nodeId + " is not registered");
+      throw new Rejection(Errors.BROKER_ID_NOT_REGISTERED, "Node " + nodeId + " is not registered");
     }
     if (node.nodeEpoch() != nodeEpoch) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.STALE_BROKER_EPOCH,
           "Node "
               + nodeId

@@ -38,9 +38,9 @@ final class OfflineRules {
         image,
         command.nodeId(),
         command.nodeEpoch(),
-        concerned(image, command.nodeId(), command.partitions(), false),
+        affectedPartitions(image, command.nodeId(), command.partitions(), false),
         context,
-        command.recordsLost() ? Leadership::withDamaged : Leadership::withOffline);
+        command.recordsLost() ? Leadership::withCorruptReplica : Leadership::withOffline);
   }
 
   static Decision<MetadataReply.Done> reportUsable(
@@ -49,7 +49,7 @@ final class OfflineRules {
         image,
         command.nodeId(),
         command.nodeEpoch(),
-        concerned(image, command.nodeId(), command.partitions(), true),
+        affectedPartitions(image, command.nodeId(), command.partitions(), true),
         context,
         Leadership::withUsableAgain);
   }
@@ -70,7 +70,7 @@ final class OfflineRules {
     Draft draft = new Draft(image);
     try {
       NodeImage _ = NodeRules.registered(image, nodeId, nodeEpoch);
-    } catch (Refusal refusal) {
+    } catch (Rejection refusal) {
       return draft.decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
     }
     List<Integer> concerned = new ArrayList<>();
@@ -102,7 +102,7 @@ final class OfflineRules {
    * @param offline true to select the partitions that are currently offline on the node, false to
    *     select the others
    */
-  private static Map<Integer, Map<Uuid, List<Integer>>> concerned(
+  private static Map<Integer, Map<Uuid, List<Integer>>> affectedPartitions(
       MetadataImage image, int nodeId, List<TopicPartitions> partitions, boolean offline) {
     Map<Integer, Map<Uuid, List<Integer>>> bySet = new TreeMap<>();
     for (TopicPartitions reported : partitions) {
@@ -133,7 +133,7 @@ final class OfflineRules {
   /**
    * Clears the offline marks of a restarted node, which must detect and report unusable logs again.
    */
-  static void forget(Draft draft, int nodeId) {
+  static void clearOffline(Draft draft, int nodeId) {
     draft.image().replicaSets().values().stream()
         .filter(set -> set.offline().contains(nodeId))
         .sorted(Comparator.comparingInt(ReplicaSetImage::id))

@@ -28,7 +28,7 @@ import org.pcollections.HashTreePMap;
 final class QuotaRules {
 
   /** The maximum of each client quota. Quotas whose maximum fits in a long must be integers. */
-  private static final Map<String, Double> OF_CLIENTS =
+  private static final Map<String, Double> CLIENT_QUOTA_LIMITS =
       Map.of(
           "producer_byte_rate",
           (double) Long.MAX_VALUE,
@@ -39,7 +39,7 @@ final class QuotaRules {
           "controller_mutation_rate",
           Double.MAX_VALUE);
 
-  private static final Map<String, Double> OF_ADDRESSES =
+  private static final Map<String, Double> IP_QUOTA_LIMITS =
       Map.of("connection_creation_rate", (double) Integer.MAX_VALUE);
 
   private QuotaRules() {}
@@ -53,12 +53,12 @@ final class QuotaRules {
       String name = changes.entity().names().toString();
       try {
         if (!seen.add(changes.entity())) {
-          throw refusal("Ignoring duplicate entity " + name);
+          throw rejection("Ignoring duplicate entity " + name);
         }
         check(changes);
         changes.changes().forEach(change -> apply(draft, changes.entity(), change));
         results.add(new ItemResult<>(name, Errors.NONE, ""));
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         results.add(new ItemResult<>(name, refusal.error(), refusal.reason()));
       }
     }
@@ -87,7 +87,7 @@ final class QuotaRules {
     Set<String> seen = new HashSet<>();
     for (QuotaChange change : changes.changes()) {
       if (!seen.add(change.quota())) {
-        throw refusal("Duplicate quota key " + change.quota());
+        throw rejection("Duplicate quota key " + change.quota());
       }
       if (change.value().isPresent()) {
         checkValue(largest, change.quota(), change.value().getAsDouble());
@@ -99,52 +99,52 @@ final class QuotaRules {
   private static Map<String, Double> quotasOf(QuotaEntity entity) {
     Map<String, Optional<String>> names = entity.names();
     if (names.isEmpty()) {
-      throw refusal("Invalid empty client quota entity");
+      throw rejection("Invalid empty client quota entity");
     }
     names.forEach((type, name) -> {
       if (!type.equals(USER) && !type.equals(CLIENT_ID) && !type.equals(IP)) {
-        throw refusal("Unhandled client quota entity type: " + type);
+        throw rejection("Unhandled client quota entity type: " + type);
       }
       if (name.isPresent() && name.get().isEmpty()) {
-        throw refusal("Empty " + type + " not supported");
+        throw rejection("Empty " + type + " not supported");
       }
     });
     if (!names.containsKey(IP)) {
-      return OF_CLIENTS;
+      return CLIENT_QUOTA_LIMITS;
     }
     if (names.size() > 1) {
-      throw refusal(
+      throw rejection(
           "Invalid quota entity combination, IP entity should not be combined with User or"
               + " ClientId");
     }
     Optional<String> address = names.getOrDefault(IP, Optional.empty());
     if (address.isPresent() && !IpAddresses.isValid(address.get())) {
-      throw refusal(
+      throw rejection(
           address.get() + " is not a valid IP address: quotas cannot be set for host names");
     }
-    return OF_ADDRESSES;
+    return IP_QUOTA_LIMITS;
   }
 
   private static void checkValue(Map<String, Double> largest, String quota, double value) {
     Double most = largest.get(quota);
     if (most == null) {
-      throw refusal("Invalid configuration key " + quota);
+      throw rejection("Invalid configuration key " + quota);
     }
     if (!Double.isFinite(value)) {
-      throw refusal("Quota " + quota + " must be a finite number");
+      throw rejection("Quota " + quota + " must be a finite number");
     }
     if (value <= 0) {
-      throw refusal("Quota " + quota + " must be greater than 0");
+      throw rejection("Quota " + quota + " must be greater than 0");
     }
     if (value > most) {
-      throw refusal("Proposed value for " + quota + " is too large.");
+      throw rejection("Proposed value for " + quota + " is too large.");
     }
     if (most <= Long.MAX_VALUE && value != Math.rint(value)) {
-      throw refusal(quota + " cannot be a fractional value.");
+      throw rejection(quota + " cannot be a fractional value.");
     }
   }
 
-  private static Refusal refusal(String reason) {
-    return new Refusal(Errors.INVALID_REQUEST, reason);
+  private static Rejection rejection(String reason) {
+    return new Rejection(Errors.INVALID_REQUEST, reason);
   }
 }

@@ -8,7 +8,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.metadata.placement.ReplicaRoom;
+import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -43,12 +43,12 @@ final class ReassignmentRules {
     Set<TopicPartition> seen = new HashSet<>();
     Map<Move, Map<Uuid, List<Integer>>> moves = new LinkedHashMap<>();
     List<ItemResult<TopicPartition>> results = new ArrayList<>();
-    ReplicaRoom room = new ReplicaRoom(image);
+    ReplicaCapacity room = new ReplicaCapacity(image);
     for (Reassignment reassignment : command.partitions()) {
       TopicPartition partition = reassignment.partition();
       try {
         if (!seen.add(partition)) {
-          throw new Refusal(Errors.INVALID_REQUEST, partition + " is specified more than once.");
+          throw new Rejection(Errors.INVALID_REQUEST, partition + " is specified more than once.");
         }
         PartitionImage found = DetachedSets.existing(image, partition);
         ReplicaSetImage set = image.replicaSetOf(found);
@@ -58,7 +58,7 @@ final class ReassignmentRules {
           if (!topic.internal()) {
             List<Integer> added =
                 target.stream().filter(node -> !set.replicas().contains(node)).toList();
-            Assignments.requireRoom(room, List.of(added));
+            Assignments.requireCapacity(room, List.of(added));
           }
           moves
               .computeIfAbsent(new Move(set.id(), target), _ -> new TreeMap<>())
@@ -66,7 +66,7 @@ final class ReassignmentRules {
               .add(found.partition());
         }
         results.add(new ItemResult<>(partition, Errors.NONE, ""));
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         results.add(new ItemResult<>(partition, refusal.error(), refusal.reason()));
       }
     }
@@ -85,7 +85,7 @@ final class ReassignmentRules {
     List<Integer> original = original(set);
     if (reassignment.target().isEmpty()) {
       if (!set.isReassigning()) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.NO_REASSIGNMENT_IN_PROGRESS, Errors.NO_REASSIGNMENT_IN_PROGRESS.message());
       }
       checkEligible(set, original, reassignment.partition());
@@ -97,7 +97,7 @@ final class ReassignmentRules {
         image, target.stream().filter(node -> !set.replicas().contains(node)).toList());
     int size = set.isReassigning() ? set.targetReplicas().size() : original.size();
     if (!command.mayChangeReplicationFactor() && target.size() != size) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_REPLICATION_FACTOR,
           "The replication factor is changed from " + size + " to " + target.size());
     }
@@ -115,7 +115,7 @@ final class ReassignmentRules {
   private static void checkEligible(
       ReplicaSetImage set, List<Integer> kept, TopicPartition partition) {
     if (kept.stream().noneMatch(node -> set.isr().contains(node) || set.elr().contains(node))) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_REPLICA_ASSIGNMENT,
           "Unable to revert partition assignment for "
               + partition

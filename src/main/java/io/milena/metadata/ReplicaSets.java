@@ -1,7 +1,7 @@
 package io.milena.metadata;
 
 import io.milena.metadata.config.EffectiveConfigs;
-import io.milena.metadata.config.MinimumBySet;
+import io.milena.metadata.config.MinIsrBySet;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -76,8 +76,8 @@ public final class ReplicaSets {
    */
   static Map<Integer, Integer> minIsrBySet(MetadataImage image, Map<String, String> nodeConfig) {
     // Before KIP-966 only the last in-sync replica remains eligible.
-    return ClusterFeatures.keepsEligibleReplicas(image)
-        ? MinimumBySet.of(image, nodeConfig, Math::min)
+    return ClusterFeatures.isElrEnabled(image)
+        ? MinIsrBySet.of(image, nodeConfig, Math::min)
         : Map.of();
   }
 

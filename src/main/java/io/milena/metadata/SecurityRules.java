@@ -51,7 +51,7 @@ final class SecurityRules {
           add(draft, new SecurityRecord.AclAdded(acl));
         }
         results.add(new ItemResult<>(acl.name(), Errors.NONE, ""));
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         results.add(new ItemResult<>(acl.name(), refusal.error(), refusal.reason()));
       }
     }
@@ -102,7 +102,7 @@ final class SecurityRules {
 
   private static void require(boolean isValid, String otherwise) {
     if (!isValid) {
-      throw new Refusal(Errors.INVALID_REQUEST, otherwise);
+      throw new Rejection(Errors.INVALID_REQUEST, otherwise);
     }
   }
 
@@ -150,7 +150,7 @@ final class SecurityRules {
         checkUser(image, changes);
         changes.forEach(change -> apply(draft, change));
         results.add(new ItemResult<>(user, Errors.NONE, ""));
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         results.add(new ItemResult<>(user, refusal.error(), refusal.reason()));
       }
     });
@@ -173,20 +173,20 @@ final class SecurityRules {
     Set<ScramMechanism> mechanisms = new HashSet<>();
     for (ScramChange change : changes) {
       if (!mechanisms.add(change.mechanism())) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.DUPLICATE_RESOURCE,
             "A user credential cannot be altered twice in the same request");
       }
       if (change.user().isEmpty()) {
-        throw new Refusal(Errors.UNACCEPTABLE_CREDENTIAL, "Username must not be empty");
+        throw new Rejection(Errors.UNACCEPTABLE_CREDENTIAL, "Username must not be empty");
       }
       if (change.mechanism() == ScramMechanism.UNKNOWN) {
-        throw new Refusal(Errors.UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism");
+        throw new Rejection(Errors.UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism");
       }
       if (change.credential().isPresent()) {
         checkIterations(change.credential().get());
       } else if (image.security().scramCredential(change.user(), change.mechanism()) == null) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.RESOURCE_NOT_FOUND, "Attempt to delete a user credential that does not exist");
       }
     }
@@ -194,10 +194,10 @@ final class SecurityRules {
 
   private static void checkIterations(ScramCredentialImage credential) {
     if (credential.iterations() < ITERATIONS_MIN) {
-      throw new Refusal(Errors.UNACCEPTABLE_CREDENTIAL, "Too few iterations");
+      throw new Rejection(Errors.UNACCEPTABLE_CREDENTIAL, "Too few iterations");
     }
     if (credential.iterations() > ITERATIONS_MAX) {
-      throw new Refusal(Errors.UNACCEPTABLE_CREDENTIAL, "Too many iterations");
+      throw new Rejection(Errors.UNACCEPTABLE_CREDENTIAL, "Too many iterations");
     }
   }
 
@@ -207,7 +207,7 @@ final class SecurityRules {
     image.security().delegationTokens().values().stream()
         .filter(token -> token.expiresMs() < command.token().issuedMs())
         .forEach(token -> add(draft, new SecurityRecord.DelegationTokenRemoved(token.id())));
-    if (isTooMuch(draft.image(), command.token())) {
+    if (exceedsTokenLimits(draft.image(), command.token())) {
       return draft.decided(
           new MetadataReply.Done(
               Errors.POLICY_VIOLATION,
@@ -222,7 +222,7 @@ final class SecurityRules {
    * Returns whether a new token exceeds the limits. They exist because creating a token requires no
    * permission, and every node holds all tokens on its heap.
    */
-  private static boolean isTooMuch(MetadataImage image, DelegationToken token) {
+  private static boolean exceedsTokenLimits(MetadataImage image, DelegationToken token) {
     return token.owner().toString().length() + token.renewers().toString().length()
             > TOKEN_NAMES_MAX
         || image.security().delegationTokens().values().stream()

@@ -15,7 +15,7 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.LoadBalance;
 import io.milena.metadata.placement.Placement;
-import io.milena.metadata.placement.ReplicaRoom;
+import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -54,7 +54,7 @@ final class TopicRules {
         }
         MetadataReply.TopicCreated created = creation.create(topic);
         results.add(command.validateOnly() ? withoutId(created) : created);
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         results.add(
             new MetadataReply.TopicCreated(
                 topic.name(), refusal.error(), refusal.reason(), Optional.empty(), -1, -1));
@@ -77,7 +77,7 @@ final class TopicRules {
         }
         creation.addPartitions(more);
         results.add(new MetadataReply.ItemResult<>(more.topic(), Errors.NONE, ""));
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         results.add(
             new MetadataReply.ItemResult<>(more.topic(), refusal.error(), refusal.reason()));
       }
@@ -99,16 +99,16 @@ final class TopicRules {
     for (TopicReference reference : command.topics()) {
       try {
         if (!enabled) {
-          throw new Refusal(Errors.TOPIC_DELETION_DISABLED, "delete.topic.enable is false.");
+          throw new Rejection(Errors.TOPIC_DELETION_DISABLED, "delete.topic.enable is false.");
         }
         if (twice.contains(reference)) {
-          throw new Refusal(
+          throw new Rejection(
               Errors.INVALID_REQUEST,
               reference.id().isPresent() ? "Duplicate topic id." : "Duplicate topic name.");
         }
         TopicImage topic = find(image, reference);
         if (draft.image().topic(topic.id()) == null) {
-          throw new Refusal(
+          throw new Rejection(
               Errors.INVALID_REQUEST,
               "The topic "
                   + topic.name()
@@ -120,7 +120,7 @@ final class TopicRules {
         results.add(
             new MetadataReply.TopicDeleted(
                 Optional.of(topic.name()), Optional.of(topic.id()), Errors.NONE, ""));
-      } catch (Refusal refusal) {
+      } catch (Rejection refusal) {
         results.add(
             new MetadataReply.TopicDeleted(
                 reference.name(), reference.id(), refusal.error(), refusal.reason()));
@@ -134,7 +134,7 @@ final class TopicRules {
 
   private static TopicImage find(MetadataImage image, TopicReference reference) {
     if (reference.name().isPresent() == reference.id().isPresent()) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.INVALID_REQUEST,
           reference.name().isPresent()
               ? "You may not specify both topic name and topic id."
@@ -144,7 +144,7 @@ final class TopicRules {
       Uuid id = reference.id().get();
       TopicImage topic = image.topic(id);
       if (topic == null) {
-        throw new Refusal(Errors.UNKNOWN_TOPIC_ID, "No topic has the id " + id + ".");
+        throw new Rejection(Errors.UNKNOWN_TOPIC_ID, "No topic has the id " + id + ".");
       }
       return topic;
     }
@@ -154,14 +154,14 @@ final class TopicRules {
   private static TopicImage existing(MetadataImage image, String name) {
     TopicImage topic = image.topic(name);
     if (topic == null) {
-      throw new Refusal(
+      throw new Rejection(
           Errors.UNKNOWN_TOPIC_OR_PARTITION, "The topic '" + name + "' does not exist.");
     }
     return topic;
   }
 
-  private static Refusal duplicateName() {
-    return new Refusal(Errors.INVALID_REQUEST, "Duplicate topic name.");
+  private static Rejection duplicateName() {
+    return new Rejection(Errors.INVALID_REQUEST, "Duplicate topic name.");
   }
 
   private static <T, K> Set<K> repeated(List<T> items, Function<T, K> key) {
@@ -194,9 +194,9 @@ final class TopicRules {
     private final Draft draft;
     private final DecisionContext context;
     private final Placement placement;
-    private final ReplicaRoom room;
+    private final ReplicaCapacity capacity;
     private final Map<String, String> nodeConfig;
-    private final SimilarNames similarNames = new SimilarNames();
+    private final TopicNameCollisions similarNames = new TopicNameCollisions();
     private final Set<Integer> grown = new HashSet<>();
     private int newPartitions;
 
@@ -204,7 +204,7 @@ final class TopicRules {
       this.draft = draft;
       this.context = context;
       this.placement = new Placement(CordonedDirs.uncordonedNodes(draft.image()));
-      this.room = new ReplicaRoom(draft.image());
+      this.capacity = new ReplicaCapacity(draft.image());
       this.nodeConfig = EffectiveConfigs.effectiveNodeConfig(draft.image(), context.nodeConfig());
     }
 
@@ -213,12 +213,12 @@ final class TopicRules {
       try {
         ConfigDefinitions.validateTopic(topic.configs());
       } catch (ConfigException e) {
-        throw new Refusal(Errors.INVALID_CONFIG, String.valueOf(e.getMessage()));
+        throw new Rejection(Errors.INVALID_CONFIG, String.valueOf(e.getMessage()));
       }
-      List<List<Integer>> lists = topic.assignments().isEmpty() ? automatic(topic) : byHand(topic);
+      List<List<Integer>> lists = topic.assignments().isEmpty() ? automatic(topic) : manual(topic);
       admit(lists.size());
       if (!topic.internal()) { // Internal topics are few and essential.
-        Assignments.requireRoom(room, lists);
+        Assignments.requireCapacity(capacity, lists);
       }
       List<Integer> sets = setsOf(lists);
       Uuid id = newId();
@@ -240,11 +240,11 @@ final class TopicRules {
       TopicImage topic = existing(draft.image(), more.topic());
       int count = topic.partitions().size();
       if (more.totalCount() == count) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_PARTITIONS, "Topic already has " + count + " partition(s).");
       }
       if (more.totalCount() < count) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_PARTITIONS,
             "The topic "
                 + more.topic()
@@ -265,7 +265,7 @@ final class TopicRules {
       } else {
         lists = more.assignments();
         if (lists.size() != added) {
-          throw new Refusal(
+          throw new Rejection(
               Errors.INVALID_REPLICA_ASSIGNMENT,
               "Attempted to add "
                   + added
@@ -276,7 +276,7 @@ final class TopicRules {
         admit(added);
         Assignments.check(draft.image(), lists, count, replicationFactor);
       }
-      Assignments.requireRoom(room, lists);
+      Assignments.requireCapacity(capacity, lists);
       draft.add(new MetadataRecord.PartitionsAdded(topic.id(), setsOf(lists)));
     }
 
@@ -284,32 +284,32 @@ final class TopicRules {
       try {
         Topic.validate(name);
       } catch (InvalidTopicException e) {
-        throw new Refusal(Errors.INVALID_TOPIC_EXCEPTION, String.valueOf(e.getMessage()));
+        throw new Rejection(Errors.INVALID_TOPIC_EXCEPTION, String.valueOf(e.getMessage()));
       }
       if (name.equals(Topic.CLUSTER_METADATA_TOPIC_NAME)) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_TOPIC_EXCEPTION,
             "The name " + name + " is reserved for the metadata log.");
       }
       if (draft.image().topic(name) != null) {
-        throw new Refusal(Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists.");
+        throw new Rejection(Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists.");
       }
       String other = similarNames.find(name, draft.image().topicsByName());
       if (other != null) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_TOPIC_EXCEPTION,
             "Topic '" + name + "' collides with existing topic: " + other);
       }
     }
 
-    private List<List<Integer>> byHand(NewTopic topic) {
+    private List<List<Integer>> manual(NewTopic topic) {
       if (topic.partitionCount() != -1) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REQUEST,
             "A manual partition assignment was specified, but numPartitions was not set to -1.");
       }
       if (topic.replicationFactor() != -1) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REQUEST,
             "A manual partition assignment was specified, but replication factor was not set to"
                 + " -1.");
@@ -319,14 +319,14 @@ final class TopicRules {
 
     private List<List<Integer>> automatic(NewTopic topic) {
       if (topic.replicationFactor() == 0 || topic.replicationFactor() < -1) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REPLICATION_FACTOR,
             "Replication factor must be larger than 0, or -1 to use the default value, but it is "
                 + topic.replicationFactor()
                 + ".");
       }
       if (topic.partitionCount() == 0 || topic.partitionCount() < -1) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_PARTITIONS,
             "Number of partitions must be larger than 0, or -1 to use the default value, but it is "
                 + topic.partitionCount()
@@ -355,7 +355,7 @@ final class TopicRules {
       Placement tried = placement;
       while (true) {
         List<List<Integer>> lists = place(tried, start, partitions, replicationFactor);
-        OptionalInt full = room.findFull(lists);
+        OptionalInt full = capacity.findFull(lists);
         Placement others = full.isEmpty() ? tried : tried.without(full.getAsInt());
         if (others == tried || others.liveCount() == 0 || others.nodeCount() < replicationFactor) {
           return lists;
@@ -367,7 +367,7 @@ final class TopicRules {
     private static List<List<Integer>> place(
         Placement placement, int start, int partitions, int replicationFactor) {
       if (replicationFactor > placement.nodeCount()) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REPLICATION_FACTOR,
             "Unable to replicate the partition "
                 + replicationFactor
@@ -379,7 +379,7 @@ final class TopicRules {
                 + " cordoned.");
       }
       if (placement.liveCount() == 0) {
-        throw new Refusal(
+        throw new Rejection(
             Errors.INVALID_REPLICATION_FACTOR,
             "Unable to replicate the partition "
                 + replicationFactor
@@ -408,8 +408,8 @@ final class TopicRules {
       newPartitions += partitions;
     }
 
-    private static Refusal tooMany() {
-      return new Refusal(
+    private static Rejection tooMany() {
+      return new Rejection(
           Errors.POLICY_VIOLATION,
           "Excessively large number of partitions per request: at most "
               + NEW_PARTITIONS_MAX

@@ -32,7 +32,7 @@ public record Backlog(long records, long oldestMs) {
    *
    * @param committed the offset that the group reads next
    */
-  public record Place(TopicPartition partition, long committed) {}
+  public record Position(TopicPartition partition, long committed) {}
 
   /** Returns the seconds since the oldest batch was written, or null if that is unknown. */
   public @Nullable Double ageSeconds(long nowMs) {

@@ -4,7 +4,7 @@ import io.milena.group.CommittedOffset;
 import io.milena.group.GroupState;
 import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;
-import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.Finding.About;
 import io.milena.monitor.Finding.Severity;
 import java.util.ArrayList;
@@ -22,11 +22,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Explains why a consumer group is rebalancing or stalled.
  *
- * @param standstills tracks how long each group has been at its committed offsets
+ * @param stalledGroups tracks how long each group has been at its committed offsets
  * @param backlogs looks up the backlog at each position, and omits those that are unknown
  */
 public record GroupDiagnosis(
-    Survey survey, Standstills standstills, Function<List<Place>, Map<Place, Backlog>> backlogs) {
+    ClusterSnapshot snapshot,
+    StalledGroupTracker stalledGroups,
+    Function<List<Position>, Map<Position, Backlog>> backlogs) {
 
   /**
    * The duration after which a rebalance is slow. Members learn of a rebalance from their next
@@ -38,25 +40,25 @@ public record GroupDiagnosis(
    * The time without progress after which a group is stalled. This is twice the commit interval of
    * Kafka Streams, which has the longest among common clients.
    */
-  static final long STANDS_STILL_MS = 60_000;
+  static final long STALLED_MS = 60_000;
 
   /** A group rebalances too often if its entire rebalance history falls within this period. */
-  static final long RESTLESS_MS = 300_000;
+  static final long FREQUENT_REBALANCE_WINDOW_MS = 300_000;
 
   /** Returns the most urgent problem of a group in some topics, if it has one. */
   public Optional<Finding> of(GroupStatus whole, Predicate<String> topics) {
     GroupStatus group = whole.within(topics);
     return slowRebalance(group)
-        .or(() -> restless(group))
-        .or(() -> standsStill(group))
-        .or(() -> overtaken(group))
-        .or(() -> deserted(group, topics))
+        .or(() -> frequentRebalances(group))
+        .or(() -> stalled(group))
+        .or(() -> missedRecords(group))
+        .or(() -> noMembers(group, topics))
         .or(() -> uncommitted(group, topics));
   }
 
   private Optional<Finding> slowRebalance(GroupStatus group) {
     List<MemberStatus> awaited = group.members().stream().filter(MemberStatus::isAwaited).toList();
-    if (awaited.isEmpty() || survey.atMs() - group.sinceMs() < SLOW_REBALANCE_MS) {
+    if (awaited.isEmpty() || snapshot.atMs() - group.sinceMs() < SLOW_REBALANCE_MS) {
       return Optional.empty();
     }
     return finding(
@@ -76,11 +78,11 @@ public record GroupDiagnosis(
         group.sinceMs());
   }
 
-  private Optional<Finding> restless(GroupStatus group) {
+  private Optional<Finding> frequentRebalances(GroupStatus group) {
     List<GroupStatus.Cause> causes = group.rebalances();
     if (group.members().isEmpty()
-        || causes.size() < GroupStatus.REBALANCES_KEPT
-        || survey.atMs() - causes.getLast().atMs() > RESTLESS_MS) {
+        || causes.size() < GroupStatus.REBALANCE_HISTORY_SIZE
+        || snapshot.atMs() - causes.getLast().atMs() > FREQUENT_REBALANCE_WINDOW_MS) {
       return Optional.empty();
     }
     return finding(
@@ -93,21 +95,21 @@ public record GroupDiagnosis(
         causes.getLast().atMs());
   }
 
-  private Optional<Finding> standsStill(GroupStatus group) {
-    long longAgoMs = survey.atMs() - STANDS_STILL_MS;
-    Map<Place, Long> since = standstills.of(group.groupId());
+  private Optional<Finding> stalled(GroupStatus group) {
+    long longAgoMs = snapshot.atMs() - STALLED_MS;
+    Map<Position, Long> since = stalledGroups.of(group.groupId());
     if (since.isEmpty() || group.sinceMs() > longAgoMs) {
       return Optional.empty();
     }
     Map<TopicPartition, MemberStatus> readers = group.readers();
-    List<Place> suspects =
-        places(group)
+    List<Position> suspects =
+        positions(group)
             .filter(place ->
                 readers.containsKey(place.partition())
                     && since.getOrDefault(place, Long.MAX_VALUE) <= longAgoMs)
             .toList();
     // An old offset does not indicate a stall if the next record is recent.
-    List<Map.Entry<Place, Backlog>> stuck =
+    List<Map.Entry<Position, Backlog>> stuck =
         backlogs.apply(suspects).entrySet().stream()
             .filter(each ->
                 each.getValue().oldestMs() != Backlog.NONE
@@ -117,7 +119,7 @@ public record GroupDiagnosis(
     if (stuck.isEmpty()) {
       return Optional.empty();
     }
-    Place place = stuck.getFirst().getKey();
+    Position place = stuck.getFirst().getKey();
     NodeReport.Partition led = Objects.requireNonNull(led(place));
     long sinceMs = Math.max(since.getOrDefault(place, 0L), stuck.getFirst().getValue().oldestMs());
     String title = "is stalled in " + place.partition() + andMore(stuck.size());
@@ -144,8 +146,8 @@ public record GroupDiagnosis(
         sinceMs);
   }
 
-  private Optional<Finding> overtaken(GroupStatus group) {
-    for (Place place : places(group).toList()) {
+  private Optional<Finding> missedRecords(GroupStatus group) {
+    for (Position place : positions(group).toList()) {
       NodeReport.Partition led = led(place);
       if (led != null && place.committed() < led.logStartOffset()) {
         return finding(
@@ -166,21 +168,20 @@ public record GroupDiagnosis(
    * Reports a group that has lag but no members. A group that never has members, such as Flink's,
    * counts as active while it commits offsets.
    */
-  private Optional<Finding> deserted(GroupStatus group, Predicate<String> topics) {
+  private Optional<Finding> noMembers(GroupStatus group, Predicate<String> topics) {
     long lastCommitMs = lastCommitMs(group);
-    boolean mayGoOn =
-        lastCommitMs > group.sinceMs() && survey.atMs() - lastCommitMs < STANDS_STILL_MS;
+    boolean mayGoOn = lastCommitMs > group.sinceMs() && snapshot.atMs() - lastCommitMs < STALLED_MS;
     if (!group.members().isEmpty() || mayGoOn) {
       return Optional.empty();
     }
-    List<Place> nearEnd =
-        places(group)
+    List<Position> nearEnd =
+        positions(group)
             .filter(place -> {
               NodeReport.Partition led = led(place);
               return led != null && Backlog.mayBeOnlyMarkers(led.lag(place.committed()));
             })
             .toList();
-    long lag = survey.lag(group, topics, backlogs.apply(nearEnd)).known();
+    long lag = snapshot.lag(group, topics, backlogs.apply(nearEnd)).known();
     if (lag == 0) {
       return Optional.empty();
     }
@@ -200,9 +201,9 @@ public record GroupDiagnosis(
   /** Reports partitions that hold records but have no committed offset. */
   private Optional<Finding> uncommitted(GroupStatus group, Predicate<String> topics) {
     List<NodeReport.Partition> unknown =
-        GroupLag.partitions(group, survey.image()).stream()
+        GroupLag.partitions(group, snapshot.image()).stream()
             .filter(each -> topics.test(each.topic()) && group.committed(each) == null)
-            .flatMap(each -> Stream.ofNullable(survey.partition(each.topic(), each.partition())))
+            .flatMap(each -> Stream.ofNullable(snapshot.partition(each.topic(), each.partition())))
             .filter(led -> led.lag(0) > 0)
             .sorted(
                 Comparator.comparing(NodeReport.Partition::topic)
@@ -215,7 +216,7 @@ public record GroupDiagnosis(
     boolean isOverdue =
         group.state() == GroupState.STABLE
             && !group.offsets().isEmpty()
-            && survey.atMs() - group.sinceMs() >= STANDS_STILL_MS;
+            && snapshot.atMs() - group.sinceMs() >= STALLED_MS;
     NodeReport.Partition first = unknown.getFirst();
     return finding(
         isOverdue ? Severity.WARNING : Severity.NOTE,
@@ -231,18 +232,19 @@ public record GroupDiagnosis(
   }
 
   /** Returns the group's position in each partition for which it has a committed offset. */
-  public static Stream<Place> places(GroupStatus group) {
-    List<Place> places = new ArrayList<>();
+  public static Stream<Position> positions(GroupStatus group) {
+    List<Position> places = new ArrayList<>();
     group
         .offsets()
         .forEach((topic, offsets) ->
             offsets.forEach((partition, committed) ->
-                places.add(new Place(new TopicPartition(topic, partition), committed.offset()))));
+                places.add(
+                    new Position(new TopicPartition(topic, partition), committed.offset()))));
     return places.stream();
   }
 
-  private NodeReport.@Nullable Partition led(Place place) {
-    return survey.partition(place.partition().topic(), place.partition().partition());
+  private NodeReport.@Nullable Partition led(Position place) {
+    return snapshot.partition(place.partition().topic(), place.partition().partition());
   }
 
   private static long lastCommitMs(GroupStatus group) {

@@ -65,7 +65,7 @@ public record GroupLag(long known, int unknownPartitions) {
     return partitions(
         group.protocolType(),
         group.readers().keySet(),
-        GroupDiagnosis.places(group).map(Backlog.Place::partition).toList(),
+        GroupDiagnosis.positions(group).map(Backlog.Position::partition).toList(),
         topic -> partitionCount(image, topic));
   }
 

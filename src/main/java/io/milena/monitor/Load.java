@@ -43,7 +43,7 @@ public record Load(double cores, double recordsIn, double bytesIn, double bytesO
       for (int i = 1; i < history.size(); i++) {
         Sample before = history.get(i - 1);
         Sample after = history.get(i);
-        long fromMs = Math.max(before.atMs(), endMs - Sample.KEPT * Sample.STEP_MS);
+        long fromMs = Math.max(before.atMs(), endMs - Sample.RETAINED * Sample.STEP_MS);
         for (long atMs = (fromMs / Sample.STEP_MS + 1) * Sample.STEP_MS;
             atMs <= Math.min(after.atMs(), endMs);
             atMs += Sample.STEP_MS) {

@@ -16,7 +16,7 @@ public final class NodeDiagnosis {
   private NodeDiagnosis() {}
 
   /** Returns the findings for all registered nodes. */
-  public static List<Finding> of(Survey survey, ChangeTimes times) {
+  public static List<Finding> of(ClusterSnapshot survey, ChangeTimes times) {
     List<Finding> found = new ArrayList<>();
     for (NodeImage node : survey.image().nodes().values()) {
       int id = node.id();
@@ -49,7 +49,7 @@ public final class NodeDiagnosis {
   }
 
   /** Returns the finding for the local node when it has lost contact with the metadata quorum. */
-  public static Finding cutOff(int node) {
+  public static Finding quorumLost(int node) {
     return finding(
         Severity.CRITICAL,
         node,

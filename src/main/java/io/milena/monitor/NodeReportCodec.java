@@ -132,7 +132,7 @@ public final class NodeReportCodec {
    */
   public static NodeReport decode(byte[] bytes) {
     BytesReader in = new BytesReader(bytes, "node report");
-    return in.whole(() ->
+    return in.readFully(() ->
         new NodeReport(
             new Machine(in.number(), in.int32(), in.number(), in.number(), in.number(), in.bool()),
             sample(in),
@@ -158,7 +158,7 @@ public final class NodeReportCodec {
       return new Traffic.User(
           in.string(), in.bool(), in.string(), in.string(), InetAddress.getByAddress(in.bytes()));
     } catch (UnknownHostException _) {
-      throw in.damaged("has an IP address that is neither 4 nor 16 bytes long");
+      throw in.corrupt("has an IP address that is neither 4 nor 16 bytes long");
     }
   }
 

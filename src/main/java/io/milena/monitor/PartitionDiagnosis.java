@@ -1,9 +1,9 @@
 package io.milena.monitor;
 
-import io.milena.cluster.trouble.Hindrance;
 import io.milena.cluster.trouble.NodeState;
+import io.milena.cluster.trouble.PartitionHealthIssue;
 import io.milena.cluster.trouble.PartitionState;
-import io.milena.cluster.trouble.Trouble;
+import io.milena.cluster.trouble.ReplicaStallReason;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
@@ -30,24 +30,25 @@ import org.jspecify.annotations.Nullable;
  * Explains why partitions are stalled or at risk.
  *
  * @param staticConfig the local node's static configuration, which provides the topic defaults
- * @param hindrances the stall reasons that the nodes have reported for their replicas
+ * @param stallReasons the stall reasons that the nodes have reported for their replicas
  */
 public record PartitionDiagnosis(
-    MetadataImage image, Map<String, String> staticConfig, List<Hindrance> hindrances) {
+    MetadataImage image, Map<String, String> staticConfig, List<ReplicaStallReason> stallReasons) {
 
   /** Returns the problems of the given topics, most severe first. */
-  public List<Trouble> troubles(Collection<TopicImage> topics) {
-    if (hindrances.isEmpty()
-        && image.replicaSets().values().stream().allMatch(PartitionDiagnosis::isWhole)) {
+  public List<PartitionHealthIssue> issues(Collection<TopicImage> topics) {
+    if (stallReasons.isEmpty()
+        && image.replicaSets().values().stream().allMatch(PartitionDiagnosis::isHealthy)) {
       return List.of();
     }
-    Set<String> hindered = hindrances.stream().map(Hindrance::topic).collect(Collectors.toSet());
+    Set<String> hindered =
+        stallReasons.stream().map(ReplicaStallReason::topic).collect(Collectors.toSet());
     List<PartitionState> suspects = new ArrayList<>();
     Map<String, Integer> minInSync = new HashMap<>();
     for (TopicImage topic : topics) {
       for (PartitionImage partition : topic.partitions()) {
         ReplicaSetImage set = image.replicaSetOf(partition);
-        if (!isWhole(set) || hindered.contains(topic.name())) {
+        if (!isHealthy(set) || hindered.contains(topic.name())) {
           suspects.add(PartitionState.of(topic.name(), partition.partition(), set));
           minInSync.computeIfAbsent(topic.name(), this::minInSync);
         }
@@ -58,10 +59,10 @@ public record PartitionDiagnosis(
     image
         .nodes()
         .forEach((id, node) -> nodes.put(id, node.fenced() ? NodeState.FENCED : NodeState.LIVE));
-    return Trouble.find(suspects, nodes, minInSync, hindrances);
+    return PartitionHealthIssue.find(suspects, nodes, minInSync, stallReasons);
   }
 
-  private static boolean isWhole(ReplicaSetImage set) {
+  private static boolean isHealthy(ReplicaSetImage set) {
     return set.leader() != ReplicaSetImage.NO_LEADER && set.isr().size() == set.replicas().size();
   }
 
@@ -77,17 +78,19 @@ public record PartitionDiagnosis(
    * topics they affect.
    */
   public List<Finding> findings(Collection<TopicImage> topics, ChangeTimes times) {
-    return troubles(topics).stream()
-        .collect(Collectors.groupingBy(Trouble::reason, LinkedHashMap::new, Collectors.toList()))
+    return issues(topics).stream()
+        .collect(
+            Collectors.groupingBy(
+                PartitionHealthIssue::reason, LinkedHashMap::new, Collectors.toList()))
         .values()
         .stream()
         .map(alike -> finding(alike, times))
         .toList();
   }
 
-  private Finding finding(List<Trouble> alike, ChangeTimes times) {
-    Trouble first = alike.getFirst();
-    List<String> topics = alike.stream().map(Trouble::topic).distinct().toList();
+  private Finding finding(List<PartitionHealthIssue> alike, ChangeTimes times) {
+    PartitionHealthIssue first = alike.getFirst();
+    List<String> topics = alike.stream().map(PartitionHealthIssue::topic).distinct().toList();
     List<Integer> partitions =
         alike.stream().flatMap(each -> each.partitions().stream()).sorted().toList();
     String which =
@@ -98,7 +101,7 @@ public record PartitionDiagnosis(
             : "%s %s of %s"
                 .formatted(
                     partitions.size() == 1 ? "Partition" : "Partitions",
-                    Trouble.ranges(partitions),
+                    PartitionHealthIssue.ranges(partitions),
                     first.topic());
     String what =
         switch (first.kind()) {
@@ -119,7 +122,9 @@ public record PartitionDiagnosis(
               "A running node catches up automatically. Start any node that is down.";
         };
     return new Finding(
-        first.kind() == Trouble.Kind.UNDER_REPLICATED ? Severity.WARNING : Severity.CRITICAL,
+        first.kind() == PartitionHealthIssue.Kind.UNDER_REPLICATED
+            ? Severity.WARNING
+            : Severity.CRITICAL,
         About.TOPIC,
         topics,
         which + ": " + what,
@@ -128,7 +133,7 @@ public record PartitionDiagnosis(
         sinceMs(first, times));
   }
 
-  private @Nullable Long sinceMs(Trouble trouble, ChangeTimes times) {
+  private @Nullable Long sinceMs(PartitionHealthIssue trouble, ChangeTimes times) {
     TopicImage topic = Objects.requireNonNull(image.topic(trouble.topic()));
     return switch (trouble.kind()) {
       case DISK_FULL, HELD_BACK -> null; // The metadata does not record these.

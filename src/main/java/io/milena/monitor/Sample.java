@@ -15,7 +15,7 @@ public record Sample(
   public static final long STEP_MS = 10_000;
 
   /** The number of samples that a node retains, which covers one hour. */
-  public static final int KEPT = 361;
+  public static final int RETAINED = 361;
 
   /** Returns the average load since an earlier sample of the same node. */
   public Load since(Sample before) {

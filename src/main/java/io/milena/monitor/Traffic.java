@@ -18,8 +18,8 @@ public final class Traffic {
   static final int USES_MAX = 20_000;
 
   private static final int CLIENT_ID_MAX = 100;
-  private static final long REMEMBERED_MS = 3_600_000;
-  private static final long REMEMBERED_IN_A_CROWD_MS = 60_000;
+  private static final long IDLE_EXPIRY_MS = 3_600_000;
+  private static final long CROWDED_IDLE_EXPIRY_MS = 60_000;
 
   /** A client that produces to a topic if {@code writes} is true, or otherwise fetches from it. */
   public record User(
@@ -53,16 +53,16 @@ public final class Traffic {
       String topic, String clientId, String principal, InetAddress host, long records, int bytes) {
     recordsIn.add(records);
     bytesIn.add(bytes);
-    count(new User(topic, true, cut(clientId), principal, host), bytes);
+    count(new User(topic, true, truncate(clientId), principal, host), bytes);
   }
 
   /** Counts records that were sent to a client. */
   public void read(String topic, String clientId, String principal, InetAddress host, int bytes) {
     bytesOut.add(bytes);
-    count(new User(topic, false, cut(clientId), principal, host), bytes);
+    count(new User(topic, false, truncate(clientId), principal, host), bytes);
   }
 
-  private static String cut(String clientId) {
+  private static String truncate(String clientId) {
     return clientId.substring(0, Math.min(clientId.length(), CLIENT_ID_MAX));
   }
 
@@ -85,7 +85,7 @@ public final class Traffic {
   public void forgetIdle() {
     long sinceMs =
         clock.wallClockMs()
-            - (counters.size() > USES_MAX / 2 ? REMEMBERED_IN_A_CROWD_MS : REMEMBERED_MS);
+            - (counters.size() > USES_MAX / 2 ? CROWDED_IDLE_EXPIRY_MS : IDLE_EXPIRY_MS);
     counters.values().removeIf(counter -> counter.lastMs < sinceMs);
   }
 

@@ -45,7 +45,8 @@ public final class Banner {
       text.append("  log    ").append(log).append('\n');
     }
     if (node.isSecured()) {
-      text.append(ofClients(bootstrap, SecuredDefaults.directory(node.dataDirectory()).toString()));
+      text.append(
+          clientSettings(bootstrap, SecuredDefaults.directory(node.dataDirectory()).toString()));
     }
     text.append(log.isEmpty() ? "Try, in another terminal:\n" : "Try next:\n");
     text.append("  bin/milena topics create hello --partitions 3").append(option).append('\n');
@@ -69,7 +70,7 @@ public final class Banner {
    *
    * @param directory the directory of the certificates
    */
-  private static String ofClients(String bootstrap, String directory) {
+  private static String clientSettings(String bootstrap, String directory) {
     return """
     Clients authenticate over TLS: 'bin/milena users create NAME' adds a user, 'acls add' grants access.
       bin/milena  authenticates as %s automatically, using client.properties in the data directory
@@ -91,7 +92,7 @@ public final class Banner {
    * Returns the messages that various versions of Apache Kafka log when a broker has started. Tools
    * that start a broker in a container, such as Testcontainers, wait for one of them.
    */
-  static String inKafkasWords(int nodeId) {
+  static String kafkaStartupMessages(int nodeId) {
     return "[KafkaServer id=%1$d] started (kafka.server.KafkaServer); [KafkaRaftServer nodeId=%1$d] Kafka Server started; Transitioning from RECOVERY to RUNNING\n"
         .formatted(nodeId);
   }

@@ -15,7 +15,7 @@ final class DiskThreads extends ElasticExecutor {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskThreads.class);
 
-  private final AtomicBoolean isShort = new AtomicBoolean();
+  private final AtomicBoolean isShortageLogged = new AtomicBoolean();
 
   DiskThreads(int threads, ThreadFactory factory) {
     super(threads, factory);
@@ -28,7 +28,7 @@ final class DiskThreads extends ElasticExecutor {
     try {
       super.execute(task);
     } catch (OutOfMemoryError withoutThread) { // A thread limit; a full heap ends the process.
-      if (!isShort.getAndSet(true)) {
+      if (!isShortageLogged.getAndSet(true)) {
         LOG.warn(
             "Cannot create more threads, so disk operations will be slower: raise the limit"
                 + " of threads (ulimit -u, TasksMax, pids.max) and restart the node");

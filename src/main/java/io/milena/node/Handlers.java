@@ -5,7 +5,7 @@ import io.milena.common.Clock;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.peer.HttpAddressApi;
 import io.milena.metadata.command.MetadataService;
-import io.milena.node.joining.RollCall;
+import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.settings.NodeConfig;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.LeaderLookup;
@@ -26,11 +26,11 @@ import io.milena.wire.handler.nodes.ClusterLoadApi;
 import io.milena.wire.handler.nodes.DescribeClusterHandler;
 import io.milena.wire.handler.nodes.DescribeLogDirsHandler;
 import io.milena.wire.handler.nodes.DescribeQuorumHandler;
-import io.milena.wire.handler.nodes.HindrancesApi;
-import io.milena.wire.handler.nodes.QuotaUsesApi;
+import io.milena.wire.handler.nodes.NodeAddressApi;
+import io.milena.wire.handler.nodes.QuotaUtilizationApi;
+import io.milena.wire.handler.nodes.ReplicaStallsApi;
 import io.milena.wire.handler.nodes.UnregisterBrokerHandler;
 import io.milena.wire.handler.nodes.UpdateFeaturesHandler;
-import io.milena.wire.handler.nodes.WhereaboutsApi;
 import io.milena.wire.handler.records.ClosestReplica;
 import io.milena.wire.handler.records.DeleteRecordsHandler;
 import io.milena.wire.handler.records.DescribeProducersHandler;
@@ -69,17 +69,17 @@ final class Handlers {
   private Handlers() {}
 
   /** Returns the inter-node APIs. */
-  static List<PrivateApi> ofNodes(
+  static List<PrivateApi> interNodeApis(
       int nodeId,
       Services services,
       ClusterLoad clusterLoad,
       Supplier<String> httpAddress,
-      RollCall rollCall,
-      QuotaUsesApi quotaUses) {
+      PeerDiscovery rollCall,
+      QuotaUtilizationApi quotaUses) {
     List<PrivateApi> apis = new ArrayList<>(services.replication().apis());
-    apis.add(new WhereaboutsApi(rollCall::answer));
+    apis.add(new NodeAddressApi(rollCall::respond));
     apis.add(new ClusterLoadApi(services.metadata(), clusterLoad));
-    apis.add(new HindrancesApi(nodeId, services.replicas()));
+    apis.add(new ReplicaStallsApi(nodeId, services.replicas()));
     apis.add(services.transactions().report());
     apis.add(new HttpAddressApi(httpAddress));
     apis.add(new BacklogApi(services.replicas()));
@@ -90,7 +90,7 @@ final class Handlers {
   }
 
   /** Returns the handlers of the Kafka APIs. */
-  static List<ApiHandler> ofClients(
+  static List<ApiHandler> clientApis(
       NodeConfig config,
       NodeIdentity identity,
       Uuid clusterId,

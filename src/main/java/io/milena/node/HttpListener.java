@@ -55,7 +55,7 @@ final class HttpListener {
     opening = () -> HttpPort.open(system, bound, HttpPortSettings.of(config), node);
     address =
         HttpPortSettings.advertised(config)
-            .or(() -> reachedAt(bound, kafkaHost))
+            .or(() -> advertisedAddress(bound, kafkaHost))
             .map(at -> config.security().http() == null ? at : "https://" + at)
             .orElse("");
     Thread.ofPlatform().daemon().name("milena-http-unused").start(() -> awaitClient(bound));
@@ -81,9 +81,9 @@ final class HttpListener {
    * Kafka listener. The default loopback listener is not advertised if the node is reachable from
    * other machines, because their clients could not use that address.
    */
-  private Optional<String> reachedAt(ListeningSocket bound, String kafkaHost) {
-    String host = config.http().isEveryInterface() ? kafkaHost : config.http().host();
-    return config.isHttpAutomatic() && !Exposure.isOfThisMachine(kafkaHost)
+  private Optional<String> advertisedAddress(ListeningSocket bound, String kafkaHost) {
+    String host = config.http().isWildcard() ? kafkaHost : config.http().host();
+    return config.isHttpAutomatic() && !NetworkExposure.isLoopback(kafkaHost)
         ? Optional.empty()
         : Optional.of(new HostPort(host, bound.address().getPort()).toString());
   }

@@ -10,7 +10,7 @@ import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.WireSettings;
 import io.milena.security.ServerPlugins;
-import io.milena.wire.Guard;
+import io.milena.wire.AccessControl;
 import io.milena.wire.KafkaServer;
 import io.milena.wire.ListenAddress;
 import io.milena.wire.handler.ApiHandler;
@@ -46,7 +46,7 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
       Map<String, String> values,
       List<ApiHandler> apis,
       List<PrivateApi> ofNodes,
-      Guard guard,
+      AccessControl guard,
       Credentials credentials,
       ServerPlugins plugins,
       Clock clock) {
@@ -77,7 +77,7 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
    * listener.
    */
   static List<HostPort> onThisMachine(ListenerSettings settings) {
-    return Stream.concat(Stream.of(settings.ofClients()), settings.all().stream())
+    return Stream.concat(Stream.of(settings.clientListener()), settings.all().stream())
         .distinct()
         .map(KafkaListener::bind)
         .map(bind -> bind.host().isEmpty() ? new HostPort("localhost", bind.port()) : bind)
@@ -100,7 +100,7 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
     if (!settings.isChosen() && isOnlyForClients(betweenNodes, clusterHost)) {
       endpoints.addFirst(
           new Endpoint(
-              Endpoint.OF_NODES,
+              Endpoint.INTER_NODE,
               clusterHost,
               betweenNodes.bind().port(),
               betweenNodes.protocol().name));
@@ -114,12 +114,12 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
    * if the listener is bound to it.
    */
   private static boolean isOnlyForClients(KafkaListener listener, String clusterHost) {
-    return !listener.reached().host().equals(clusterHost)
-        && (listener.bind().isEveryInterface() || listener.bind().host().equals(clusterHost));
+    return !listener.connectAddress().host().equals(clusterHost)
+        && (listener.bind().isWildcard() || listener.bind().host().equals(clusterHost));
   }
 
   private static Endpoint endpoint(KafkaListener listener) {
-    HostPort reached = listener.reached();
+    HostPort reached = listener.connectAddress();
     return new Endpoint(listener.name(), reached.host(), reached.port(), listener.protocol().name);
   }
 }

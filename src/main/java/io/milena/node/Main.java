@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@code bin/milena} passes the system property {@code milena.started} and, for a daemon, {@code
  * milena.log}, which names the output file. When the node is ready, it prints a banner and writes
- * {@code DIR/milena.ready} (see {@link OwnFiles}).
+ * {@code DIR/milena.ready} (see {@link ProcessFiles}).
  */
 public final class Main {
 
@@ -38,7 +38,7 @@ public final class Main {
     // Kafka passes a PEM key to the JDK through a key store, which encrypts and decrypts it with
     // 10,000 iterations. That protects nothing here, because the key store never leaves memory.
     Security.setProperty("keystore.pkcs12.keyPbeIterationCount", "1");
-    OwnFiles files = OwnFiles.of(arguments);
+    ProcessFiles files = ProcessFiles.of(arguments);
     Node node;
     Optional<FirstStart> first;
     try {
@@ -70,14 +70,14 @@ public final class Main {
     System.out.print(
         Banner.of(node, millisSinceStart(startNanos), System.getProperty("milena.log", "")));
     if (Boolean.getBoolean("milena.container")) {
-      System.out.print(Banner.inKafkasWords(node.nodeId()));
+      System.out.print(Banner.kafkaStartupMessages(node.nodeId()));
     }
     System.out.flush();
     var _ =
         node.failed()
             .thenAccept(
-                reason -> Thread.ofPlatform().name("milena-fail").start(() -> end(node, reason)));
-    first.ifPresent(FirstStart::keep);
+                reason -> Thread.ofPlatform().name("milena-fail").start(() -> exit(node, reason)));
+    first.ifPresent(FirstStart::save);
     try {
       files.writeReady(node);
     } catch (IOException failure) {
@@ -85,7 +85,7 @@ public final class Main {
     }
   }
 
-  private static void end(Node node, String reason) {
+  private static void exit(Node node, String reason) {
     System.err.println("milena: node " + node.nodeId() + " is exiting: " + reason);
     System.exit(1);
   }

@@ -1,8 +1,8 @@
 package io.milena.node;
 
-import io.milena.metadata.SignsOfLife;
+import io.milena.metadata.PeerActivityTracker;
 import io.milena.metadata.actor.MetadataGroupSettings;
-import io.milena.node.joining.Belonging;
+import io.milena.node.joining.ClusterIdentity;
 import io.milena.node.settings.NodeConfig;
 import io.milena.raft.Membership;
 import io.milena.raft.RaftConfig;
@@ -35,9 +35,9 @@ final class MetadataSettings {
    */
   static MetadataGroupSettings of(
       NodeConfig config,
-      Belonging belonging,
+      ClusterIdentity belonging,
       Map<String, String> staticConfig,
-      SignsOfLife signsOfLife,
+      PeerActivityTracker signsOfLife,
       Supplier<Map<Integer, Long>> loadBySet) {
     int nodeId = belonging.nodeId();
     return new MetadataGroupSettings(

@@ -5,8 +5,8 @@ import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
 import io.milena.cluster.OtherNodes;
 import io.milena.cluster.ReplicaSetLeaders;
-import io.milena.cluster.StandIns;
-import io.milena.cluster.fencing.NodeWatch;
+import io.milena.cluster.ShutdownIsrCheck;
+import io.milena.cluster.fencing.PeerCrashDetector;
 import io.milena.http.port.HttpPort;
 import io.milena.metadata.image.NodeImage;
 import io.milena.node.disks.DataDirectory;
@@ -62,7 +62,7 @@ public final class Node {
    * @param clusterAddress the address at which other nodes reach it, with the port that was
    *     actually bound
    * @param threads the thread pools, which must be shut down last
-   * @param givenUp completes with the reason when the cluster has removed this incarnation
+   * @param removed completes with the reason when the cluster has removed this incarnation
    * @param disksFailed completes with the reason when storage that the node depends on has failed
    */
   record Parts(
@@ -70,9 +70,9 @@ public final class Node {
       long nodeEpoch,
       ActorSystem<?> system,
       MetadataMember metadata,
-      NodeWatch watch,
+      PeerCrashDetector watch,
       OtherNodes others,
-      StandIns standIns,
+      ShutdownIsrCheck isrCheck,
       ReplicaSetLeaders leaders,
       LocalReplicas replicas,
       Replication replication,
@@ -85,19 +85,21 @@ public final class Node {
       HttpListener http,
       NodeThreads threads,
       ServerPlugins plugins,
-      CompletionStage<String> givenUp,
+      CompletionStage<String> removed,
       CompletionStage<String> disksFailed) {}
 
   private final NodeConfig config;
   private final DataDirectory data;
 
   /** Held while the node restarts or stops. */
-  private final Object lives = new Object();
+  private final Object lifecycleLock = new Object();
 
   private final CompletableFuture<String> failed = new CompletableFuture<>();
   private volatile Parts parts;
 
-  /** Whether an incarnation is running; false during a restart. Guarded by {@link #lives}. */
+  /**
+   * Whether an incarnation is running; false during a restart. Guarded by {@link #lifecycleLock}.
+   */
   private boolean isAlive = true;
 
   private volatile boolean stopped;
@@ -123,10 +125,10 @@ public final class Node {
     DataDirectory data = DataDirectory.open(config.dataDirectory(), config.logDirs());
     try {
       if (config.isSecured()) {
-        data.closeToOthers();
+        data.restrictToOwner();
       }
       Node node = new Node(config, data, NodeStarter.start(config, data));
-      node.watchOverLife();
+      node.watchIncarnation();
       return node;
     } catch (NodeIdTakenException taken) {
       data.close();
@@ -170,7 +172,7 @@ public final class Node {
    * address.
    */
   boolean isEncrypted() {
-    return parts.listeners().ofClients().protocol() != SecurityProtocol.PLAINTEXT;
+    return parts.listeners().clientListener().protocol() != SecurityProtocol.PLAINTEXT;
   }
 
   /** Returns the {@code HOST:PORT} of the HTTP listener, or empty if HTTP is disabled. */
@@ -225,11 +227,11 @@ public final class Node {
     return failed.minimalCompletionStage();
   }
 
-  private void watchOverLife() {
+  private void watchIncarnation() {
     var _ = parts.disksFailed().thenAccept(failed::complete);
     var _ =
         parts
-            .givenUp()
+            .removed()
             .thenAccept(reason -> {
               if (!stopped) {
                 // This non-daemon thread keeps the process alive while there is no actor system.
@@ -237,7 +239,7 @@ public final class Node {
                     Thread.ofPlatform()
                         .daemon(false)
                         .name("milena-restart")
-                        .start(() -> startAnew(reason));
+                        .start(() -> restart(reason));
               }
             });
   }
@@ -246,8 +248,8 @@ public final class Node {
    * Restarts the node after the cluster has removed its current incarnation. The new incarnation
    * uses the same directory and ports, and catches up before it serves requests.
    */
-  private void startAnew(String reason) {
-    synchronized (lives) {
+  private void restart(String reason) {
+    synchronized (lifecycleLock) {
       if (stopped) {
         return;
       }
@@ -259,7 +261,7 @@ public final class Node {
           parts = NodeStarter.start(config, data);
           isAlive = true;
           LOG.info("Node {} has restarted and is serving requests", parts.self().nodeId());
-          watchOverLife();
+          watchIncarnation();
           return;
         } catch (DisksFailedException failure) {
           failed.complete(String.valueOf(failure.getMessage()));
@@ -315,7 +317,7 @@ public final class Node {
     if (starting != null) {
       starting.interrupt();
     }
-    synchronized (lives) {
+    synchronized (lifecycleLock) {
       if (isAlive) {
         stop(parts);
       }
@@ -324,7 +326,7 @@ public final class Node {
   }
 
   private static void stop(Parts life) {
-    Departure.leave(life);
+    ControlledShutdown.leave(life);
     life.watch().close();
     life.http().stop();
     life.replication().close();

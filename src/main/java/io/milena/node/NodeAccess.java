@@ -4,7 +4,7 @@ import akka.actor.typed.ActorSystem;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.node.certificates.NodeCertificates;
-import io.milena.node.certificates.Securing;
+import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.settings.AuthorizerSettings;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.ListenerSettings;
@@ -15,7 +15,7 @@ import io.milena.security.AclAuthorizer;
 import io.milena.security.Authorizer;
 import io.milena.security.ClusterSecret;
 import io.milena.security.PluginAuthorizer;
-import io.milena.wire.Guard;
+import io.milena.wire.AccessControl;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.handler.nodes.ClusterInfoApi;
 import io.milena.wire.handler.nodes.JoinApi;
@@ -35,7 +35,7 @@ import org.apache.kafka.common.Endpoint;
  * @param credentials the credentials for authenticating users
  * @param tokens the settings of delegation tokens, which include join tokens
  */
-record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings tokens) {
+record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Settings tokens) {
   /** How often certificate files are checked for changes. */
   private static final Duration CERTIFICATE_INTERVAL = Duration.ofSeconds(10);
 
@@ -70,7 +70,7 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
       metadata.subscribe(acls);
     }
     return new NodeAccess(
-        new Guard(authorizer, secret, config.security().ofNodes(), quotas),
+        new AccessControl(authorizer, secret, config.security().ofNodes(), quotas),
         new ClusterCredentials(metadata, tokens.secret(), clock),
         tokens);
   }
@@ -95,8 +95,7 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
    * Returns the APIs that a joining node calls. They give it the cluster secret, unless the secret
    * is set in the configuration.
    */
-  List<PrivateApi> apisOfNewcomers(
-      NodeConfig config, MetadataService metadata, Clock clock, Executor io) {
+  List<PrivateApi> joinApis(NodeConfig config, MetadataService metadata, Clock clock, Executor io) {
     String secret = config.cluster().secret().isPresent() ? "" : guard.secret().text();
     PrivateApi info = new ClusterInfoApi(metadata, secret);
     if (!config.isSecured()) {
@@ -122,7 +121,7 @@ record NodeAccess(Guard guard, Credentials credentials, TokenHandlers.Settings t
       repeat(system, CERTIFICATE_INTERVAL, () -> io.execute(config.security()::renew));
     }
     if (config.isSecured()) {
-      repeat(system, RENEWAL_INTERVAL, () -> io.execute(() -> Securing.renew(config)));
+      repeat(system, RENEWAL_INTERVAL, () -> io.execute(() -> SecuritySetup.renew(config)));
     }
   }
 

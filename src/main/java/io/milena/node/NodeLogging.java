@@ -66,7 +66,7 @@ public final class NodeLogging extends LogbackServiceProvider {
     ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
     console.setContext(context);
     console.setEncoder(encoder);
-    console.addFilter(new EarlyAnswers());
+    console.addFilter(new EarlyResponseFilter());
     console.start();
     context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(new BackgroundAppender(console));
     context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
@@ -90,7 +90,7 @@ public final class NodeLogging extends LogbackServiceProvider {
    * Suppresses Akka HTTP's warning about a response that starts before the request has ended, which
    * is intended for streams of records.
    */
-  private static final class EarlyAnswers extends Filter<ILoggingEvent> {
+  private static final class EarlyResponseFilter extends Filter<ILoggingEvent> {
     @Override
     public FilterReply decide(ILoggingEvent event) {
       return String.valueOf(event.getFormattedMessage())

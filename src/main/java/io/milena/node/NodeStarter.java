@@ -11,23 +11,23 @@ import akka.remote.RemoteTransportException;
 import io.milena.cluster.ClusterJoiner;
 import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.ClusterMetadata;
-import io.milena.cluster.KnownNodesKeeper;
+import io.milena.cluster.DuplicateNodeCheck;
+import io.milena.cluster.KnownNodesUpdater;
 import io.milena.cluster.LoadBalancer;
 import io.milena.cluster.LoadInfo;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
+import io.milena.cluster.NodeAddressInfo;
 import io.milena.cluster.OtherNodes;
 import io.milena.cluster.ReplicaSetLeaders;
-import io.milena.cluster.SameNode;
-import io.milena.cluster.StandIns;
-import io.milena.cluster.Whereabouts;
-import io.milena.cluster.fencing.NodeWatch;
-import io.milena.cluster.fencing.SelfWatch;
+import io.milena.cluster.ShutdownIsrCheck;
+import io.milena.cluster.fencing.PeerCrashDetector;
+import io.milena.cluster.fencing.SelfFencingDetector;
 import io.milena.common.Clock;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.HttpNode;
 import io.milena.http.transport.HttpQuotas;
-import io.milena.metadata.SignsOfLife;
+import io.milena.metadata.PeerActivityTracker;
 import io.milena.metadata.actor.MetadataGroupSettings;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.CordonedDirs;
@@ -37,19 +37,19 @@ import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.monitor.Sample;
 import io.milena.node.caching.WarmUp;
 import io.milena.node.certificates.CertificateCheck;
-import io.milena.node.certificates.Securing;
+import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
 import io.milena.node.disks.JournalWatch;
 import io.milena.node.disks.LogRecovery;
 import io.milena.node.disks.NodeLogDirectories;
 import io.milena.node.disks.StartingFile;
-import io.milena.node.joining.Belonging;
-import io.milena.node.joining.FirstUsers;
-import io.milena.node.joining.LostContact;
+import io.milena.node.joining.ClusterIdentity;
+import io.milena.node.joining.InitialUsers;
 import io.milena.node.joining.NodeIdTakenException;
+import io.milena.node.joining.PeerDiscovery;
+import io.milena.node.joining.QuorumContactProbe;
 import io.milena.node.joining.Registration;
-import io.milena.node.joining.RollCall;
 import io.milena.node.settings.AuthorizerSettings;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.DynamicSettings;
@@ -63,7 +63,7 @@ import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.StaticConfig;
 import io.milena.node.settings.TransactionSettings;
-import io.milena.replication.actor.InSyncProposals;
+import io.milena.replication.actor.IsrProposalContext;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.LogDirectories;
 import io.milena.security.Authorizer;
@@ -77,7 +77,7 @@ import io.milena.wire.handler.NodeIdentity;
 import io.milena.wire.handler.Policies;
 import io.milena.wire.handler.PrivateApi;
 import io.milena.wire.handler.nodes.QuarantinedLogsApi;
-import io.milena.wire.handler.nodes.QuotaUsesApi;
+import io.milena.wire.handler.nodes.QuotaUtilizationApi;
 import io.milena.wire.report.NodeReporter;
 import io.milena.wire.schema.SchemaRegistry;
 import java.time.Duration;
@@ -108,7 +108,7 @@ final class NodeStarter {
   private final NodeConfig config;
   private final DataDirectory data;
   private final Clock clock = Clock.system();
-  private final Belonging belonging;
+  private final ClusterIdentity clusterIdentity;
   private final StartingFile starting;
   private final int nodeId;
   private final LogDirectories directories;
@@ -121,19 +121,19 @@ final class NodeStarter {
   private final NodeThreads threads;
   private final ServerPlugins plugins;
   private final ClusterLoad clusterLoad = new ClusterLoad();
-  private final SignsOfLife signsOfLife = new SignsOfLife();
+  private final PeerActivityTracker peerActivity = new PeerActivityTracker();
   private final AtomicBoolean ready = new AtomicBoolean();
 
   /** Completes with a human-readable reason when this node can no longer use its storage. */
   private final CompletableFuture<String> disksFailed = new CompletableFuture<>();
 
-  private NodeStarter(NodeConfig config, DataDirectory data, Belonging belonging) {
+  private NodeStarter(NodeConfig config, DataDirectory data, ClusterIdentity clusterIdentity) {
     this.config = config;
     this.data = data;
-    this.belonging = belonging;
+    this.clusterIdentity = clusterIdentity;
     this.starting = new StartingFile(data.root());
-    this.nodeId = belonging.nodeId();
-    this.directories = data.logDirectories(belonging.clusterId().toString(), nodeId);
+    this.nodeId = clusterIdentity.nodeId();
+    this.directories = data.logDirectories(clusterIdentity.clusterId().toString(), nodeId);
     this.self = new MemberIdentity(nodeId, Uuid.randomUuid());
     this.identity = new NodeIdentity(nodeId, StaticConfig.of(config, nodeId, directories));
     this.fixedValues =
@@ -149,8 +149,8 @@ final class NodeStarter {
    * @throws StartupException if it cannot start
    */
   static Node.Parts start(NodeConfig config, DataDirectory data) {
-    Belonging belonging = Belonging.of(config, data);
-    Securing.prepare(config, belonging.clusterId().toString(), !belonging.hasOthers());
+    ClusterIdentity belonging = ClusterIdentity.of(config, data);
+    SecuritySetup.prepare(config, belonging.clusterId().toString(), !belonging.hasOthers());
     while (true) {
       try {
         return new NodeStarter(config, data, belonging).start();
@@ -164,10 +164,11 @@ final class NodeStarter {
   }
 
   private Node.Parts start() {
-    Optional<ClusterAddress> inUse = belonging.lastAddress().filter(SameNode::isInUse);
+    Optional<ClusterAddress> inUse =
+        clusterIdentity.lastAddress().filter(DuplicateNodeCheck::isInUse);
     ActorSystem<Void> system = createSystem();
     try {
-      inUse.ifPresent(address -> refuseCopy(address, system));
+      inUse.ifPresent(address -> rejectDuplicate(address, system));
       Node.Parts parts = start(system);
       starting.end();
       return parts;
@@ -199,7 +200,9 @@ final class NodeStarter {
   private ActorSystem<Void> createSystem() {
     try {
       return ActorSystem.create(
-          Behaviors.empty(), belonging.secret().systemName(), AkkaSettings.of(config, data, self));
+          Behaviors.empty(),
+          clusterIdentity.secret().systemName(),
+          AkkaSettings.of(config, data, self));
     } catch (RemoteTransportException failure) {
       throw StartupException.inUse(
           "cannot listen on cluster port "
@@ -215,8 +218,8 @@ final class NodeStarter {
    * Fails if this node is already running elsewhere. Registering a copy would make the cluster drop
    * the running node.
    */
-  private void refuseCopy(ClusterAddress address, ActorSystem<Void> system) {
-    if (SameNode.runsAt(address, nodeId, system)) {
+  private void rejectDuplicate(ClusterAddress address, ActorSystem<Void> system) {
+    if (DuplicateNodeCheck.runsAt(address, nodeId, system)) {
       throw StartupException.inUse(
           "node %d is already running at %s: data directory %s is a copy of that node's directory, or dates from before the node was unregistered. To use this copy, stop that node first. If the cluster has moved, update the old addresses in milena.cluster.join. To add a node, start with an empty --data directory and --join. To run a copy of the whole cluster alongside the original, start all nodes of the copy with -o %s=%s"
               .formatted(nodeId, address, data.root(), ClusterSettings.COPY, suggestedCopy()));
@@ -228,12 +231,12 @@ final class NodeStarter {
    * same one.
    */
   private Uuid suggestedCopy() {
-    Uuid id = belonging.clusterId();
+    Uuid id = clusterIdentity.clusterId();
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits() + 1);
   }
 
   private boolean isAlone() {
-    return belonging.founder() && !belonging.hasOthers();
+    return clusterIdentity.founder() && !clusterIdentity.hasOthers();
   }
 
   private Node.Parts start(ActorSystem<Void> system) {
@@ -248,12 +251,12 @@ final class NodeStarter {
     Authorizer authorizer =
         AuthorizerSettings.create(identity.staticConfig(), config.listeners(), plugins, clock);
     NodeAccess access =
-        NodeAccess.of(config, fixedValues, authorizer, belonging.secret(), metadata, clock);
+        NodeAccess.of(config, fixedValues, authorizer, clusterIdentity.secret(), metadata, clock);
     List<ApiHandler> apis =
-        Handlers.ofClients(
+        Handlers.clientApis(
             config,
             identity,
-            belonging.clusterId(),
+            clusterIdentity.clusterId(),
             services,
             access.tokens(),
             new CertificateCheck(
@@ -262,17 +265,17 @@ final class NodeStarter {
             clock);
     services.schemas().readBy(apis);
     HttpListener http = new HttpListener(config);
-    RollCall rollCall = rollCall(system, services);
+    PeerDiscovery rollCall = peerDiscovery(system, services);
     List<PrivateApi> apisOfNodes =
-        Handlers.ofNodes(
+        Handlers.interNodeApis(
             nodeId,
             services,
             clusterLoad,
             http::address,
             rollCall,
-            new QuotaUsesApi(access.guard().quotas(), clock));
+            new QuotaUtilizationApi(access.guard().quotas(), clock));
     apisOfNodes.add(new QuarantinedLogsApi(directories::quarantined, threads.io()));
-    apisOfNodes.addAll(access.apisOfNewcomers(config, metadata, clock, threads.io()));
+    apisOfNodes.addAll(access.joinApis(config, metadata, clock, threads.io()));
     KafkaListeners kafka =
         KafkaListeners.bind(
             config,
@@ -285,26 +288,30 @@ final class NodeStarter {
             clock);
     KafkaServer server = kafka.server();
     OtherNodes others = new OtherNodes(nodeId, metadata);
-    StandIns standIns = new StandIns(nodeId, metadata);
-    NodeWatch watch = nodeWatch(services, others);
+    ShutdownIsrCheck standIns = new ShutdownIsrCheck(nodeId, metadata);
+    PeerCrashDetector watch = nodeWatch(services, others);
     try {
       metadata.subscribe(
-          new KnownNodesKeeper(
-              nodeId, belonging.founder(), belonging.copyOf(), data.metadata(), threads.io()));
+          new KnownNodesUpdater(
+              nodeId,
+              clusterIdentity.founder(),
+              clusterIdentity.copyOf(),
+              data.metadata(),
+              threads.io()));
       metadata.subscribe(watch);
       metadata.subscribe(others);
       metadata.subscribe(standIns);
       metadata.subscribe(services.replicas());
       metadata.subscribe(dynamicSettings(services.replicas(), services.replication(), server));
       NodeAccess.watchCertificates(config, system, threads.io());
-      access.startAuthorizer(belonging.clusterId().toString(), nodeId, kafka.settings());
+      access.startAuthorizer(clusterIdentity.clusterId().toString(), nodeId, kafka.settings());
       server.accept();
       register(system, services.registration(), rollCall, kafka);
       if (config.http().port() >= 0) {
         http.bind(
             system,
             httpNode(services, access, apis, server),
-            kafka.settings().ofClients().reached().host());
+            kafka.settings().clientListener().connectAddress().host());
       }
       serve(system, services, server);
       CompletableFuture<String> givenUp = watchSelf(system, services);
@@ -348,17 +355,18 @@ final class NodeStarter {
     MetadataService metadata = member.service();
     ClusterMetadata.get(system).provide(metadata);
     Registration registration =
-        new Registration(member, belonging, self, identity.staticConfig(), disksFailed, starting);
+        new Registration(
+            member, clusterIdentity, self, identity.staticConfig(), disksFailed, starting);
     LocalReplicas replicas = replicas(system, metadata, registration);
     NodeLogDirectories used = new NodeLogDirectories(directories, replicas);
     GroupCoordinator groups =
         new GroupCoordinator(nodeId, GroupSettings.of(fixedValues), replicas, metadata, clock);
     ProducerIds producerIds = new ProducerIds(metadata, nodeId, registration::nodeEpoch);
     PrivateClient nodes =
-        PrivateClient.ofNode(config.security().betweenNodes(), belonging.secret());
+        PrivateClient.ofNode(config.security().betweenNodes(), clusterIdentity.secret());
     Duration cutOffTime = MetadataSettings.cutOffTime(config);
     LeaderLookup lookup =
-        new LeaderLookup(nodeId, metadata, replicas, () -> member.isCutOffFor(cutOffTime));
+        new LeaderLookup(nodeId, metadata, replicas, () -> member.isDisconnectedFor(cutOffTime));
     return new Services(
         member,
         registration,
@@ -383,21 +391,23 @@ final class NodeStarter {
         nodes);
   }
 
-  private RollCall rollCall(ActorSystem<Void> system, Services services) {
-    return new RollCall(
-        new Whereabouts(belonging.clusterId(), nodeId, clusterAddress(system)),
+  private PeerDiscovery peerDiscovery(ActorSystem<Void> system, Services services) {
+    return new PeerDiscovery(
+        new NodeAddressInfo(clusterIdentity.clusterId(), nodeId, clusterAddress(system)),
         config.cluster().join(),
         services.member(),
         services.nodes(),
-        (address, other) -> SameNode.isInUse(address) && SameNode.runsAt(address, other, system));
+        (address, other) ->
+            DuplicateNodeCheck.isInUse(address)
+                && DuplicateNodeCheck.runsAt(address, other, system));
   }
 
-  private NodeWatch nodeWatch(Services services, OtherNodes others) {
-    return new NodeWatch(
+  private PeerCrashDetector nodeWatch(Services services, OtherNodes others) {
+    return new PeerCrashDetector(
         nodeId,
         services.nodes()::introduce,
         (gone, nodeEpoch) -> {
-          services.member().gone(gone, nodeEpoch);
+          services.member().reportExit(gone, nodeEpoch);
           others.gone(gone, nodeEpoch);
         });
   }
@@ -405,10 +415,10 @@ final class NodeStarter {
   private void register(
       ActorSystem<Void> system,
       Registration registration,
-      RollCall rollCall,
+      PeerDiscovery rollCall,
       KafkaListeners kafka) {
     // A node that chose its own ID may share it with another node, and it already knows its peers.
-    if (!belonging.isIdChosen()) {
+    if (!clusterIdentity.isIdChosen()) {
       rollCall.begin();
     }
     try (rollCall) {
@@ -416,7 +426,7 @@ final class NodeStarter {
           KafkaListeners.endpoints(kafka.settings(), config.cluster().address().host()),
           clusterAddress(system),
           directories.mayHaveLostRecords());
-      registration.addUsers(() -> FirstUsers.of(config));
+      registration.addUsers(() -> InitialUsers.of(config));
     }
   }
 
@@ -446,15 +456,16 @@ final class NodeStarter {
    * Returns a future that completes with the reason when the cluster has removed this incarnation.
    */
   private CompletableFuture<String> watchSelf(ActorSystem<Void> system, Services services) {
-    CompletableFuture<String> givenUp = SelfWatch.start(system, self, services.metadata());
-    LostContact.watch(
+    CompletableFuture<String> givenUp =
+        SelfFencingDetector.start(system, self, services.metadata());
+    QuorumContactProbe.watch(
         system,
         services.member(),
         services.nodes(),
         nodeId,
         services.registration().nodeEpoch(),
         MetadataSettings.cutOffTime(config),
-        services.replicas()::onCutOff,
+        services.replicas()::onIsolated,
         givenUp);
     return givenUp;
   }
@@ -487,9 +498,9 @@ final class NodeStarter {
       Services services, NodeAccess access, List<ApiHandler> apis, KafkaServer server) {
     Authorizer authorizer = access.guard().authorizer();
     return new HttpNode(
-        belonging.clusterId().toString(),
+        clusterIdentity.clusterId().toString(),
         identity,
-        config.listeners().ofClients().name(),
+        config.listeners().clientListener().name(),
         services.metadata(),
         services.replicas(),
         apis,
@@ -497,7 +508,7 @@ final class NodeStarter {
         new HttpQuotas(access.guard().quotas(), clock, server::countThrottle),
         SaslSettings.ofHttp(
             config, !authorizer.equals(Authorizer.NONE), access.credentials(), plugins),
-        SaslSettings.isLoginRequired(config),
+        SaslSettings.isAuthenticationRequired(config),
         HttpPortSettings.advertised(config),
         () -> {
           LocalReplicas.Progress progress = services.replicas().openingProgress();
@@ -525,8 +536,9 @@ final class NodeStarter {
   private MetadataMember metadata(ActorSystem<Void> system) {
     MetadataGroupSettings settings =
         MetadataSettings.of(
-            config, belonging, identity.staticConfig(), signsOfLife, clusterLoad::bySet);
-    return MetadataMember.start(system, settings, belonging.known(), settings.submitTimeout());
+            config, clusterIdentity, identity.staticConfig(), peerActivity, clusterLoad::bySet);
+    return MetadataMember.start(
+        system, settings, clusterIdentity.known(), settings.submitTimeout());
   }
 
   private static <T> ActorRef<T> spawn(
@@ -556,7 +568,7 @@ final class NodeStarter {
             return NodeStarter.spawn(system, behavior, name);
           }
         },
-        new InSyncProposals(metadata, registration::nodeEpoch, ReplicaSettings.lagMax(config)));
+        new IsrProposalContext(metadata, registration::nodeEpoch, ReplicaSettings.lagMax(config)));
     return replicas;
   }
 
@@ -564,11 +576,11 @@ final class NodeStarter {
     Replication replication =
         new Replication(
             nodeId,
-            belonging.clusterId(),
+            clusterIdentity.clusterId(),
             metadata,
             replicas,
             Replication.settings(config),
-            signsOfLife::see,
+            peerActivity::recordActivity,
             clock);
     replication.limit(NodeSettings.rates(fixedValues));
     return replication;

@@ -33,10 +33,10 @@ final class PortCheck {
    *
    * @param line a message with the address, its purpose, the cause and the setting that controls it
    */
-  private record Refused(String line, boolean isInUse, BindException cause) {}
+  private record BindFailure(String line, boolean isInUse, BindException cause) {}
 
   private final NodeConfig config;
-  private final List<Refused> refused = new ArrayList<>();
+  private final List<BindFailure> failures = new ArrayList<>();
 
   /** The addresses checked so far, with the purpose of each. */
   private final Map<HostPort, String> purposes = new LinkedHashMap<>();
@@ -67,19 +67,19 @@ final class PortCheck {
     if (config.http().port() >= 0 && !config.isHttpAutomatic()) {
       check("HTTP", "--http HOST:PORT, or milena.http", config.http());
     }
-    if (refused.isEmpty()) {
+    if (failures.isEmpty()) {
       return;
     }
     StringBuilder text = new StringBuilder("cannot listen on ");
-    text.append(refused.size() == 1 ? "this address:" : "these addresses:");
-    refused.forEach(each -> text.append("\n  ").append(each.line()));
-    if (refused.stream().noneMatch(Refused::isInUse)) {
+    text.append(failures.size() == 1 ? "this address:" : "these addresses:");
+    failures.forEach(each -> text.append("\n  ").append(each.line()));
+    if (failures.stream().noneMatch(BindFailure::isInUse)) {
       text.append("\nSpecify addresses of this machine that this user is allowed to listen on.");
-      throw StartupException.wrongConfiguration(text.toString(), refused.getFirst().cause());
+      throw StartupException.wrongConfiguration(text.toString(), failures.getFirst().cause());
     }
     text.append("\nStop the processes that use them, or choose other addresses")
         .append(suggestion().isEmpty() ? "." : ", such as: " + suggestion());
-    throw StartupException.inUse(text.toString(), refused.getFirst().cause());
+    throw StartupException.inUse(text.toString(), failures.getFirst().cause());
   }
 
   private HostPort cluster(int port) {
@@ -88,15 +88,15 @@ final class PortCheck {
 
   private void check(String purpose, String setBy, HostPort address) {
     try {
-      refuseOwn(address);
+      rejectOwnPort(address);
       tryListening(address);
       purposes.put(address, purpose);
     } catch (BindException failure) {
       String reason = String.valueOf(failure.getMessage());
       boolean isInUse = OsError.of(failure) == OsError.EADDRINUSE;
       String where = address.host().isEmpty() ? "port " + address.port() : address.toString();
-      refused.add(
-          new Refused(
+      failures.add(
+          new BindFailure(
               "%s for %s is %s; set by %s"
                   .formatted(
                       where, purpose, isInUse ? "in use" : "unavailable (" + reason + ")", setBy),
@@ -106,7 +106,7 @@ final class PortCheck {
   }
 
   /** Fails if another listener of this node is configured with the same port. */
-  private void refuseOwn(HostPort address) throws BindException {
+  private void rejectOwnPort(HostPort address) throws BindException {
     for (Map.Entry<HostPort, String> own : purposes.entrySet()) {
       HostPort other = own.getKey();
       boolean isSameHost =

@@ -7,9 +7,9 @@ import io.milena.node.settings.NodeSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.wire.KafkaServer;
-import io.milena.wire.exchange.ExchangeSettings;
 import io.milena.wire.exchange.FollowerLinks;
-import io.milena.wire.exchange.LeaderExchange;
+import io.milena.wire.exchange.ReplicaFetchServer;
+import io.milena.wire.exchange.ReplicaFetchSettings;
 import io.milena.wire.exchange.ReplicationThrottle;
 import io.milena.wire.handler.PrivateApi;
 import java.util.List;
@@ -25,40 +25,41 @@ final class Replication {
   private final Uuid clusterId;
   private final MetadataService metadata;
   private final ReplicaDirectory replicas;
-  private final ExchangeSettings settings;
-  private final IntConsumer heard;
+  private final ReplicaFetchSettings settings;
+  private final IntConsumer onPeerActivity;
   private final Clock clock;
   private final ReplicationThrottle throttle;
-  private final LeaderExchange leading;
+  private final ReplicaFetchServer leading;
   private final AtomicReference<@Nullable FollowerLinks> following = new AtomicReference<>();
 
   /**
-   * @param heard called with the node ID whenever a message from another node arrives
+   * @param onPeerActivity called with the node ID whenever a message from another node arrives
    */
   Replication(
       int nodeId,
       Uuid clusterId,
       MetadataService metadata,
       ReplicaDirectory replicas,
-      ExchangeSettings settings,
-      IntConsumer heard,
+      ReplicaFetchSettings settings,
+      IntConsumer onPeerActivity,
       Clock clock) {
     this.nodeId = nodeId;
     this.clusterId = clusterId;
     this.metadata = metadata;
     this.replicas = replicas;
     this.settings = settings;
-    this.heard = heard;
+    this.onPeerActivity = onPeerActivity;
     this.clock = clock;
     this.throttle = new ReplicationThrottle(nodeId);
     this.leading =
-        new LeaderExchange(nodeId, clusterId, metadata, replicas, throttle, heard, clock);
+        new ReplicaFetchServer(
+            nodeId, clusterId, metadata, replicas, throttle, onPeerActivity, clock);
   }
 
-  static ExchangeSettings settings(NodeConfig config) {
-    ExchangeSettings defaults = ExchangeSettings.DEFAULTS;
+  static ReplicaFetchSettings settings(NodeConfig config) {
+    ReplicaFetchSettings defaults = ReplicaFetchSettings.DEFAULTS;
     try {
-      return new ExchangeSettings(
+      return new ReplicaFetchSettings(
           config.kafkaInt("replica.fetch.wait.max.ms", defaults.maxWaitMs()),
           config.kafkaInt("replica.fetch.response.max.bytes", defaults.maxBytes()),
           config.kafkaInt("replica.fetch.max.bytes", defaults.partitionMaxBytes()),
@@ -97,7 +98,7 @@ final class Replication {
             server.loops(),
             settings,
             throttle,
-            heard,
+            onPeerActivity,
             clock);
     following.set(links);
     metadata.subscribe(throttle);

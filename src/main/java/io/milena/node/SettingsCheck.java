@@ -5,7 +5,7 @@ import io.milena.files.FileBudget;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.placement.ReplicaRoom;
+import io.milena.metadata.placement.ReplicaCapacity;
 import io.milena.node.settings.AuthorizerSettings;
 import io.milena.node.settings.GroupSettings;
 import io.milena.node.settings.HttpPortSettings;
@@ -35,13 +35,13 @@ final class SettingsCheck {
    */
   static void check(NodeConfig config) {
     long heapBytes = Runtime.getRuntime().maxMemory();
-    if (ReplicaRoom.capacityOf(heapBytes) == 0) {
+    if (ReplicaCapacity.capacityOf(heapBytes) == 0) {
       throw StartupException.wrongConfiguration(
           "a heap of %d MiB is too small for a node with even one partition: increase it, for example with MILENA_HEAP=64m (java -Xmx64m)"
               .formatted(heapBytes >> 20));
     }
     FileBudget files = FileBudget.ofProcess();
-    if (files.isShort()) {
+    if (files.isTooLow()) {
       LOG.warn(
           "The file descriptor limit is only {}, which leaves few for connections and logs: raise"
               + " the limit of open files (ulimit -n, LimitNOFILE), preferably to 65536 or more",
@@ -58,7 +58,7 @@ final class SettingsCheck {
     } catch (ConfigException wrong) {
       throw StartupException.wrongConfiguration(String.valueOf(wrong.getMessage()), wrong);
     }
-    Exposure.warning(config).ifPresent(LOG::warn);
+    NetworkExposure.warning(config).ifPresent(LOG::warn);
     Map<String, String> values =
         EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, config.kafka());
     var _ = StaticConfig.cordoned(config);

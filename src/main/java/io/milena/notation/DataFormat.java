@@ -56,7 +56,7 @@ public enum DataFormat {
         .orElseThrow(() ->
             new InputException(
                 "unknown format '%s': use one of %s"
-                    .formatted(SentJson.shown(name), List.of(values()))));
+                    .formatted(StrictJson.abbreviate(name), List.of(values()))));
   }
 
   /**
@@ -155,7 +155,8 @@ public enum DataFormat {
         }
       };
     } catch (IllegalArgumentException _) {
-      throw new InputException("'%s' is not a valid %s".formatted(SentJson.shown(text), this));
+      throw new InputException(
+          "'%s' is not a valid %s".formatted(StrictJson.abbreviate(text), this));
     }
   }
 

@@ -32,8 +32,8 @@ public final class JsonKey {
       return json;
     }
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(json.remaining());
-    try (JsonParser from = SentJson.parser(json);
-        JsonGenerator to = SentJson.generator(bytes)) {
+    try (JsonParser from = StrictJson.parser(json);
+        JsonGenerator to = StrictJson.generator(bytes)) {
       to.enable(JsonGenerator.Feature.STRICT_DUPLICATE_DETECTION);
       for (JsonToken token = from.nextToken(); token != null; token = from.nextToken()) {
         copy(token, from, to);
@@ -68,8 +68,8 @@ public final class JsonKey {
       case END_OBJECT -> to.writeEndObject();
       case START_ARRAY -> to.writeStartArray();
       case END_ARRAY -> to.writeEndArray();
-      case FIELD_NAME -> to.writeFieldName(Utf8.whole(from.currentName()));
-      case VALUE_STRING -> to.writeString(Utf8.whole(from.getText()));
+      case FIELD_NAME -> to.writeFieldName(Utf8.requireWellFormed(from.currentName()));
+      case VALUE_STRING -> to.writeString(Utf8.requireWellFormed(from.getText()));
       case VALUE_NUMBER_INT -> to.writeNumber(from.getText().equals("-0") ? "0" : from.getText());
       case VALUE_NUMBER_FLOAT -> to.writeNumber(number(from.getText()));
       default -> to.writeRawValue(from.getText());

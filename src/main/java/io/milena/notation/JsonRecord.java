@@ -26,7 +26,7 @@ public final class JsonRecord {
 
   /** A callback that sees every field and handles those that are specific to the caller. */
   @FunctionalInterface
-  public interface OwnField {
+  public interface ExtraFieldHandler {
     /**
      * Offers a field to the caller.
      *
@@ -54,7 +54,7 @@ public final class JsonRecord {
 
   private final JsonParser json;
   private final byte[] source;
-  private final OwnField ownFields;
+  private final ExtraFieldHandler ownFields;
   private final List<Header> headers = new ArrayList<>(0);
   private @Nullable Integer partition;
   private @Nullable Long timestamp;
@@ -62,7 +62,7 @@ public final class JsonRecord {
   private @Nullable ByteBuffer value;
   private int seen;
 
-  private JsonRecord(JsonParser json, byte[] source, OwnField ownFields) {
+  private JsonRecord(JsonParser json, byte[] source, ExtraFieldHandler ownFields) {
     this.json = json;
     this.source = source;
     this.ownFields = ownFields;
@@ -77,14 +77,14 @@ public final class JsonRecord {
    * @throws InputException if the input is not a JSON object, a field is unknown, duplicated or
    *     invalid, or anything follows the object
    */
-  public static NewRecord read(byte[] source, String what, OwnField ownFields) {
-    try (JsonParser json = SentJson.parser(source)) {
+  public static NewRecord read(byte[] source, String what, ExtraFieldHandler ownFields) {
+    try (JsonParser json = StrictJson.parser(source)) {
       json.nextToken();
       NewRecord record = read(json, source, what, ownFields);
-      SentJson.end(json);
+      StrictJson.end(json);
       return record;
     } catch (IOException wrong) {
-      throw SentJson.notJson(what, wrong);
+      throw StrictJson.notJson(what, wrong);
     }
   }
 
@@ -95,14 +95,14 @@ public final class JsonRecord {
    * @param source the parser's input; the returned record shares this array
    * @throws IOException if the input is not valid JSON
    */
-  public static NewRecord read(JsonParser json, byte[] source, String what, OwnField ownFields)
-      throws IOException {
+  public static NewRecord read(
+      JsonParser json, byte[] source, String what, ExtraFieldHandler ownFields) throws IOException {
     if (json.currentToken() != JsonToken.START_OBJECT) {
       throw new InputException(
           what + " is not a JSON object such as {\"key\": \"k\", \"value\": \"v\"}");
     }
     JsonRecord reading = new JsonRecord(json, source, ownFields);
-    InputException refused = SentJson.fields(json, reading::take);
+    InputException refused = StrictJson.fields(json, reading::take);
     if (refused != null) {
       throw refused;
     }
@@ -111,7 +111,7 @@ public final class JsonRecord {
   }
 
   private void take(String field, JsonToken token) throws IOException {
-    seen = SentJson.once(seen, FIELDS, meant(field));
+    seen = StrictJson.once(seen, FIELDS, canonicalName(field));
     if (ownFields.take(field, json)) {
       return;
     }
@@ -123,15 +123,15 @@ public final class JsonRecord {
       case "keyBase64" -> key = base64(field, token);
       case "value" -> value = data(token);
       case "valueBase64" -> value = base64(field, token);
-      case "partition" -> partition = SentJson.intOrNull(json, field);
-      case "timestamp" -> timestamp = SentJson.timestampOrNull(json);
+      case "partition" -> partition = StrictJson.intOrNull(json, field);
+      case "timestamp" -> timestamp = StrictJson.timestampOrNull(json);
       case "headers" -> headers(token);
-      default -> throw SentJson.unknown(field);
+      default -> throw StrictJson.unknown(field);
     }
   }
 
   /** Maps a Base64 field to its text counterpart, so that specifying both counts as a duplicate. */
-  private static String meant(String field) {
+  private static String canonicalName(String field) {
     return switch (field) {
       case "keyBase64" -> "key";
       case "valueBase64" -> "value";
@@ -144,7 +144,7 @@ public final class JsonRecord {
     return switch (token) {
       case VALUE_NULL -> null;
       case VALUE_STRING -> ByteBuffer.wrap(json.getText().getBytes(StandardCharsets.UTF_8));
-      default -> SentJson.raw(json, source);
+      default -> StrictJson.raw(json, source);
     };
   }
 
@@ -186,7 +186,7 @@ public final class JsonRecord {
     }
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String field = json.currentName();
-      given = SentJson.once(given, HEADER_FIELDS, meant(field));
+      given = StrictJson.once(given, HEADER_FIELDS, canonicalName(field));
       JsonToken token = json.nextToken();
       switch (field) {
         case "key" -> name = token == JsonToken.VALUE_STRING ? json.getText() : null;
@@ -202,7 +202,7 @@ public final class JsonRecord {
   }
 
   private void add(String name, @Nullable ByteBuffer data) {
-    headers.add(new RecordHeader(Utf8.whole(name), Utils.toNullableArray(data)));
+    headers.add(new RecordHeader(Utf8.requireWellFormed(name), Utils.toNullableArray(data)));
   }
 
   private static InputException notHeaders() {
@@ -212,7 +212,7 @@ public final class JsonRecord {
   }
 
   /** Writes the topic, partition, offset and timestamp, which are the first fields of a record. */
-  public static void writePlace(
+  public static void writePosition(
       JsonGenerator json, String topic, int partition, long offset, long timestampMs)
       throws IOException {
     json.writeStringField("topic", topic);

@@ -37,7 +37,7 @@ public sealed interface StartOffset {
   String TIMESTAMP = "timestamp:";
 
   /** The value from which an out-of-range offset is assumed to be a timestamp (1973 or later). */
-  long TIME_LEAST_MS = 100_000_000_000L;
+  long TIMESTAMP_MIN_MS = 100_000_000_000L;
 
   /** The log start offset. */
   record Earliest() implements StartOffset {}
@@ -77,7 +77,8 @@ public sealed interface StartOffset {
       };
     } catch (IllegalArgumentException | InputException _) {
       throw new InputException(
-          "'%s' is not a valid start position: specify %s".formatted(SentJson.shown(text), SYNTAX));
+          "'%s' is not a valid start position: specify %s"
+              .formatted(StrictJson.abbreviate(text), SYNTAX));
     }
   }
 
@@ -88,7 +89,7 @@ public sealed interface StartOffset {
    * @param reached the closest available offset in each partition
    * @param least the smallest offset to reject; smaller ones are later clamped to the end offset
    */
-  default void refuseBeyond(Collection<Long> reached, long least) {
+  default void rejectBeyondEnd(Collection<Long> reached, long least) {
     if (this instanceof At(long offset)
         && offset >= least
         && !reached.isEmpty()

@@ -36,7 +36,7 @@ public final class Utf8 {
    * @throws InputException if it has an unpaired surrogate, which Java would encode as a question
    *     mark
    */
-  public static String whole(String text) {
+  public static String requireWellFormed(String text) {
     for (int i = 0; i < text.length(); i++) {
       char character = text.charAt(i);
       if (Character.isSurrogate(character)) {

@@ -13,7 +13,7 @@ public final class Causes {
   private static final String CAUSED_BY = "Caused by: ";
   private static final String TOO_LARGE = "RecordTooLargeException";
 
-  private static final Pattern PASSING =
+  private static final Pattern TRANSIENT =
       Pattern.compile(
           "java\\.net\\.|Retriable|Timeout|SQLTransient|SQLRecoverable|Connection\\w*Exception|Communications|EOFException|ClosedChannel|(?i:deadlock|timed"
               + " out|connection (is |was )?(refused|reset|closed)|terminating connection)");
@@ -69,14 +69,14 @@ public final class Causes {
   private Causes() {}
 
   /** Returns the summary of an exception. */
-  public static String sentence(Throwable failure) {
-    return sentence(Utils.stackTrace(failure));
+  public static String summary(Throwable failure) {
+    return summary(Utils.stackTrace(failure));
   }
 
   /**
    * Returns the innermost cause that has a message, given a printed stack trace or a plain message.
    */
-  public static String sentence(String trace) {
+  public static String summary(String trace) {
     List<String> causes = causes(trace);
     String innermost =
         causes.reversed().stream()
@@ -108,11 +108,11 @@ public final class Causes {
    * Returns whether a trace reports a transient failure, such as a connection error or a timeout.
    * Such a failure is not caused by a particular record.
    */
-  public static boolean isPassing(String trace) {
+  public static boolean isTransient(String trace) {
     // The message of a DataException may quote the record.
     return causes(trace).stream()
         .filter(cause -> !cause.matches("[\\w.]+\\.(Data|JsonParse)Exception: .*"))
-        .anyMatch(cause -> PASSING.matcher(cause).find());
+        .anyMatch(cause -> TRANSIENT.matcher(cause).find());
   }
 
   /** Returns whether a trace reports a schema that the registry rejects as incompatible. */

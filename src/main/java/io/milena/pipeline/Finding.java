@@ -32,7 +32,7 @@ public record Finding(Step step, Severity severity, int line, String text) {
   }
 
   /** Returns whether this is a warning or an error. */
-  public boolean isComplaint() {
+  public boolean isWarningOrError() {
     return severity == Severity.WARNING || severity == Severity.FAULT;
   }
 

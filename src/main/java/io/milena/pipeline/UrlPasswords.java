@@ -23,7 +23,7 @@ public final class UrlPasswords {
   /**
    * Returns whether a value contains a literal password rather than a {@code ${...}} placeholder.
    */
-  public static boolean isWrittenIn(String value) {
+  public static boolean hasLiteralPassword(String value) {
     String written = value.replaceAll("\\$\\{[^}]*}", "");
     return !hidden(written).equals(written);
   }

@@ -34,7 +34,7 @@ public record WorkerDirectory(Path path) {
   }
 
   /** Returns the file with the worker's credentials, written by {@code connect grant}. */
-  public Path login() {
+  public Path credentials() {
     return path.resolve("login.properties");
   }
 

@@ -34,7 +34,7 @@ public record WorkerGroup(String name) {
   }
 
   /** Returns the error message for a group with no running worker. */
-  public String absence() {
+  public String noWorkerMessage() {
     return "no worker of group '%s' is running: start one with 'bin/milena connect start --daemon'"
         .formatted(name);
   }

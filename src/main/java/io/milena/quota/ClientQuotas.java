@@ -44,8 +44,8 @@ final class ClientQuotas {
     if (quotas.isEmpty()) {
       return Optional.empty();
     }
-    for (Map<String, Optional<String>> ofUser : closestFirst(USER, user)) {
-      for (Map<String, Optional<String>> ofClientId : closestFirst(CLIENT_ID, clientId)) {
+    for (Map<String, Optional<String>> ofUser : inPrecedenceOrder(USER, user)) {
+      for (Map<String, Optional<String>> ofClientId : inPrecedenceOrder(CLIENT_ID, clientId)) {
         Map<String, Optional<String>> names = new HashMap<>(ofUser);
         names.putAll(ofClientId);
         Double value = value(quotas, names, name);
@@ -58,7 +58,7 @@ final class ClientQuotas {
   }
 
   /** Returns the quotas by IP address. The empty key holds the default quota. */
-  static Map<Optional<InetAddress>, Double> ofAddresses(
+  static Map<Optional<InetAddress>, Double> byAddress(
       Map<QuotaEntity, ? extends Map<String, Double>> quotas, String name) {
     Map<Optional<InetAddress>, Double> byAddress = new HashMap<>();
     quotas.forEach((entity, values) -> {
@@ -75,7 +75,7 @@ final class ClientQuotas {
    * Returns the candidates for one entity type in order of precedence: the named entity, the
    * default entity, and no entity of this type.
    */
-  private static List<Map<String, Optional<String>>> closestFirst(String type, String name) {
+  private static List<Map<String, Optional<String>>> inPrecedenceOrder(String type, String name) {
     return List.of(Map.of(type, Optional.of(name)), Map.of(type, DEFAULT), Map.of());
   }
 

@@ -83,11 +83,11 @@ public final class ClientUsage {
    */
   public int fetchBytesMax() {
     Usage usage = usages.get(QuotaType.CONSUMER_BYTE_RATE);
-    return usage == null ? Integer.MAX_VALUE : (int) usage.ofSample();
+    return usage == null ? Integer.MAX_VALUE : (int) usage.limitPerSample();
   }
 
   /** Returns whether any quota is exceeded. */
-  boolean isOver(long nowMs) {
+  boolean isExceeded(long nowMs) {
     for (Usage usage : usages.values()) {
       if (usage.throttleMs(nowMs) > 0) {
         return true;

@@ -39,7 +39,7 @@ public final class QuotaManager implements MetadataListener {
   /** The number of tracked usages below which idle ones are not evicted. */
   private static final int USAGES_MIN = 100;
 
-  private static final QuotaType[] OF_CLIENTS = {
+  private static final QuotaType[] CLIENT_QUOTA_TYPES = {
     QuotaType.PRODUCER_BYTE_RATE,
     QuotaType.CONSUMER_BYTE_RATE,
     QuotaType.REQUEST_PERCENTAGE,
@@ -53,7 +53,7 @@ public final class QuotaManager implements MetadataListener {
   private record Key(QuotaType type, Map<String, String> names) {}
 
   private final QuotaWindow window;
-  private final QuotaWindow ofMutations;
+  private final QuotaWindow mutationWindow;
 
   /** Incremented whenever a cached {@link ClientUsage} may have a stale limit or usage. */
   private volatile long generation;
@@ -62,19 +62,19 @@ public final class QuotaManager implements MetadataListener {
 
   // Guarded by this.
   private PMap<QuotaEntity, PMap<String, Double>> quotas = HashTreePMap.empty();
-  private Map<Optional<InetAddress>, Double> ofAddresses = Map.of();
+  private Map<Optional<InetAddress>, Double> limitsByAddress = Map.of();
   private final Map<Key, Usage> usages = new LinkedHashMap<>();
-  private int roomUntil = USAGES_MIN;
+  private int evictionThreshold = USAGES_MIN;
 
   /**
    * Creates a manager without quotas.
    *
    * @param window the window of all rates except the controller mutation rate
-   * @param ofMutations the window of {@code controller_mutation_rate}
+   * @param mutationWindow the window of {@code controller_mutation_rate}
    */
-  public QuotaManager(QuotaWindow window, QuotaWindow ofMutations) {
+  public QuotaManager(QuotaWindow window, QuotaWindow mutationWindow) {
     this.window = window;
-    this.ofMutations = ofMutations;
+    this.mutationWindow = mutationWindow;
   }
 
   /**
@@ -96,7 +96,7 @@ public final class QuotaManager implements MetadataListener {
   public synchronized void limit(PMap<QuotaEntity, PMap<String, Double>> newest) {
     if (newest != quotas) {
       quotas = newest;
-      ofAddresses = ClientQuotas.ofAddresses(newest, QuotaType.CONNECTION_CREATION_RATE.key());
+      limitsByAddress = ClientQuotas.byAddress(newest, QuotaType.CONNECTION_CREATION_RATE.key());
       generation++;
       isLimited = !newest.isEmpty();
       if (!isLimited) {
@@ -126,14 +126,14 @@ public final class QuotaManager implements MetadataListener {
   }
 
   /** Returns whether a client is still throttled under the current quotas. */
-  public boolean isOver(ClientUsage client, long nowMs) {
-    return usage(client, client.user, client.clientId, nowMs).isOver(nowMs);
+  public boolean isExceeded(ClientUsage client, long nowMs) {
+    return usage(client, client.user, client.clientId, nowMs).isExceeded(nowMs);
   }
 
   private synchronized ClientUsage find(String user, String clientId, long nowMs) {
-    makeRoom(nowMs);
+    evictIfNeeded(nowMs);
     Map<QuotaType, Usage> found = new EnumMap<>(QuotaType.class);
-    for (QuotaType type : OF_CLIENTS) {
+    for (QuotaType type : CLIENT_QUOTA_TYPES) {
       ClientQuotas.find(quotas, user, clientId, type.key())
           .ifPresent(quota -> {
             Map<String, String> names = new HashMap<>();
@@ -158,12 +158,12 @@ public final class QuotaManager implements MetadataListener {
    *     quota
    */
   public synchronized int connected(InetAddress address, int waitMsMax, long nowMs) {
-    Double limit = ofAddresses.get(Optional.of(address));
-    limit = limit == null ? ofAddresses.get(Optional.<InetAddress>empty()) : limit;
+    Double limit = limitsByAddress.get(Optional.of(address));
+    limit = limit == null ? limitsByAddress.get(Optional.<InetAddress>empty()) : limit;
     if (limit == null) {
       return 0;
     }
-    makeRoom(nowMs);
+    evictIfNeeded(nowMs);
     Map<String, String> names = Map.of(IP, address.getHostAddress());
     Usage usage = usage(new Key(QuotaType.CONNECTION_CREATION_RATE, names), limit, nowMs);
     usage.record(1, nowMs);
@@ -175,15 +175,15 @@ public final class QuotaManager implements MetadataListener {
   }
 
   /** Returns the {@value #SHOWN_MAX} highest quota utilizations, in descending order. */
-  public synchronized List<QuotaUse> mostUsed(long nowMs) {
-    List<QuotaUse> uses = new ArrayList<>();
+  public synchronized List<QuotaUtilization> mostUsed(long nowMs) {
+    List<QuotaUtilization> uses = new ArrayList<>();
     usages.forEach((key, usage) -> {
       double ratio = usage.ratio(nowMs);
       if (ratio > 0) {
-        uses.add(new QuotaUse(key.type().key(), key.names(), ratio));
+        uses.add(new QuotaUtilization(key.type().key(), key.names(), ratio));
       }
     });
-    uses.sort(Comparator.comparingDouble(QuotaUse::ratio).reversed());
+    uses.sort(Comparator.comparingDouble(QuotaUtilization::ratio).reversed());
     return List.copyOf(uses.subList(0, Math.min(SHOWN_MAX, uses.size())));
   }
 
@@ -201,7 +201,7 @@ public final class QuotaManager implements MetadataListener {
     Usage usage =
         new Usage(
             key.type(),
-            key.type() == QuotaType.CONTROLLER_MUTATION_RATE ? ofMutations : window,
+            key.type() == QuotaType.CONTROLLER_MUTATION_RATE ? mutationWindow : window,
             limit,
             nowMs);
     usages.put(key, usage);
@@ -212,8 +212,8 @@ public final class QuotaManager implements MetadataListener {
    * Evicts usages if there are too many. All clients must then look theirs up again; otherwise two
    * connections that share a quota would be counted separately.
    */
-  private synchronized void makeRoom(long nowMs) {
-    if (usages.size() < roomUntil) {
+  private synchronized void evictIfNeeded(long nowMs) {
+    if (usages.size() < evictionThreshold) {
       return;
     }
     usages.values().removeIf(usage -> usage.isIdle(nowMs));
@@ -222,7 +222,7 @@ public final class QuotaManager implements MetadataListener {
       eldest.next();
       eldest.remove();
     }
-    roomUntil = Math.clamp(2L * usages.size(), USAGES_MIN, USAGES_MAX);
+    evictionThreshold = Math.clamp(2L * usages.size(), USAGES_MIN, USAGES_MAX);
     generation++;
   }
 }

@@ -101,7 +101,7 @@ final class Usage {
   }
 
   /** Returns the amount that the limit allows in one sample. */
-  synchronized double ofSample() {
+  synchronized double limitPerSample() {
     return config.quota().bound() * window.sampleSeconds();
   }
 

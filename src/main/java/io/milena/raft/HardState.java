@@ -5,12 +5,12 @@ package io.milena.raft;
  * elected in the same epoch.
  *
  * @param epoch the highest epoch that the server has seen
- * @param votedFor the node that the server voted for in that epoch, or {@link #NOBODY}
+ * @param votedFor the node that the server voted for in that epoch, or {@link #NO_NODE}
  */
 public record HardState(int epoch, int votedFor) {
   /** The sentinel for "no node". */
-  public static final int NOBODY = -1;
+  public static final int NO_NODE = -1;
 
   /** The state of a server that has not seen any epoch yet. */
-  public static final HardState INITIAL = new HardState(0, NOBODY);
+  public static final HardState INITIAL = new HardState(0, NO_NODE);
 }

@@ -42,7 +42,7 @@ public sealed interface Input {
    * the leader ignore it. Proposals are rejected until the transfer completes or an election
    * timeout has passed.
    *
-   * @param target a voter, or {@link HardState#NOBODY} for the most up-to-date voter
+   * @param target a voter, or {@link HardState#NO_NODE} for the most up-to-date voter
    */
   record TransferLeadership(int target) implements Input {}
 

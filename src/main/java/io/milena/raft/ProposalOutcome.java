@@ -16,9 +16,9 @@ public sealed interface ProposalOutcome {
   /**
    * The proposal was rejected and had no effect.
    *
-   * @param leaderId the leader known to this server, or {@link HardState#NOBODY}
+   * @param leaderId the leader known to this server, or {@link HardState#NO_NODE}
    */
-  record Refused(long proposalId, Reason reason, int leaderId) implements ProposalOutcome {}
+  record Rejected(long proposalId, Reason reason, int leaderId) implements ProposalOutcome {}
 
   /** The reason why a proposal was rejected. */
   enum Reason {

@@ -107,7 +107,7 @@ public final class RaftCodec {
       case EPOCH_START -> new EntryPayload.EpochStart();
       case COMMAND -> new EntryPayload.Command(in.bytes());
       case MEMBERSHIP_CHANGED -> new EntryPayload.MembershipChanged(readMembership(in));
-      default -> throw in.damaged("has an entry of unknown type " + kind);
+      default -> throw in.corrupt("has an entry of unknown type " + kind);
     };
   }
 
@@ -227,7 +227,7 @@ public final class RaftCodec {
       case TIMEOUT_NOW -> new Message.TimeoutNow(epoch);
       case READ_INDEX_REQUEST -> new Message.ReadIndexRequest(epoch, in.number());
       case READ_INDEX_RESPONSE -> new Message.ReadIndexResponse(epoch, in.number(), in.number());
-      default -> throw in.damaged("is a message of unknown type " + kind);
+      default -> throw in.corrupt("is a message of unknown type " + kind);
     };
   }
 }

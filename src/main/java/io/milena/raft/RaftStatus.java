@@ -5,7 +5,7 @@ import java.util.Map;
 /**
  * A server's view of itself and its quorum, for diagnostics and for {@code DescribeQuorum}.
  *
- * @param leaderId the leader of this epoch, or {@link HardState#NOBODY}
+ * @param leaderId the leader of this epoch, or {@link HardState#NO_NODE}
  * @param commitIndex the last index that the server knows to be committed
  * @param appliedIndex the last index that the server has passed to the state machine
  * @param last the end of the server's log

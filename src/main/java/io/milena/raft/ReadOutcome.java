@@ -12,5 +12,5 @@ public sealed interface ReadOutcome {
   record Ready(long readId, long index) implements ReadOutcome {}
 
   /** No leader confirmed the read in time. The caller should retry. */
-  record Refused(long readId, int leaderId) implements ReadOutcome {}
+  record Rejected(long readId, int leaderId) implements ReadOutcome {}
 }

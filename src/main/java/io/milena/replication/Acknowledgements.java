@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class Acknowledgements {
 
-  private record Waiting(
+  private record PendingAppend(
       long endOffset,
       long deadlineNanos,
       AppendOutcome outcome,
@@ -25,12 +25,12 @@ final class Acknowledgements {
   private static final long NEVER_NANOS = TimeUnit.DAYS.toNanos(36_525);
 
   /** The shared empty queue of replicas that were never written to. It is never modified. */
-  private static final ArrayDeque<Waiting> NONE = new ArrayDeque<>(0);
+  private static final ArrayDeque<PendingAppend> NONE = new ArrayDeque<>(0);
 
   /** In offset order, except for duplicates, which wait behind the entries ahead of them. */
-  private ArrayDeque<Waiting> forHighWatermark = NONE;
+  private ArrayDeque<PendingAppend> forHighWatermark = NONE;
 
-  private ArrayDeque<Waiting> forFlush = NONE;
+  private ArrayDeque<PendingAppend> forFlush = NONE;
 
   boolean isEmpty() {
     return forHighWatermark.isEmpty() && forFlush.isEmpty();
@@ -49,7 +49,7 @@ final class Acknowledgements {
       long deadlineNanos,
       AppendOutcome outcome,
       CompletableFuture<AppendOutcome> reply) {
-    Waiting waiting = new Waiting(endOffset, deadlineNanos, outcome, reply);
+    PendingAppend waiting = new PendingAppend(endOffset, deadlineNanos, outcome, reply);
     if (everyReplica) {
       forHighWatermark = with(forHighWatermark, waiting);
     } else {
@@ -59,8 +59,9 @@ final class Acknowledgements {
 
   // The identity comparison detects the shared empty queue.
   @SuppressWarnings("ReferenceEquality")
-  private static ArrayDeque<Waiting> with(ArrayDeque<Waiting> queue, Waiting waiting) {
-    ArrayDeque<Waiting> own = queue == NONE ? new ArrayDeque<>() : queue;
+  private static ArrayDeque<PendingAppend> with(
+      ArrayDeque<PendingAppend> queue, PendingAppend waiting) {
+    ArrayDeque<PendingAppend> own = queue == NONE ? new ArrayDeque<>() : queue;
     own.add(waiting);
     return own;
   }
@@ -71,9 +72,9 @@ final class Acknowledgements {
     acknowledge(forFlush, keptEndOffset);
   }
 
-  private static void acknowledge(ArrayDeque<Waiting> queue, long endOffset) {
+  private static void acknowledge(ArrayDeque<PendingAppend> queue, long endOffset) {
     while (!queue.isEmpty() && queue.peek().endOffset() <= endOffset) {
-      Waiting waiting = queue.remove();
+      PendingAppend waiting = queue.remove();
       waiting.reply().complete(waiting.outcome());
     }
   }
@@ -84,7 +85,7 @@ final class Acknowledgements {
     expire(forFlush, nowNanos);
   }
 
-  private static void expire(ArrayDeque<Waiting> queue, long nowNanos) {
+  private static void expire(ArrayDeque<PendingAppend> queue, long nowNanos) {
     queue.removeIf(waiting -> {
       if (waiting.deadlineNanos() - nowNanos > 0) {
         return false;
@@ -106,10 +107,10 @@ final class Acknowledgements {
    */
   long nanosToDeadline(long nowNanos) {
     long shortest = NEVER_NANOS;
-    for (Waiting waiting : forHighWatermark) {
+    for (PendingAppend waiting : forHighWatermark) {
       shortest = Math.min(shortest, waiting.deadlineNanos() - nowNanos);
     }
-    for (Waiting waiting : forFlush) {
+    for (PendingAppend waiting : forFlush) {
       shortest = Math.min(shortest, waiting.deadlineNanos() - nowNanos);
     }
     return shortest;
@@ -120,7 +121,7 @@ final class Acknowledgements {
     List<CompletableFuture<AppendOutcome>> replies =
         Stream.of(forHighWatermark, forFlush)
             .flatMap(ArrayDeque::stream)
-            .map(Waiting::reply)
+            .map(PendingAppend::reply)
             .toList();
     forHighWatermark = NONE;
     forFlush = NONE;
@@ -128,7 +129,7 @@ final class Acknowledgements {
   }
 
   /** Fails the appends that wait for other replicas. */
-  void failThoseForEveryReplica(Errors error, String message) {
+  void failAcksAll(Errors error, String message) {
     fail(forHighWatermark, error, message);
   }
 
@@ -138,12 +139,12 @@ final class Acknowledgements {
     fail(forFlush, error, message);
   }
 
-  private static void fail(ArrayDeque<Waiting> queue, Errors error, String message) {
+  private static void fail(ArrayDeque<PendingAppend> queue, Errors error, String message) {
     if (queue.isEmpty()) {
       return;
     }
     AppendOutcome rejected = new AppendOutcome.Rejected(error, message);
-    for (Waiting waiting : queue) {
+    for (PendingAppend waiting : queue) {
       waiting.reply().complete(rejected);
     }
     queue.clear();

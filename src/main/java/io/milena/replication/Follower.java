@@ -12,7 +12,7 @@ final class Follower {
   long nodeEpoch = UNKNOWN;
   long logStartOffset = UNKNOWN;
   long logEndOffset = UNKNOWN;
-  long keptEndOffset = UNKNOWN;
+  long durableEndOffset = UNKNOWN;
 
   /** Whether the follower is in the ISR that the metadata quorum has committed. */
   boolean inSync;
@@ -59,7 +59,7 @@ final class Follower {
     leaderEndWhenFetched = UNKNOWN;
     logStartOffset = UNKNOWN;
     logEndOffset = UNKNOWN;
-    keptEndOffset = UNKNOWN;
+    durableEndOffset = UNKNOWN;
   }
 
   /**
@@ -70,11 +70,11 @@ final class Follower {
   void moveTo(FollowerPosition position, long leaderEndOffset) {
     logStartOffset = Math.max(logStartOffset, position.logStartOffset());
     logEndOffset = Math.max(logEndOffset, position.logEndOffset());
-    keptEndOffset =
-        Math.max(keptEndOffset, Math.min(position.keptEndOffset(), position.logEndOffset()));
-    if (keptEndOffset >= leaderEndOffset) {
+    durableEndOffset =
+        Math.max(durableEndOffset, Math.min(position.durableEndOffset(), position.logEndOffset()));
+    if (durableEndOffset >= leaderEndOffset) {
       caughtUpNanos = later(caughtUpNanos, position.nowNanos());
-    } else if (leaderEndWhenFetched >= 0 && keptEndOffset >= leaderEndWhenFetched) {
+    } else if (leaderEndWhenFetched >= 0 && durableEndOffset >= leaderEndWhenFetched) {
       // The follower has reached the leader's log end offset as of the previous fetch.
       caughtUpNanos = later(caughtUpNanos, fetchedNanos);
     }

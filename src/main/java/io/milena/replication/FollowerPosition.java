@@ -11,8 +11,8 @@ package io.milena.replication;
  * @param leaderEpoch the leader epoch in which it follows
  * @param logStartOffset the follower's log start offset
  * @param logEndOffset the follower's log end offset
- * @param keptEndOffset the exclusive end of the records that the follower acknowledges as durable
- *     under its durability mode; at most {@code logEndOffset}
+ * @param durableEndOffset the exclusive end of the records that the follower acknowledges as
+ *     durable under its durability mode; at most {@code logEndOffset}
  * @param nowNanos the monotonic time on the leader's node at which the position arrived
  */
 public record FollowerPosition(
@@ -21,5 +21,5 @@ public record FollowerPosition(
     int leaderEpoch,
     long logStartOffset,
     long logEndOffset,
-    long keptEndOffset,
+    long durableEndOffset,
     long nowNanos) {}

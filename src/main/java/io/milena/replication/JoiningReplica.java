@@ -6,7 +6,7 @@ import org.apache.kafka.common.TopicIdPartition;
 
 /**
  * The state of a replica that is fetching but outside its set's ISR, for one incarnation of its
- * node. It is mutable and owned by {@link SetInSync}.
+ * node. It is mutable and owned by {@link IsrState}.
  */
 final class JoiningReplica {
 

@@ -23,13 +23,13 @@ public final class LeaderProgress {
   private final int nodeId;
   private final int leaderEpoch;
   private final long epochStartOffset;
-  private final InSyncReports reports;
+  private final IsrListener reports;
   private Follower[] followers = {};
   private int replicaCount;
   private int inSyncCount;
   private int minInSyncReplicas;
   private long logEndOffset;
-  private long keptEndOffset;
+  private long durableEndOffset;
   private long highWatermark;
 
   /**
@@ -37,7 +37,7 @@ public final class LeaderProgress {
    *
    * @param nodeId the leader's node ID
    * @param logEndOffset the leader's log end offset, at which its epoch starts
-   * @param keptEndOffset the exclusive end of the records that are durable under its durability
+   * @param durableEndOffset the exclusive end of the records that are durable under its durability
    *     mode
    * @param highWatermark the high watermark that this replica knew before it became the leader
    */
@@ -45,14 +45,14 @@ public final class LeaderProgress {
       int nodeId,
       int leaderEpoch,
       long logEndOffset,
-      long keptEndOffset,
+      long durableEndOffset,
       long highWatermark,
-      InSyncReports reports) {
+      IsrListener reports) {
     this.nodeId = nodeId;
     this.leaderEpoch = leaderEpoch;
     this.epochStartOffset = logEndOffset;
     this.logEndOffset = logEndOffset;
-    this.keptEndOffset = keptEndOffset;
+    this.durableEndOffset = durableEndOffset;
     this.highWatermark = highWatermark;
     this.reports = reports;
   }
@@ -126,7 +126,7 @@ public final class LeaderProgress {
   /** Updates the leader's own end offsets. Returns true if the high watermark advanced. */
   public boolean onLocalEnd(long newLogEndOffset, long newKeptEndOffset) {
     logEndOffset = newLogEndOffset;
-    keptEndOffset = newKeptEndOffset;
+    durableEndOffset = newKeptEndOffset;
     return advance();
   }
 
@@ -147,7 +147,7 @@ public final class LeaderProgress {
 
   /**
    * Starts counting a follower for the high watermark, so that it can join the ISR. {@link
-   * InSyncReports#onJoined} is called once it has reached the high watermark.
+   * IsrListener#onJoined} is called once it has reached the high watermark.
    *
    * @param nodeEpoch the epoch of the follower's node; the call is ignored if a different
    *     incarnation is fetching by now
@@ -184,7 +184,7 @@ public final class LeaderProgress {
    */
   public void review(long nowNanos, long lagMaxNanos) {
     for (Follower follower : followers) {
-      if (follower.keptEndOffset >= logEndOffset) {
+      if (follower.durableEndOffset >= logEndOffset) {
         follower.caughtUpNanos = nowNanos;
       } else if (follower.inSync && nowNanos - follower.caughtUpNanos > lagMaxNanos) {
         reports.onLagging(leaderEpoch, follower.nodeId);
@@ -252,11 +252,11 @@ public final class LeaderProgress {
     if (highWatermark == logEndOffset || isUnderMinIsr()) {
       return nodes;
     }
-    if (keptEndOffset <= highWatermark) {
+    if (durableEndOffset <= highWatermark) {
       nodes.add(nodeId);
     }
     for (Follower follower : followers) {
-      if (follower.counts() && follower.keptEndOffset <= highWatermark) {
+      if (follower.counts() && follower.durableEndOffset <= highWatermark) {
         nodes.add(follower.nodeId);
       }
     }
@@ -266,7 +266,7 @@ public final class LeaderProgress {
   private void report(Follower follower) {
     if (follower.inSync
         || follower.reported
-        || follower.keptEndOffset < Math.max(highWatermark, epochStartOffset)) {
+        || follower.durableEndOffset < Math.max(highWatermark, epochStartOffset)) {
       return;
     }
     follower.reported = true;
@@ -287,10 +287,10 @@ public final class LeaderProgress {
   }
 
   private boolean advance() {
-    long smallest = keptEndOffset;
+    long smallest = durableEndOffset;
     for (Follower follower : followers) {
       if (follower.counts()) {
-        smallest = Math.min(smallest, follower.keptEndOffset);
+        smallest = Math.min(smallest, follower.durableEndOffset);
       }
     }
     if (smallest <= highWatermark || isUnderMinIsr()) {

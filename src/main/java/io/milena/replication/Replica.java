@@ -105,7 +105,7 @@ public interface Replica {
    *     the preceding batches have been appended. After a failure, the caller should back off and
    *     fetch again.
    */
-  CompletionStage<Void> onLeaderAnswer(LeaderAnswer answer);
+  CompletionStage<Void> onLeaderResponse(LeaderResponse answer);
 
   /**
    * Reports that the records at an offset may be corrupt. If they are, this replica is repaired
@@ -121,12 +121,12 @@ public interface Replica {
    *
    * @return whether the reader should fetch from another replica
    */
-  default boolean leaveToOthers(long offset) {
+  default boolean onCorruptRead(long offset) {
     return false;
   }
 
   /** Returns whether the most recent append failed because the disk was full. */
-  default boolean isWithoutSpace() {
+  default boolean isDiskFull() {
     return false;
   }
 

@@ -26,9 +26,9 @@ public final class ReplicaCore {
   private final int nodeId;
   private final TopicPartition partition;
   private final ReplicatedLog log;
-  private final InSyncReports reports;
+  private final IsrListener reports;
   private final Acknowledgements waiting = new Acknowledgements();
-  private final DeletionsWaiting deletions = new DeletionsWaiting();
+  private final PendingDeletions deletions = new PendingDeletions();
 
   private ReplicaConfig config;
   private ReplicaRole role = ReplicaRole.IDLE;
@@ -53,7 +53,7 @@ public final class ReplicaCore {
       ReplicatedLog log,
       ReplicaConfig config,
       long highWatermark,
-      InSyncReports reports) {
+      IsrListener reports) {
     this.nodeId = nodeId;
     this.partition = partition;
     this.log = log;
@@ -78,7 +78,7 @@ public final class ReplicaCore {
    * durability=fsync} these are the flushed records. Otherwise they are all records up to the first
    * unflushed batch that requires a sync.
    */
-  public long keptEndOffset() {
+  public long durableEndOffset() {
     return isFsync() ? log.recoveryPoint() : log.firstOffsetAwaitingSync();
   }
 
@@ -89,7 +89,7 @@ public final class ReplicaCore {
 
   /** Returns whether the log has records that can be acknowledged only after a flush. */
   public boolean awaitsFlush() {
-    return role != ReplicaRole.IDLE && keptEndOffset() < log.logEndOffset();
+    return role != ReplicaRole.IDLE && durableEndOffset() < log.logEndOffset();
   }
 
   /** Returns a snapshot of the current state for publication. */
@@ -102,7 +102,7 @@ public final class ReplicaCore {
         highWatermark,
         lastStableOffset(),
         // A partial copy acknowledges nothing, so that it cannot join the ISR of a shorter log.
-        isPartialCopy() ? 0 : keptEndOffset());
+        isPartialCopy() ? 0 : durableEndOffset());
   }
 
   /** An open transaction whose first records were deleted blocks readers from the log start on. */
@@ -147,7 +147,7 @@ public final class ReplicaCore {
       leaderId = nodeId;
       current =
           new LeaderProgress(
-              nodeId, epoch, log.logEndOffset(), keptEndOffset(), highWatermark, reports);
+              nodeId, epoch, log.logEndOffset(), durableEndOffset(), highWatermark, reports);
       progress = current;
     }
     current.onReplicas(replicas, inSyncReplicas, minInSyncReplicas, nowNanos);
@@ -197,7 +197,7 @@ public final class ReplicaCore {
     config = newConfig;
     LeaderProgress current = progress;
     if (current != null) {
-      current.onLocalEnd(log.logEndOffset(), keptEndOffset());
+      current.onLocalEnd(log.logEndOffset(), durableEndOffset());
       followProgress(current);
     }
   }
@@ -217,8 +217,7 @@ public final class ReplicaCore {
   /** Fails pending acks=all appends if the ISR is too small. Their records remain in the log. */
   private void failUnderMinIsr(LeaderProgress current) {
     if (current.isUnderMinIsr()) {
-      waiting.failThoseForEveryReplica(
-          Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, tooFewInSync(current));
+      waiting.failAcksAll(Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, tooFewInSync(current));
     }
   }
 
@@ -237,7 +236,7 @@ public final class ReplicaCore {
    *
    * @param expectedLeaderEpoch the leader epoch that the caller expects, or -1
    */
-  public AppendOutcome.@Nullable Rejected refusal(int expectedLeaderEpoch, short acks) {
+  public AppendOutcome.@Nullable Rejected checkAppend(int expectedLeaderEpoch, short acks) {
     LeaderProgress current = progress;
     if (current == null) {
       return new AppendOutcome.Rejected(
@@ -281,7 +280,7 @@ public final class ReplicaCore {
   /** Updates the high watermark after an append or a flush. */
   public void onLogEnd() {
     LeaderProgress current = progress;
-    if (current != null && current.onLocalEnd(log.logEndOffset(), keptEndOffset())) {
+    if (current != null && current.onLocalEnd(log.logEndOffset(), durableEndOffset())) {
       followProgress(current);
     }
   }
@@ -289,8 +288,8 @@ public final class ReplicaCore {
   /**
    * Returns whether the records below {@code endOffset} are as durable as {@code acks} requires.
    */
-  public boolean isKept(long endOffset, short acks) {
-    return acks == 0 || endOffset <= (acks == -1 ? highWatermark : keptEndOffset());
+  public boolean isDurable(long endOffset, short acks) {
+    return acks == 0 || endOffset <= (acks == -1 ? highWatermark : durableEndOffset());
   }
 
   /**
@@ -300,7 +299,7 @@ public final class ReplicaCore {
    * @param endOffset the exclusive end offset of the append
    * @param timeoutMs the time after which the append fails with REQUEST_TIMED_OUT
    */
-  public void acknowledgeOnceKept(
+  public void acknowledgeWhenDurable(
       long endOffset,
       short acks,
       int timeoutMs,
@@ -318,7 +317,7 @@ public final class ReplicaCore {
   /** Completes the pending appends that have become durable. */
   public void acknowledge() {
     if (!waiting.isEmpty()) {
-      waiting.acknowledge(highWatermark, keptEndOffset());
+      waiting.acknowledge(highWatermark, durableEndOffset());
     }
   }
 
@@ -326,14 +325,14 @@ public final class ReplicaCore {
    * Fails the pending acks=all appends because this node is isolated and another may have become
    * the leader, so that clients refresh their metadata. The records remain in the log.
    */
-  public void refuseWaiting() {
-    waiting.failThoseForEveryReplica(
+  public void rejectPendingAppends() {
+    waiting.failAcksAll(
         Errors.NOT_LEADER_OR_FOLLOWER,
         "this node is isolated, and another node may now lead " + partition);
   }
 
   /** Returns whether any append is waiting for its acknowledgement. */
-  public boolean hasWaiting() {
+  public boolean hasPendingAppends() {
     return !waiting.isEmpty();
   }
 
@@ -454,65 +453,65 @@ public final class ReplicaCore {
    * @param nowMs the wall-clock time
    * @throws io.milena.log.segment.LogFailedException if the log cannot be written
    */
-  public FollowedAnswer onLeaderAnswer(LeaderAnswer answer, long nowMs) {
+  public FollowerAppendResult onLeaderResponse(LeaderResponse answer, long nowMs) {
     if (role != ReplicaRole.FOLLOWER || answer.leaderEpoch() != leaderEpoch) {
-      return FollowedAnswer.Unchanged.UNCHANGED;
+      return FollowerAppendResult.Unchanged.UNCHANGED;
     }
     if (answer.fetchOffset() != log.logEndOffset()
         || answer.lastFetchedEpoch() != log.view().latestLeaderEpoch()) {
-      return FollowedAnswer.Unchanged.UNCHANGED;
+      return FollowerAppendResult.Unchanged.UNCHANGED;
     }
     return switch (answer.error()) {
-      case OFFSET_OUT_OF_RANGE -> beginAnew(answer.logStartOffset());
+      case OFFSET_OUT_OF_RANGE -> restartAtLeaderStart(answer.logStartOffset());
       case NONE ->
           answer.diverging() == null
               ? continueOrRebuild(answer, nowMs)
               : truncate(answer.diverging(), answer);
-      default -> FollowedAnswer.Unchanged.UNCHANGED;
+      default -> FollowerAppendResult.Unchanged.UNCHANGED;
     };
   }
 
-  private FollowedAnswer continueOrRebuild(LeaderAnswer answer, long nowMs) {
+  private FollowerAppendResult continueOrRebuild(LeaderResponse answer, long nowMs) {
     long end = log.logEndOffset();
     if (!CompactedCopy.mustRebuild(
         log.view().compaction(), end, answer.compaction(), leaderEpoch)) {
       return append(answer, false, nowMs);
     }
-    FollowedAnswer rebuilding = rebuild(answer);
+    FollowerAppendResult rebuilding = rebuild(answer);
     if (log.logEndOffset() != end) {
       return rebuilding;
     }
     // The follower had nothing from the leader's log start on, so the records still fit.
-    FollowedAnswer appended = append(answer, true, nowMs);
-    return appended instanceof FollowedAnswer.Unchanged
-        ? FollowedAnswer.Followed.FOLLOWED
+    FollowerAppendResult appended = append(answer, true, nowMs);
+    return appended instanceof FollowerAppendResult.Unchanged
+        ? FollowerAppendResult.Applied.APPLIED
         : appended;
   }
 
-  private FollowedAnswer rebuild(LeaderAnswer answer) {
+  private FollowerAppendResult rebuild(LeaderResponse answer) {
     long end = log.logEndOffset();
     try {
       log.truncateFullyAndStartAt(answer.logStartOffset());
     } finally {
       setHighWatermark(Math.clamp(highWatermark, log.logStartOffset(), log.logEndOffset()));
     }
-    return new FollowedAnswer.Rebuilding(end);
+    return new FollowerAppendResult.Rebuilding(end);
   }
 
-  private FollowedAnswer beginAnew(long leaderLogStartOffset) {
+  private FollowerAppendResult restartAtLeaderStart(long leaderLogStartOffset) {
     if (leaderLogStartOffset <= log.logEndOffset()) {
-      return FollowedAnswer.Unchanged.UNCHANGED;
+      return FollowerAppendResult.Unchanged.UNCHANGED;
     }
     log.truncateFullyAndStartAt(leaderLogStartOffset);
     setHighWatermark(leaderLogStartOffset);
-    return FollowedAnswer.Followed.FOLLOWED;
+    return FollowerAppendResult.Applied.APPLIED;
   }
 
   /**
    * Truncates to the smaller end offset of the largest epoch that both logs have (KIP-279). Earlier
    * records may still differ in an epoch that only one log has, which the next fetch detects.
    */
-  private FollowedAnswer truncate(DivergingEpoch diverging, LeaderAnswer answer) {
+  private FollowerAppendResult truncate(DivergingEpoch diverging, LeaderResponse answer) {
     long end = log.logEndOffset();
     long before = highWatermark;
     long target =
@@ -536,16 +535,16 @@ public final class ReplicaCore {
       // The truncated records had superseded others, which compaction has removed.
       rebuild(answer);
     }
-    return new FollowedAnswer.Truncated(end, log.logEndOffset(), before);
+    return new FollowerAppendResult.Truncated(end, log.logEndOffset(), before);
   }
 
-  private FollowedAnswer append(LeaderAnswer answer, boolean fromNothing, long nowMs) {
+  private FollowerAppendResult append(LeaderResponse answer, boolean fromNothing, long nowMs) {
     long end = log.logEndOffset();
     long start = log.logStartOffset();
     AppendOutcome.@Nullable Rejected refused = null;
     if (answer.records().sizeInBytes() > 0) {
       if (start == end) {
-        beginWithin(answer);
+        alignToFirstBatch(answer);
       }
       log.updateCompaction(
           CompactedCopy.beforeAppend(
@@ -567,16 +566,18 @@ public final class ReplicaCore {
       changed = true;
     }
     if (refused != null) {
-      return new FollowedAnswer.Refused(refused.error(), refused.message());
+      return new FollowerAppendResult.Rejected(refused.error(), refused.message());
     }
-    return changed ? FollowedAnswer.Followed.FOLLOWED : FollowedAnswer.Unchanged.UNCHANGED;
+    return changed
+        ? FollowerAppendResult.Applied.APPLIED
+        : FollowerAppendResult.Unchanged.UNCHANGED;
   }
 
   /**
    * Restarts an empty log at the first batch, because the leader's log start offset may be inside
    * that batch and batches are replicated whole.
    */
-  private void beginWithin(LeaderAnswer answer) {
+  private void alignToFirstBatch(LeaderResponse answer) {
     var first = answer.records().batches().iterator();
     if (first.hasNext()) {
       long base = first.next().baseOffset();

@@ -15,7 +15,7 @@ import io.milena.log.segment.LogView;
  * @param highWatermark the exclusive end of the records that consumers may read
  * @param lastStableOffset the exclusive end for {@code read_committed} consumers, between the log
  *     start offset and {@code highWatermark}
- * @param keptEndOffset the exclusive end of the records that are durable on this node, which a
+ * @param durableEndOffset the exclusive end of the records that are durable on this node, which a
  *     follower acknowledges. This is the log end offset, or the flushed offset with {@code fsync}
  *     durability.
  */
@@ -26,7 +26,7 @@ public record ReplicaView(
     LogView log,
     long highWatermark,
     long lastStableOffset,
-    long keptEndOffset) {
+    long durableEndOffset) {
 
   /** The leader ID if this replica knows of no leader. */
   public static final int NO_LEADER = -1;

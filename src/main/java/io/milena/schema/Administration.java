@@ -30,7 +30,7 @@ public final class Administration {
   }
 
   /** Returns tombstones for a key and for every other spelling of it in the log. */
-  static List<Change> forget(Registry registry, String key) {
+  static List<Change> tombstones(Registry registry, String key) {
     List<Change> tombstones = new ArrayList<>();
     tombstones.add(new Change(key, null));
     registry
@@ -64,10 +64,10 @@ public final class Administration {
         changes.addAll(erase(each));
       }
       if (registry.modes().containsKey(subject)) {
-        changes.addAll(forget(registry, RecordFormat.key(RecordFormat.MODE, subject)));
+        changes.addAll(tombstones(registry, RecordFormat.key(RecordFormat.MODE, subject)));
       }
       if (registry.configs().containsKey(subject)) {
-        changes.addAll(forget(registry, RecordFormat.key(RecordFormat.CONFIG, subject)));
+        changes.addAll(tombstones(registry, RecordFormat.key(RecordFormat.CONFIG, subject)));
       }
     } else {
       changes.add(RecordFormat.upTo(RecordFormat.DELETE_SUBJECT, subject, all.getLast().version()));
@@ -103,7 +103,7 @@ public final class Administration {
    */
   private List<Change> erase(SchemaVersion version) {
     List<Change> changes =
-        forget(registry, RecordFormat.schemaKey(version.subject(), version.version()));
+        tombstones(registry, RecordFormat.schemaKey(version.subject(), version.version()));
     String context = Subjects.context(version.subject());
     if (version.id() == registry.highestId(context)) {
       changes.add(RecordFormat.highestId(context, version.id()));
@@ -146,7 +146,7 @@ public final class Administration {
           RegistryException.SUBJECT_NOT_FOUND, "Subject '" + subject + "' not found.");
     }
     return new Decision<>(
-        hasOwn ? forget(registry, RecordFormat.key(RecordFormat.CONFIG, subject)) : List.of(),
+        hasOwn ? tombstones(registry, RecordFormat.key(RecordFormat.CONFIG, subject)) : List.of(),
         SubjectConfig.of(registry, subject));
   }
 
@@ -228,7 +228,8 @@ public final class Administration {
     List<Change> changes =
         within(subject, registry.modes().keySet()).stream()
             .filter(each -> isRecursive || each.equals(subject))
-            .flatMap(each -> forget(registry, RecordFormat.key(RecordFormat.MODE, each)).stream())
+            .flatMap(
+                each -> tombstones(registry, RecordFormat.key(RecordFormat.MODE, each)).stream())
             .toList();
     if (changes.isEmpty() && !Subjects.plain(subject).isEmpty()) {
       throw new RegistryException(

@@ -26,7 +26,8 @@ public final class Codecs {
   private final Clock clock;
 
   /** The cache entries, least recently used first. Guarded by this. */
-  private final LinkedHashMap<SchemaContent, Kept> kept = new LinkedHashMap<>(16, 0.75f, true);
+  private final LinkedHashMap<SchemaContent, CacheEntry> cache =
+      new LinkedHashMap<>(16, 0.75f, true);
 
   private long weight;
 
@@ -38,7 +39,7 @@ public final class Codecs {
    * @param codec throws if the schema is unusable, so that the failure is cached and not retried
    *     for every record
    */
-  private record Kept(SchemaContent content, Supplier<Codec> codec, long weight) {}
+  private record CacheEntry(SchemaContent content, Supplier<Codec> codec, long weight) {}
 
   /**
    * @param clock the clock for validation timeouts
@@ -54,18 +55,18 @@ public final class Codecs {
    */
   @SuppressWarnings("ReferenceEquality")
   public Codec of(Registry registry, SchemaContent content) {
-    Kept found;
+    CacheEntry found;
     synchronized (this) {
-      found = kept.get(content);
+      found = cache.get(content);
     }
     if (found == null || found.content() != content) {
       found = make(new Schemas(registry), content);
-      keep(found);
+      put(found);
     }
     return found.codec().get();
   }
 
-  private Kept make(Schemas schemas, SchemaContent content) {
+  private CacheEntry make(Schemas schemas, SchemaContent content) {
     long size = (long) WEIGHT_MIN + content.text().length();
     try {
       size += schemas.referred(content).stream().mapToLong(each -> each.text().length()).sum();
@@ -78,9 +79,9 @@ public final class Codecs {
       Codec codec = Codec.of(parsed, clock);
       size +=
           parsed instanceof JsonSchema json ? INSTRUCTION_WEIGHT * json.patternInstructions() : 0;
-      return new Kept(content, () -> codec, size);
+      return new CacheEntry(content, () -> codec, size);
     } catch (RegistryException | InvalidPayloadException wrong) {
-      return new Kept(
+      return new CacheEntry(
           content,
           () -> {
             throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
@@ -89,11 +90,11 @@ public final class Codecs {
     }
   }
 
-  private synchronized void keep(Kept made) {
-    Kept former = kept.put(made.content(), made);
+  private synchronized void put(CacheEntry made) {
+    CacheEntry former = cache.put(made.content(), made);
     weight += made.weight() - (former == null ? 0 : former.weight());
-    while (weight > WEIGHT_MAX && kept.size() > 1) {
-      weight -= kept.pollFirstEntry().getValue().weight();
+    while (weight > WEIGHT_MAX && cache.size() > 1) {
+      weight -= cache.pollFirstEntry().getValue().weight();
     }
   }
 }

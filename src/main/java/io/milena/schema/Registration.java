@@ -36,15 +36,15 @@ public final class Registration {
    * @param normalize whether to ignore the order of the schema's parts, regardless of the subject's
    *     configuration
    */
-  public record Sent(SchemaContent content, int id, int version, boolean normalize) {
+  public record Submission(SchemaContent content, int id, int version, boolean normalize) {
 
     /** Parses a request body. Missing fields are treated as null. */
-    public static Sent of(JsonNode body, boolean normalize) {
+    public static Submission of(JsonNode body, boolean normalize) {
       SchemaContent content = RecordFormat.content(body);
       if (content.text().isBlank() && content.metadata() == null && content.ruleSet() == null) {
         throw emptySchema();
       }
-      return new Sent(
+      return new Submission(
           content, body.path("id").asInt(-1), body.path("version").asInt(-1), normalize);
     }
   }
@@ -58,7 +58,7 @@ public final class Registration {
    * Registers a schema under a subject, unless it is already registered there. The result is its
    * version.
    */
-  public Decision<SchemaVersion> register(String subject, Sent sent) {
+  public Decision<SchemaVersion> register(String subject, Submission sent) {
     Mode mode = Administration.requireWritable(registry, subject);
     boolean isImport = mode == Mode.IMPORT;
     if (!isImport && sent.id() > 0) {
@@ -107,13 +107,13 @@ public final class Registration {
           && former.version() != added.version()
           && registry.referringTo(former, true).isEmpty()) {
         changes.addAll(
-            Administration.forget(registry, RecordFormat.schemaKey(subject, former.version())));
+            Administration.tombstones(registry, RecordFormat.schemaKey(subject, former.version())));
       }
     }
     return new Decision<>(changes, added);
   }
 
-  private int nextVersion(String subject, Sent sent) {
+  private int nextVersion(String subject, Submission sent) {
     if (sent.version() > 0 && sent.id() > 0) {
       if (registry.versions(subject, false).stream()
           .anyMatch(each -> each.version() == sent.version() && each.id() != sent.id())) {
@@ -137,7 +137,7 @@ public final class Registration {
     return last + 1;
   }
 
-  private boolean normalizes(String subject, Sent sent) {
+  private boolean normalizes(String subject, Submission sent) {
     return sent.normalize() || SubjectConfig.of(registry, subject).normalizes();
   }
 
@@ -148,17 +148,17 @@ public final class Registration {
     return parsed instanceof ProtobufSchema && !parsed.text().equals(sent.text());
   }
 
-  private int id(String subject, SchemaContent content, Sent sent) {
+  private int id(String subject, SchemaContent content, Submission sent) {
     Registry.Ids ids = registry.ids(Subjects.context(subject));
 
     if (sent.id() < 0) {
       return ids.with(SchemaGuid.of(content))
           .filter(each -> each.content().equals(content))
           .findFirst()
-          .map(Registry.Known::id)
+          .map(Registry.RegisteredSchema::id)
           .orElseGet(() -> after(ids.highest()));
     }
-    Registry.Known other = ids.byId().get(sent.id());
+    Registry.RegisteredSchema other = ids.byId().get(sent.id());
     if (other != null && !other.content().hasSameText(content)) {
       throw new RegistryException(
           RegistryException.OTHER_ID,
@@ -190,7 +190,7 @@ public final class Registration {
    *
    * @throws RegistryException if there is no such version
    */
-  public SchemaVersion find(String subject, Sent sent, boolean withDeleted) {
+  public SchemaVersion find(String subject, Submission sent, boolean withDeleted) {
     registry.existing(subject, withDeleted);
     SchemaContent content = resolved(subject, sent.content());
     return find(
@@ -210,14 +210,16 @@ public final class Registration {
     List<SchemaVersion> newestFirst = registry.versions(subject, withDeleted).reversed();
     return newestFirst.stream()
         .filter(each ->
-            isMeant(sent.metadata(), config.metadata(sent.metadata()), each.content().metadata()))
+            matchesRequested(
+                sent.metadata(), config.metadata(sent.metadata()), each.content().metadata()))
         .filter(each ->
-            isMeant(sent.ruleSet(), config.ruleSet(sent.ruleSet()), each.content().ruleSet()))
+            matchesRequested(
+                sent.ruleSet(), config.ruleSet(sent.ruleSet()), each.content().ruleSet()))
         .filter(each -> isSame(each.content(), sent, parsed, normalized))
         .findFirst();
   }
 
-  private static boolean isMeant(
+  private static boolean matchesRequested(
       @Nullable JsonNode sent, @Nullable JsonNode completed, @Nullable JsonNode known) {
     return sent == null || sent.equals(known) || Objects.equals(completed, known);
   }
@@ -255,18 +257,19 @@ public final class Registration {
    * Returns the reasons why a subject would reject a schema as its next version; empty if it would
    * accept it.
    */
-  public List<String> incompatibilities(String subject, Sent sent) {
+  public List<String> incompatibilities(String subject, Submission sent) {
     return incompatibilities(subject, sent, registry.versions(subject, false));
   }
 
   /**
    * Returns the reasons why a schema is incompatible with one version; empty if it is compatible.
    */
-  public List<String> incompatibilities(SchemaVersion version, Sent sent) {
+  public List<String> incompatibilities(SchemaVersion version, Submission sent) {
     return incompatibilities(version.subject(), sent, List.of(version));
   }
 
-  private List<String> incompatibilities(String subject, Sent sent, List<SchemaVersion> versions) {
+  private List<String> incompatibilities(
+      String subject, Submission sent, List<SchemaVersion> versions) {
     SchemaContent content = resolved(subject, sent.content());
     ParsedSchema parsed = schemas.parse(content, false);
     validate(subject, content, parsed);

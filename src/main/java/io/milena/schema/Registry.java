@@ -46,7 +46,7 @@ public record Registry(
           HashTreePMap.empty());
 
   /** Identifies a version of a subject. */
-  public record Place(String subject, int version) {
+  public record SubjectVersion(String subject, int version) {
     /** The approximate heap size of a version's objects, in bytes. */
     private static final int BYTES = 300;
 
@@ -61,7 +61,8 @@ public record Registry(
    * @param guid the GUID of the content
    * @param places the subject versions that use the schema, including soft-deleted ones
    */
-  public record Known(int id, SchemaContent content, UUID guid, PSet<Place> places) {}
+  public record RegisteredSchema(
+      int id, SchemaContent content, UUID guid, PSet<SubjectVersion> places) {}
 
   /**
    * The schema IDs of a context.
@@ -71,37 +72,41 @@ public record Registry(
    *     each version
    */
   public record Ids(
-      PMap<Integer, Known> byId, PMap<UUID, PSet<Integer>> byGuid, int highest, long textLength) {
+      PMap<Integer, RegisteredSchema> byId,
+      PMap<UUID, PSet<Integer>> byGuid,
+      int highest,
+      long textLength) {
     static final Ids NONE = new Ids(HashTreePMap.empty(), HashTreePMap.empty(), 0, 0);
 
     /**
      * Returns the schemas with a GUID, ordered by ID. An import may have registered one schema
      * under several IDs.
      */
-    Stream<Known> with(UUID guid) {
+    Stream<RegisteredSchema> with(UUID guid) {
       return byGuid.getOrDefault(guid, HashTreePSet.empty()).stream().sorted().map(byId::get);
     }
 
     Ids plus(SchemaVersion version) {
-      Known known = byId.get(version.id());
+      RegisteredSchema known = byId.get(version.id());
       SchemaContent content = known == null ? version.content() : known.content();
       UUID guid = known == null ? SchemaGuid.of(content) : known.guid();
-      PSet<Place> places = known == null ? HashTreePSet.empty() : known.places();
-      Place place = new Place(version.subject(), version.version());
+      PSet<SubjectVersion> places = known == null ? HashTreePSet.empty() : known.places();
+      SubjectVersion place = new SubjectVersion(version.subject(), version.version());
       return new Ids(
-          byId.plus(version.id(), new Known(version.id(), content, guid, places.plus(place))),
+          byId.plus(
+              version.id(), new RegisteredSchema(version.id(), content, guid, places.plus(place))),
           byGuid.plus(guid, byGuid.getOrDefault(guid, HashTreePSet.empty()).plus(version.id())),
           Math.max(highest, version.id()),
           textLength + place.length() + (known == null ? content.length() : 0));
     }
 
     Ids minus(SchemaVersion version) {
-      Known known = byId.get(version.id());
+      RegisteredSchema known = byId.get(version.id());
       if (known == null) {
         return this;
       }
-      Place place = new Place(version.subject(), version.version());
-      PSet<Place> left = known.places().minus(place);
+      SubjectVersion place = new SubjectVersion(version.subject(), version.version());
+      PSet<SubjectVersion> left = known.places().minus(place);
       PSet<Integer> twins =
           byGuid.getOrDefault(known.guid(), HashTreePSet.empty()).minus(known.id());
       return left.isEmpty()
@@ -111,7 +116,9 @@ public record Registry(
               highest,
               textLength - place.length() - known.content().length())
           : new Ids(
-              byId.plus(version.id(), new Known(known.id(), known.content(), known.guid(), left)),
+              byId.plus(
+                  version.id(),
+                  new RegisteredSchema(known.id(), known.content(), known.guid(), left)),
               byGuid,
               highest,
               textLength - place.length());
@@ -141,7 +148,8 @@ public record Registry(
     return switch (type) {
       case RecordFormat.SCHEMA -> {
         int version = name.path("version").asInt();
-        Registry next = spelt(RecordFormat.schemaKey(subject, version), key, setting != null);
+        Registry next =
+            withKeySpelling(RecordFormat.schemaKey(subject, version), key, setting != null);
         yield setting == null
             ? next.without(subject, version)
             : next.with(
@@ -154,11 +162,11 @@ public record Registry(
                     timestampMs));
       }
       case RecordFormat.CONFIG ->
-          spelt(RecordFormat.key(type, subject), key, setting != null)
+          withKeySpelling(RecordFormat.key(type, subject), key, setting != null)
               .withSettings(
                   setting == null ? configs.minus(subject) : configs.plus(subject, setting), modes);
       case RecordFormat.MODE ->
-          spelt(RecordFormat.key(type, subject), key, setting != null)
+          withKeySpelling(RecordFormat.key(type, subject), key, setting != null)
               .withSettings(
                   configs, setting == null ? modes.minus(subject) : modes.plus(subject, setting));
       case RecordFormat.DELETE_SUBJECT ->
@@ -212,7 +220,7 @@ public record Registry(
     return next;
   }
 
-  private Registry spelt(String key, String asWritten, boolean isThere) {
+  private Registry withKeySpelling(String key, String asWritten, boolean isThere) {
     PSet<String> known = spellings.getOrDefault(key, HashTreePSet.empty());
     if (key.equals(asWritten) || known.contains(asWritten) == isThere) {
       return this;
@@ -237,7 +245,7 @@ public record Registry(
    */
   private Registry with(SchemaVersion version) {
     String context = Subjects.context(version.subject());
-    Known known = ids(context).byId().get(version.id());
+    RegisteredSchema known = ids(context).byId().get(version.id());
     if (known != null && !known.content().hasSameText(version.content())) {
       return this;
     }
@@ -287,18 +295,18 @@ public record Registry(
   }
 
   /** Returns the schema with the given ID; empty if there is none. */
-  public Optional<Known> schema(String context, int id) {
+  public Optional<RegisteredSchema> schema(String context, int id) {
     return Optional.ofNullable(ids(context).byId().get(id));
   }
 
   /** Returns the schema that a record's key or value refers to. */
-  public Optional<Known> schema(Envelope envelope) {
+  public Optional<RegisteredSchema> schema(Envelope envelope) {
     UUID guid = envelope.guid();
     return guid == null ? schema(Subjects.DEFAULT_CONTEXT, envelope.id()) : schema(guid);
   }
 
   /** Returns the schema with the given GUID from any context, preferring the default context. */
-  public Optional<Known> schema(UUID guid) {
+  public Optional<RegisteredSchema> schema(UUID guid) {
     return Optional.ofNullable(ids(guid).firstEntry())
         .flatMap(first -> schema(first.getKey(), first.getValue()));
   }
@@ -327,7 +335,7 @@ public record Registry(
    */
   public long settingsLength() {
     return Stream.concat(configs.values().stream(), modes.values().stream())
-        .mapToLong(each -> Place.BYTES + each.toString().length())
+        .mapToLong(each -> SubjectVersion.BYTES + each.toString().length())
         .sum();
   }
 
@@ -341,8 +349,8 @@ public record Registry(
    * Returns the latest version, soft-deleted or not, under which a subject has the given schema. An
    * alias is resolved first.
    */
-  public Optional<SchemaVersion> versionOf(String subject, Known schema) {
-    return versions(meant(subject), true).reversed().stream()
+  public Optional<SchemaVersion> versionOf(String subject, RegisteredSchema schema) {
+    return versions(resolveAlias(subject), true).reversed().stream()
         .filter(each -> each.id() == schema.id() && each.content().hasSameText(schema.content()))
         .findFirst();
   }
@@ -351,7 +359,7 @@ public record Registry(
    * Returns the subjects in other contexts that have the same name as a subject of the default
    * context.
    */
-  public Stream<String> namesakes(String subject) {
+  public Stream<String> sameNameInOtherContexts(String subject) {
     return contexts.keySet().stream()
         .sorted()
         .map(context -> Subjects.within(context, subject))
@@ -359,7 +367,7 @@ public record Registry(
   }
 
   /** Resolves an alias. Returns the name itself if it is not configured as an alias. */
-  public String meant(String subject) {
+  public String resolveAlias(String subject) {
     ObjectNode config = configs.get(subject);
     String alias = config == null ? "" : config.path("alias").asText("");
     return alias.isEmpty() ? subject : Subjects.within(Subjects.context(subject), alias);

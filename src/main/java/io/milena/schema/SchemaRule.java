@@ -44,10 +44,10 @@ public final class SchemaRule implements RecordInspection.Rule {
   public @Nullable String fault(
       @Nullable ByteBuffer key, @Nullable ByteBuffer value, Header[] headers) {
     for (Part each : parts) {
-      ByteBuffer bytes = each.asked.isKey() ? key : value;
+      ByteBuffer bytes = each.validation.isKey() ? key : value;
       String fault = bytes == null ? null : each.fault(bytes, headers);
       if (fault != null) {
-        return (each.asked.isKey() ? "the key " : "the value ") + fault;
+        return (each.validation.isKey() ? "the key " : "the value ") + fault;
       }
     }
     return null;
@@ -58,20 +58,20 @@ public final class SchemaRule implements RecordInspection.Rule {
    * the same schema as the previous one.
    */
   private final class Part {
-    private final SchemaValidation asked;
+    private final SchemaValidation validation;
     private @Nullable Envelope last;
-    private Registry.@Nullable Known schema;
+    private Registry.@Nullable RegisteredSchema schema;
     private @Nullable Codec codec;
 
     /** A subject under which the cached schema is known to be registered. */
     private @Nullable String subject;
 
-    Part(SchemaValidation asked) {
-      this.asked = asked;
+    Part(SchemaValidation validation) {
+      this.validation = validation;
     }
 
     @Nullable String fault(ByteBuffer bytes, Header[] headers) {
-      Envelope envelope = Envelope.of(bytes, headers, asked.isKey()).orElse(null);
+      Envelope envelope = Envelope.of(bytes, headers, validation.isKey()).orElse(null);
       if (envelope == null) {
         return "has no schema ID: write it with a serializer that uses the schema registry";
       }
@@ -90,22 +90,22 @@ public final class SchemaRule implements RecordInspection.Rule {
       }
     }
 
-    private @Nullable String fault(Envelope envelope, Registry.Known known) {
+    private @Nullable String fault(Envelope envelope, Registry.RegisteredSchema known) {
       String wanted =
-          asked
+          validation
               .strategy()
-              .subject(topic, asked.isKey(), () -> open(envelope, known).codec().name());
+              .subject(topic, validation.isKey(), () -> open(envelope, known).codec().name());
       if (!wanted.equals(subject) && registry.versionOf(wanted, known).isEmpty()) {
         return missed(envelope, " under the subject " + wanted);
       }
       subject = wanted;
-      if (asked.hasPayloadChecked()) {
+      if (validation.hasPayloadChecked()) {
         open(envelope, known).validate();
       }
       return null;
     }
 
-    private Envelope.Payload open(Envelope envelope, Registry.Known known) {
+    private Envelope.Payload open(Envelope envelope, Registry.RegisteredSchema known) {
       if (codec == null) {
         codec = codecs.of(registry, known.content());
       }

@@ -2,7 +2,7 @@ package io.milena.schema;
 
 import io.milena.schema.type.InvalidSchemaException;
 import io.milena.schema.type.ParsedSchema;
-import io.milena.schema.type.Referred;
+import io.milena.schema.type.ReferencedSchema;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -46,31 +46,34 @@ public final class Schemas {
    *
    * @throws RegistryException if a reference is missing or a limit is exceeded
    */
-  public List<Referred> referred(SchemaContent content) {
-    List<Referred> referred = new ArrayList<>();
+  public List<ReferencedSchema> referred(SchemaContent content) {
+    List<ReferencedSchema> referred = new ArrayList<>();
     collect(content, new HashSet<>(), referred, 0);
     if (referred.stream().mapToLong(each -> each.text().length()).sum() > REFERRED_MAX) {
-      throw tooMuch(REFERRED_MAX + " characters");
+      throw limitExceeded(REFERRED_MAX + " characters");
     }
     return referred;
   }
 
   private void collect(
-      SchemaContent content, Set<Registry.Place> seen, List<Referred> referred, int depth) {
+      SchemaContent content,
+      Set<Registry.SubjectVersion> seen,
+      List<ReferencedSchema> referred,
+      int depth) {
     if (depth > REFERENCES_DEEP_MAX || seen.size() > REFERENCES_MAX) {
-      throw tooMuch("%d schemas or %d levels".formatted(REFERENCES_MAX, REFERENCES_DEEP_MAX));
+      throw limitExceeded("%d schemas or %d levels".formatted(REFERENCES_MAX, REFERENCES_DEEP_MAX));
     }
     for (SchemaReference each : content.references()) {
       SchemaVersion version = registry.referred(each);
       // Imports and logs written by other registries may contain cycles.
-      if (seen.add(new Registry.Place(version.subject(), version.version()))) {
+      if (seen.add(new Registry.SubjectVersion(version.subject(), version.version()))) {
         collect(version.content(), seen, referred, depth + 1);
-        referred.add(new Referred(each.name(), version.content().text()));
+        referred.add(new ReferencedSchema(each.name(), version.content().text()));
       }
     }
   }
 
-  private static RegistryException tooMuch(String limit) {
+  private static RegistryException limitExceeded(String limit) {
     return new RegistryException(
         RegistryException.INVALID_SCHEMA,
         "Invalid schema: its references exceed the limit of " + limit);

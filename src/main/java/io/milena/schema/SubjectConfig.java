@@ -58,7 +58,7 @@ public record SubjectConfig(ObjectNode json) {
    *
    * @throws RegistryException if a value is invalid
    */
-  public static SubjectConfig sent(JsonNode body) {
+  public static SubjectConfig fromRequest(JsonNode body) {
     body.forEachEntry((name, value) -> {
       JsonNodeType type = FIELDS.get(name);
       if (type != null && !value.isNull() && value.getNodeType() != type) {
@@ -91,7 +91,7 @@ public record SubjectConfig(ObjectNode json) {
   }
 
   /** Returns the settings in the format of a request body. */
-  public ObjectNode asSent() {
+  public ObjectNode toRequestJson() {
     ObjectNode sent = json.deepCopy();
     return json.has(LEVEL) ? sent.set("compatibility", sent.remove(LEVEL)) : sent;
   }

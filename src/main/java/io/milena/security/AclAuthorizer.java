@@ -28,7 +28,7 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
 
   private final Set<KafkaPrincipal> superUsers;
   private final boolean isAllowedWithoutRule;
-  private final RefusalLog refusals;
+  private final AuthorizationFailureLog denials;
   private PSet<Acl> acls = HashTreePSet.empty();
   private volatile AclRules rules;
 
@@ -39,7 +39,7 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   public AclAuthorizer(Set<KafkaPrincipal> superUsers, boolean isAllowedWithoutRule, Clock clock) {
     this.superUsers = superUsers;
     this.isAllowedWithoutRule = isAllowedWithoutRule;
-    this.refusals = new RefusalLog(clock);
+    this.denials = new AuthorizationFailureLog(clock);
     this.rules = new AclRules(acls, superUsers, isAllowedWithoutRule);
   }
 
@@ -87,13 +87,13 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   }
 
   @Override
-  public void refused(
+  public void logDenied(
       KafkaPrincipal principal,
       InetAddress host,
       AclOperation operation,
       ResourceType type,
       String name) {
-    refusals.refused(
+    denials.logDenied(
         principal, host, operation, type, name, explain(principal, host, operation, type, name));
   }
 }

@@ -107,7 +107,7 @@ public final class AclRules {
     if (found != null) {
       return found;
     }
-    return isAllowedWithoutRule && !(ofAll.containsKey(type) && ofAll.get(type).concern(name))
+    return isAllowedWithoutRule && !(ofAll.containsKey(type) && ofAll.get(type).covers(name))
         ? ALLOWED_WITHOUT_RULE
         : DENIED_WITHOUT_RULE;
   }
@@ -190,7 +190,7 @@ public final class AclRules {
       }
     }
 
-    boolean concern(String name) {
+    boolean covers(String name) {
       if (literal.containsKey(name) || literal.containsKey(ANY)) {
         return true;
       }

@@ -97,7 +97,7 @@ public interface Authorizer {
    * Logs that a client received an authorization error. It is not called when a resource is merely
    * filtered from a listing.
    */
-  default void refused(
+  default void logDenied(
       KafkaPrincipal principal,
       InetAddress host,
       AclOperation operation,

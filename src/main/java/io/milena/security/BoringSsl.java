@@ -34,7 +34,7 @@ public final class BoringSsl {
   private static Optional<Provider> load() {
     try {
       Provider provider = Conscrypt.newProvider();
-      Conscrypt.setDefaultBufferAllocator(new BufferOfThread());
+      Conscrypt.setDefaultBufferAllocator(new ThreadLocalAllocator());
       return Optional.of(provider);
     } catch (LinkageError unavailable) {
       LOG.warn(
@@ -51,7 +51,7 @@ public final class BoringSsl {
    * Provides one direct buffer per thread for copying to and from the heap. Otherwise each
    * connection would retain its own 16 KiB.
    */
-  private static final class BufferOfThread extends BufferAllocator {
+  private static final class ThreadLocalAllocator extends BufferAllocator {
     private final ThreadLocal<ByteBuffer> buffer =
         ThreadLocal.withInitial(
             () -> ByteBuffer.allocateDirect(Conscrypt.maxEncryptedPacketLength()));

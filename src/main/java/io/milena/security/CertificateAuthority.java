@@ -34,7 +34,7 @@ import javax.security.auth.x500.X500Principal;
 public record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
 
   /** Certificates are backdated by this much, to tolerate clock skew between machines. */
-  private static final Duration CLOCK_DIFFERENCE = Duration.ofDays(1);
+  private static final Duration CLOCK_SKEW = Duration.ofDays(1);
 
   private static final int SERIAL_BITS = 127;
   private static final int KEY_ID_BYTES = 20;
@@ -177,8 +177,7 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
             Der.integer(new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0)),
             ECDSA_WITH_SHA256,
             issuer.getEncoded(),
-            Der.value(
-                Der.SEQUENCE, Der.time(now.minus(CLOCK_DIFFERENCE)), Der.time(now.plus(life))),
+            Der.value(Der.SEQUENCE, Der.time(now.minus(CLOCK_SKEW)), Der.time(now.plus(life))),
             subject.getEncoded(),
             subjectsKey.getEncoded(),
             Der.value(TAG_0 + CONSTRUCTED + 3, extensions));

@@ -40,11 +40,11 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
       case Decision.SuperUser _ ->
           new Explanation(true, principal + " is one of super.users", Optional.empty());
       case Decision.ByRule(Acl rule) when decision.isAllowed() ->
-          new Explanation(true, "this rule allows it: " + inWords(rule), Optional.empty());
+          new Explanation(true, "this rule allows it: " + describe(rule), Optional.empty());
       case Decision.ByRule(Acl rule) ->
           new Explanation(
               false,
-              "this rule denies it, whatever others allow: " + inWords(rule),
+              "this rule denies it, whatever others allow: " + describe(rule),
               Optional.of(command("remove", rule)));
       case Decision.WithoutRule(boolean isAllowed) when isAllowed ->
           new Explanation(
@@ -95,7 +95,7 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
   }
 
   /** Returns a human-readable description of an ACL. */
-  public static String inWords(Acl acl) {
+  public static String describe(Acl acl) {
     return "%s %s %s on %s%s%s"
         .formatted(
             acl.principal(),

@@ -61,7 +61,7 @@ public final class PluginAuthorizer implements Authorizer {
       Map<String, SecurityProtocol> protocols,
       @Nullable PrincipalPlugin principals,
       Clock clock,
-      RefusalLog refusals,
+      AuthorizationFailureLog refusals,
       AtomicLong nextFailureLogNanos) {}
 
   private record Context(
@@ -127,7 +127,7 @@ public final class PluginAuthorizer implements Authorizer {
             protocols,
             PrincipalPlugin.of(clientListener, settings, plugins),
             clock,
-            new RefusalLog(clock),
+            new AuthorizationFailureLog(clock),
             new AtomicLong(clock.monotonicNanos())),
         clientListener,
         null);
@@ -217,13 +217,13 @@ public final class PluginAuthorizer implements Authorizer {
   }
 
   @Override
-  public void refused(
+  public void logDenied(
       KafkaPrincipal principal,
       InetAddress host,
       AclOperation operation,
       ResourceType type,
       String name) {
-    shared.refusals.refused(
+    shared.refusals.logDenied(
         principal, host, operation, type, name, new Decision.ByPlugin(false, className()));
   }
 

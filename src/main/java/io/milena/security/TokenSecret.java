@@ -24,7 +24,7 @@ public final class TokenSecret {
   }
 
   /** Returns whether delegation tokens are enabled. */
-  public boolean isThere() {
+  public boolean isEnabled() {
     return key.length > 0;
   }
 

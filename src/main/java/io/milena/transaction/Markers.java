@@ -1,6 +1,6 @@
 package io.milena.transaction;
 
-import io.milena.coordinator.Errand;
+import io.milena.coordinator.CoordinatorTask;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
@@ -18,4 +18,4 @@ public record Markers(
     boolean committed,
     Set<TopicPartition> partitions,
     boolean requiresSync)
-    implements Errand {}
+    implements CoordinatorTask {}

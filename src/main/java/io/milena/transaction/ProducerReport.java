@@ -48,7 +48,7 @@ public record ProducerReport(long nowMs, List<Producer> producers, List<HeldBack
           stored.transactionalId(),
           it.producerId(),
           it.state(),
-          it.state().isAtRest() ? NOT_OPEN : it.startTimestampMs(),
+          it.state().isIdle() ? NOT_OPEN : it.startTimestampMs(),
           it.timeoutMs(),
           client);
     }

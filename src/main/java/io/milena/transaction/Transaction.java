@@ -1,12 +1,12 @@
 package io.milena.transaction;
 
-import io.milena.coordinator.Coordinated;
+import io.milena.coordinator.CoordinatorEvent;
 import io.milena.coordinator.CoordinatorRecord;
 import io.milena.coordinator.CoordinatorRequest;
+import io.milena.coordinator.CoordinatorStateMachine;
+import io.milena.coordinator.CoordinatorTask;
 import io.milena.coordinator.Effects;
-import io.milena.coordinator.Errand;
 import io.milena.coordinator.Moment;
-import io.milena.coordinator.Notice;
 import io.milena.coordinator.WriteErrors;
 import io.milena.transaction.TransactionRules.Verdict;
 import java.util.ArrayDeque;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * state, its markers and the offsets that it commits are then flushed by all in-sync replicas, so
  * it survives a power failure of the whole cluster. Other transactions cause no flushes.
  */
-public final class Transaction implements Coordinated {
+public final class Transaction implements CoordinatorStateMachine {
 
   /**
    * The maximum number of requests that wait for the previous transaction to complete. Further ones
@@ -44,26 +44,26 @@ public final class Transaction implements Coordinated {
 
   private static final long NEVER = Long.MAX_VALUE;
 
-  private record Waiting(long requestId, TransactionRequest<?> request, long untilMs) {}
+  private record PendingRequest(long requestId, TransactionRequest<?> request, long untilMs) {}
 
   /**
    * A write in flight.
    *
    * @param next the state being written, or null to delete the transactional ID
    * @param request the request that is waiting for the write, or null if there is none
-   * @param answer the response to send if the write succeeds, or null if no request is waiting
+   * @param response the response to send if the write succeeds, or null if no request is waiting
    */
   private record Write(
       long appendId,
       @Nullable TransactionMetadata next,
       long requestId,
       @Nullable TransactionRequest<?> request,
-      @Nullable Message answer) {}
+      @Nullable Message response) {}
 
   private final String transactionalId;
   private final TransactionConfig config;
   private final FsyncTopics fsyncTopics;
-  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
+  private final ArrayDeque<PendingRequest> waiting = new ArrayDeque<>(0);
 
   /** The state in the log, or null if the transactional ID is unknown. */
   private @Nullable TransactionMetadata stored;
@@ -110,14 +110,14 @@ public final class Transaction implements Coordinated {
   }
 
   @Override
-  public boolean isAtWork() {
+  public boolean needsActorOnResume() {
     TransactionMetadata it = stored;
-    return it != null && !it.state().isAtRest();
+    return it != null && !it.state().isIdle();
   }
 
   @Override
   public boolean isDormant() {
-    return !isAtWork() && write == null && !isUncertain && waiting.isEmpty();
+    return !needsActorOnResume() && write == null && !isUncertain && waiting.isEmpty();
   }
 
   @Override
@@ -127,7 +127,7 @@ public final class Transaction implements Coordinated {
   }
 
   @Override
-  public int appendsUnderWay() {
+  public int appendsInFlight() {
     return write == null ? 0 : 1;
   }
 
@@ -138,7 +138,7 @@ public final class Transaction implements Coordinated {
 
   /** Returns the state as a {@link TransactionRecord.Stored}. */
   @Override
-  public Optional<?> listed() {
+  public Optional<?> listingEntry() {
     return Optional.ofNullable(stored)
         .map(metadata -> new TransactionRecord.Stored(transactionalId, metadata));
   }
@@ -149,7 +149,7 @@ public final class Transaction implements Coordinated {
   public void replay(CoordinatorRecord record) {
     switch ((TransactionRecord) record) {
       case TransactionRecord.Stored it -> stored = it.metadata();
-      case TransactionRecord.Forgotten _ -> stored = null;
+      case TransactionRecord.Tombstone _ -> stored = null;
       case TransactionRecord.Unknown _ -> {}
     }
     markers = null;
@@ -160,7 +160,7 @@ public final class Transaction implements Coordinated {
   public Effects resume(Moment now) {
     Effects out = new Effects();
     onStored(now);
-    goOn(now, out);
+    advance(now, out);
     return out;
   }
 
@@ -176,22 +176,22 @@ public final class Transaction implements Coordinated {
       TransactionMetadata next = done.next();
       replay(
           next == null
-              ? new TransactionRecord.Forgotten(transactionalId)
+              ? new TransactionRecord.Tombstone(transactionalId)
               : new TransactionRecord.Stored(transactionalId, next));
       isUncertain = error != Errors.NONE;
       onStored(now);
     }
     TransactionRequest<?> request = done.request();
     if (request != null) {
-      Message answer = done.answer();
+      Message answer = done.response();
       out.reply(
           done.requestId(),
           error == Errors.NONE && answer != null
               ? answer
-              : request.refusal(WriteErrors.toClient(error)));
+              : request.errorResponse(WriteErrors.toClient(error)));
     }
     retryAtMs = error == Errors.NONE ? NEVER : now.monotonicMs() + RETRY_MS;
-    goOn(now, out);
+    advance(now, out);
     return out;
   }
 
@@ -206,7 +206,7 @@ public final class Transaction implements Coordinated {
   }
 
   private void write(@Nullable TransactionMetadata next, Effects out) {
-    write(next, Effects.NOBODY, null, null, out);
+    write(next, Effects.NO_REQUEST, null, null, out);
   }
 
   private void write(
@@ -217,7 +217,7 @@ public final class Transaction implements Coordinated {
       Effects out) {
     write = new Write(nextAppendId++, next, requestId, request, answer);
     if (next == null) {
-      out.append(write.appendId(), new TransactionRecord.Forgotten(transactionalId), false);
+      out.append(write.appendId(), new TransactionRecord.Tombstone(transactionalId), false);
     } else {
       // If a power failure undid a new epoch, a second producer could be given the same one.
       boolean startsEpoch = next.state() == TransactionState.EMPTY && !fsyncTopics.isEmpty();
@@ -256,16 +256,16 @@ public final class Transaction implements Coordinated {
   @Override
   public Effects onTimer(Moment now) {
     Effects out = new Effects();
-    goOn(now, out);
+    advance(now, out);
     return out;
   }
 
   @Override
-  public Effects done(Errand errand, Moment now) {
+  public Effects onTaskCompleted(CoordinatorTask errand, Moment now) {
     Effects out = new Effects();
     if (errand.equals(markers)) {
       markersWritten = true;
-      goOn(now, out);
+      advance(now, out);
     }
     return out;
   }
@@ -273,7 +273,7 @@ public final class Transaction implements Coordinated {
   /**
    * Takes the next step of a transaction that is completing, and then handles the waiting requests.
    */
-  private void goOn(Moment now, Effects out) {
+  private void advance(Moment now, Effects out) {
     TransactionMetadata it = stored;
     if (now.monotonicMs() >= retryAtMs) {
       retryAtMs = NEVER;
@@ -282,7 +282,7 @@ public final class Transaction implements Coordinated {
       if (isUncertain) {
         write(it, out); // Once this write is replicated, so are the earlier ones.
       } else if (it.state().isPrepared()) {
-        tellPartitions(it, now, out);
+        writeMarkers(it, now, out);
       } else if (now.monotonicMs() >= abortAtMs) {
         write(TransactionRules.fenced(it, now.wallClockMs()), out);
       }
@@ -290,7 +290,7 @@ public final class Transaction implements Coordinated {
     serveWaiting(now, out);
   }
 
-  private void tellPartitions(TransactionMetadata it, Moment now, Effects out) {
+  private void writeMarkers(TransactionMetadata it, Moment now, Effects out) {
     if (markersWritten || it.partitions().isEmpty()) {
       previousIncludedFsyncTopic = includesFsyncTopic(it);
       write(it.completed(now.wallClockMs()), out);
@@ -303,18 +303,18 @@ public final class Transaction implements Coordinated {
               it.state() == TransactionState.PREPARE_COMMIT,
               it.partitions(),
               isDurable(it));
-      out.send(markers);
+      out.startTask(markers);
     }
   }
 
   private void serveWaiting(Moment now, Effects out) {
     while (!waiting.isEmpty()) {
-      Waiting first = waiting.getFirst();
+      PendingRequest first = waiting.getFirst();
       if (serve(first.requestId(), first.request(), now, out)) {
         waiting.removeFirst();
       } else if (now.monotonicMs() >= first.untilMs()) {
         waiting.removeFirst();
-        out.reply(first.requestId(), first.request().refusal(Errors.CONCURRENT_TRANSACTIONS));
+        out.reply(first.requestId(), first.request().errorResponse(Errors.CONCURRENT_TRANSACTIONS));
       } else {
         return;
       }
@@ -339,12 +339,12 @@ public final class Transaction implements Coordinated {
   }
 
   @Override
-  public Effects take(Notice notice, Moment now) {
+  public Effects onEvent(CoordinatorEvent notice, Moment now) {
     return new Effects();
   }
 
   @Override
-  public boolean isConcernedBy(Notice notice) {
+  public boolean isAffectedBy(CoordinatorEvent notice) {
     return false; // The marker writer detects deleted partitions itself.
   }
 
@@ -361,9 +361,9 @@ public final class Transaction implements Coordinated {
     TransactionRequest<?> asked = (TransactionRequest<?>) request;
     if (!waiting.isEmpty() || !serve(requestId, asked, now, out)) {
       if (waiting.size() < WAITING_MAX) {
-        waiting.add(new Waiting(requestId, asked, now.monotonicMs() + WAIT_MS_MAX));
+        waiting.add(new PendingRequest(requestId, asked, now.monotonicMs() + WAIT_MS_MAX));
       } else {
-        out.reply(requestId, asked.refusal(Errors.CONCURRENT_TRANSACTIONS));
+        out.reply(requestId, asked.errorResponse(Errors.CONCURRENT_TRANSACTIONS));
       }
     }
     return out;
@@ -385,7 +385,7 @@ public final class Transaction implements Coordinated {
       return false;
     }
     switch (decide(request, now.wallClockMs())) {
-      case Verdict.Answer(Message response) -> out.reply(requestId, tagged(response, stored));
+      case Verdict.Respond(Message response) -> out.reply(requestId, tagged(response, stored));
       case Verdict.Store(TransactionMetadata next, Message response) -> {
         if (commitAwaitsMarkers(next)) {
           write(next, out);

@@ -1,10 +1,10 @@
 package io.milena.transaction;
 
-import io.milena.coordinator.Coordinated;
 import io.milena.coordinator.CoordinatorKind;
 import io.milena.coordinator.CoordinatorRecord;
 import io.milena.coordinator.CoordinatorSettings;
-import io.milena.coordinator.Errand;
+import io.milena.coordinator.CoordinatorStateMachine;
+import io.milena.coordinator.CoordinatorTask;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +51,7 @@ public record TransactionKind(
   }
 
   @Override
-  public Coordinated create(String transactionalId) {
+  public CoordinatorStateMachine create(String transactionalId) {
     return new Transaction(transactionalId, config, fsyncTopics);
   }
 
@@ -71,7 +71,7 @@ public record TransactionKind(
   }
 
   @Override
-  public CompletableFuture<Void> run(Errand errand, int coordinatorEpoch) {
+  public CompletableFuture<Void> run(CoordinatorTask errand, int coordinatorEpoch) {
     return markers.apply((Markers) errand, coordinatorEpoch);
   }
 }

@@ -18,7 +18,7 @@ public sealed interface TransactionRecord extends CoordinatorRecord {
       implements TransactionRecord {}
 
   /** A transactional ID has expired (a tombstone). */
-  record Forgotten(String transactionalId) implements TransactionRecord {}
+  record Tombstone(String transactionalId) implements TransactionRecord {}
 
   /** A record whose type or version this release does not know. It is ignored, as in Kafka. */
   record Unknown(String transactionalId, short keyVersion, short valueVersion)

@@ -45,7 +45,7 @@ public final class TransactionRecordCodec {
   public static @Nullable ByteBuffer encodeValue(TransactionRecord record) {
     return switch (record) {
       case TransactionRecord.Stored stored -> value(stored.metadata());
-      case TransactionRecord.Forgotten _ -> null;
+      case TransactionRecord.Tombstone _ -> null;
       case TransactionRecord.Unknown unknown ->
           throw new IllegalArgumentException(
               "cannot write a record of an unknown type: " + unknown);
@@ -114,7 +114,7 @@ public final class TransactionRecordCodec {
     }
     String transactionalId = keyIn.readString(keyIn.readShort());
     if (value == null) {
-      return new TransactionRecord.Forgotten(transactionalId);
+      return new TransactionRecord.Tombstone(transactionalId);
     }
     Readable in = new ByteBufferAccessor(value.duplicate());
     short version = in.readShort();

@@ -51,16 +51,16 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
     }
 
     /** Returns whether the request contains the producer's current ID and epoch. */
-    boolean isKnown() {
+    boolean hasProducerId() {
       return data.producerId() != TransactionMetadata.NO_PRODUCER_ID;
     }
 
     @Override
-    public InitProducerIdResponseData refusal(Errors error) {
-      return answer(error, TransactionMetadata.NO_PRODUCER_ID, TransactionMetadata.NO_EPOCH);
+    public InitProducerIdResponseData errorResponse(Errors error) {
+      return response(error, TransactionMetadata.NO_PRODUCER_ID, TransactionMetadata.NO_EPOCH);
     }
 
-    static InitProducerIdResponseData answer(Errors error, long producerId, short epoch) {
+    static InitProducerIdResponseData response(Errors error, long producerId, short epoch) {
       return new InitProducerIdResponseData()
           .setErrorCode(error.code())
           .setProducerId(producerId)
@@ -86,11 +86,11 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
       implements TransactionRequest<AddPartitionsToTxnResult> {
 
     @Override
-    public AddPartitionsToTxnResult refusal(Errors error) {
-      return answer(_ -> error);
+    public AddPartitionsToTxnResult errorResponse(Errors error) {
+      return response(_ -> error);
     }
 
-    AddPartitionsToTxnResult answer(java.util.function.Function<TopicPartition, Errors> errorOf) {
+    AddPartitionsToTxnResult response(java.util.function.Function<TopicPartition, Errors> errorOf) {
       AddPartitionsToTxnResult answer =
           new AddPartitionsToTxnResult().setTransactionalId(transactionalId);
       for (TopicPartition each : partitions) {
@@ -131,7 +131,7 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
     }
 
     @Override
-    public EndTxnResponseData refusal(Errors error) {
+    public EndTxnResponseData errorResponse(Errors error) {
       return new EndTxnResponseData().setErrorCode(error.code());
     }
 
@@ -139,7 +139,7 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
      * Returns a successful response. With transaction version 2, it contains the producer ID and
      * epoch to use next.
      */
-    EndTxnResponseData answer(long producerId, short epoch) {
+    EndTxnResponseData response(long producerId, short epoch) {
       EndTxnResponseData answer = new EndTxnResponseData();
       return bumpsEpoch() ? answer.setProducerId(producerId).setProducerEpoch(epoch) : answer;
     }
@@ -150,7 +150,7 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
       implements TransactionRequest<DescribeTransactionsResponseData.TransactionState> {
 
     @Override
-    public DescribeTransactionsResponseData.TransactionState refusal(Errors error) {
+    public DescribeTransactionsResponseData.TransactionState errorResponse(Errors error) {
       return new DescribeTransactionsResponseData.TransactionState()
           .setTransactionalId(transactionalId)
           .setErrorCode(error.code());

@@ -24,7 +24,7 @@ final class TransactionRules {
   sealed interface Verdict {
 
     /** Respond immediately. */
-    record Answer(Message response) implements Verdict {}
+    record Respond(Message response) implements Verdict {}
 
     /** Store the next state, and then respond. */
     record Store(TransactionMetadata next, Message response) implements Verdict {}
@@ -38,8 +38,8 @@ final class TransactionRules {
     record EndFirst(TransactionMetadata next) implements Verdict {}
   }
 
-  private static Verdict refuse(TransactionRequest<?> request, Errors error) {
-    return new Verdict.Answer(request.refusal(error));
+  private static Verdict respondWith(TransactionRequest<?> request, Errors error) {
+    return new Verdict.Respond(request.errorResponse(error));
   }
 
   // ---- InitProducerId
@@ -51,7 +51,7 @@ final class TransactionRules {
       long nowMs) {
     int timeoutMs = request.data().transactionTimeoutMs();
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
-      return refuse(request, Errors.INVALID_TRANSACTION_TIMEOUT);
+      return respondWith(request, Errors.INVALID_TRANSACTION_TIMEOUT);
     }
     if (it == null) {
       return begun(
@@ -61,8 +61,8 @@ final class TransactionRules {
     if (it.state().isPrepared()) {
       return Verdict.Wait.INSTANCE;
     }
-    if (request.isKnown() && isReplaced(it, request.data())) {
-      return refuse(request, Errors.PRODUCER_FENCED);
+    if (request.hasProducerId() && isReplaced(it, request.data())) {
+      return respondWith(request, Errors.PRODUCER_FENCED);
     }
     return it.state() == TransactionState.ONGOING
         ? new Verdict.EndFirst(fenced(it, nowMs))
@@ -88,10 +88,10 @@ final class TransactionRules {
       TransactionMetadata it, TransactionRequest.InitProducer request, long nowMs) {
     int timeoutMs = request.data().transactionTimeoutMs();
     short epoch = it.producerEpoch();
-    short lastEpoch = request.isKnown() ? request.data().producerEpoch() : NO_EPOCH;
-    boolean isNext = request.isKnown() && lastEpoch == it.lastProducerEpoch();
-    if (request.isKnown() && lastEpoch != epoch && !isNext) {
-      return refuse(request, Errors.PRODUCER_FENCED);
+    short lastEpoch = request.hasProducerId() ? request.data().producerEpoch() : NO_EPOCH;
+    boolean isNext = request.hasProducerId() && lastEpoch == it.lastProducerEpoch();
+    if (request.hasProducerId() && lastEpoch != epoch && !isNext) {
+      return respondWith(request, Errors.PRODUCER_FENCED);
     }
     if (isNext && epoch <= EPOCH_MAX) {
       // The producer's transaction timed out, or a response was lost. No other producer has been
@@ -108,7 +108,7 @@ final class TransactionRules {
   private static Verdict begun(TransactionMetadata next) {
     return new Verdict.Store(
         next,
-        TransactionRequest.InitProducer.answer(
+        TransactionRequest.InitProducer.response(
             Errors.NONE, next.producerId(), next.producerEpoch()));
   }
 
@@ -128,29 +128,29 @@ final class TransactionRules {
   static Verdict addPartitions(
       @Nullable TransactionMetadata it, TransactionRequest.AddPartitions request, long nowMs) {
     if (it == null) {
-      return refuse(request, Errors.INVALID_PRODUCER_ID_MAPPING);
+      return respondWith(request, Errors.INVALID_PRODUCER_ID_MAPPING);
     }
     if (it.state().isPrepared() && !request.verifyOnly()) {
       return Verdict.Wait.INSTANCE; // The producer ID may change on completion.
     }
     if (it.producerId() != request.producerId()) {
-      return refuse(request, Errors.INVALID_PRODUCER_ID_MAPPING);
+      return respondWith(request, Errors.INVALID_PRODUCER_ID_MAPPING);
     }
     if (it.producerEpoch() != request.producerEpoch()) {
-      return refuse(request, Errors.PRODUCER_FENCED);
+      return respondWith(request, Errors.PRODUCER_FENCED);
     }
     if (it.state().isPrepared()) {
-      return refuse(request, Errors.CONCURRENT_TRANSACTIONS);
+      return respondWith(request, Errors.CONCURRENT_TRANSACTIONS);
     }
     if (request.verifyOnly()) {
-      return new Verdict.Answer(request.answer(partition -> isPart(it, partition)));
+      return new Verdict.Respond(request.response(partition -> isPart(it, partition)));
     }
     return it.state() == TransactionState.ONGOING
             && it.partitions().containsAll(request.partitions())
-        ? refuse(request, Errors.NONE)
+        ? respondWith(request, Errors.NONE)
         : new Verdict.Store(
             it.withPartitions(request.partitions(), request.version(), nowMs),
-            request.refusal(Errors.NONE));
+            request.errorResponse(Errors.NONE));
   }
 
   private static Errors isPart(TransactionMetadata it, TopicPartition partition) {
@@ -163,50 +163,51 @@ final class TransactionRules {
 
   static Verdict end(@Nullable TransactionMetadata it, TransactionRequest.End request, long nowMs) {
     if (it == null) {
-      return refuse(request, Errors.INVALID_PRODUCER_ID_MAPPING);
+      return respondWith(request, Errors.INVALID_PRODUCER_ID_MAPPING);
     }
     boolean committed = request.data().committed();
-    if (isRepeated(it, request)) {
-      return endedBefore(it, request, nowMs);
+    if (isRetry(it, request)) {
+      return alreadyEnded(it, request, nowMs);
     }
     if (it.producerId() != request.data().producerId()) {
-      return refuse(request, Errors.INVALID_PRODUCER_ID_MAPPING);
+      return respondWith(request, Errors.INVALID_PRODUCER_ID_MAPPING);
     }
     if (it.producerEpoch() != request.data().producerEpoch()) {
-      return refuse(request, Errors.PRODUCER_FENCED);
+      return respondWith(request, Errors.PRODUCER_FENCED);
     }
     if (it.state() == TransactionState.ONGOING) {
       TransactionMetadata next = decided(request, it, nowMs);
-      return new Verdict.Store(next, goesOn(request, next));
+      return new Verdict.Store(next, endTxnResponse(request, next));
     }
     if (!request.bumpsEpoch()) {
-      return refuse(request, isEndedAs(it, committed) ? Errors.NONE : Errors.INVALID_TXN_STATE);
+      return respondWith(
+          request, isEndedAs(it, committed) ? Errors.NONE : Errors.INVALID_TXN_STATE);
     }
     if (committed) {
-      return refuse(request, Errors.INVALID_TXN_STATE);
+      return respondWith(request, Errors.INVALID_TXN_STATE);
     }
     if (it.state().isPrepared()) {
       return Verdict.Wait.INSTANCE;
     }
     // The transaction is empty, so there are no markers to write, but the epoch is still bumped.
     TransactionMetadata next = decided(request, it, nowMs).completed(nowMs);
-    return new Verdict.Store(next, goesOn(request, next));
+    return new Verdict.Store(next, endTxnResponse(request, next));
   }
 
   /**
    * Handles a request for a transaction that was already decided, either by an earlier attempt of
    * the same request or by a timeout.
    */
-  private static Verdict endedBefore(
+  private static Verdict alreadyEnded(
       TransactionMetadata it, TransactionRequest.End request, long nowMs) {
     boolean committed = request.data().committed();
     if (!isEndedAs(it, committed)) {
       // The transaction timed out before the commit. Clients can recover from this error
       // (KAFKA-20785).
-      return refuse(request, committed ? Errors.PRODUCER_FENCED : Errors.INVALID_TXN_STATE);
+      return respondWith(request, committed ? Errors.PRODUCER_FENCED : Errors.INVALID_TXN_STATE);
     }
     if (it.producerEpoch() <= EPOCH_MAX || it.nextProducerId() != NO_PRODUCER_ID) {
-      return new Verdict.Answer(goesOn(request, it));
+      return new Verdict.Respond(endTxnResponse(request, it));
     }
     if (it.state().isPrepared()) {
       return Verdict.Wait.INSTANCE;
@@ -221,7 +222,7 @@ final class TransactionRules {
                 request.version(),
                 nowMs)
             .completed(nowMs);
-    return new Verdict.Store(next, goesOn(request, next));
+    return new Verdict.Store(next, endTxnResponse(request, next));
   }
 
   /**
@@ -229,7 +230,7 @@ final class TransactionRules {
    * only to transaction version 2: an older client retains one epoch from its start and never
    * receives a new one in an EndTxn response.
    */
-  private static boolean isRepeated(TransactionMetadata it, TransactionRequest.End request) {
+  private static boolean isRetry(TransactionMetadata it, TransactionRequest.End request) {
     long producerId = request.data().producerId();
     short epoch = request.data().producerEpoch();
     return request.bumpsEpoch()
@@ -265,21 +266,21 @@ final class TransactionRules {
   }
 
   /** Returns the response for a decided transaction, with the producer ID and epoch to use next. */
-  private static Message goesOn(TransactionRequest.End request, TransactionMetadata it) {
+  private static Message endTxnResponse(TransactionRequest.End request, TransactionMetadata it) {
     return it.nextProducerId() == NO_PRODUCER_ID
-        ? request.answer(it.producerId(), it.producerEpoch())
-        : request.answer(it.nextProducerId(), (short) 0);
+        ? request.response(it.producerId(), it.producerEpoch())
+        : request.response(it.nextProducerId(), (short) 0);
   }
 
   // ---- DescribeTransactions
 
   static Message describe(@Nullable TransactionMetadata it, TransactionRequest.Describe request) {
     if (it == null) {
-      return request.refusal(Errors.TRANSACTIONAL_ID_NOT_FOUND);
+      return request.errorResponse(Errors.TRANSACTIONAL_ID_NOT_FOUND);
     }
     DescribeTransactionsResponseData.TransactionState answer =
         request
-            .refusal(Errors.NONE)
+            .errorResponse(Errors.NONE)
             .setTransactionState(it.state().protocolName())
             .setTransactionTimeoutMs(it.timeoutMs())
             .setTransactionStartTimeMs(it.startTimestampMs())

@@ -43,7 +43,7 @@ public enum TransactionState {
   /**
    * Returns whether no transaction is in progress, so that a new transaction or producer can start.
    */
-  boolean isAtRest() {
+  boolean isIdle() {
     return !isPrepared() && this != ONGOING;
   }
 

@@ -2,7 +2,7 @@ package io.milena.wire;
 
 import io.milena.files.OpenFiles;
 import io.milena.files.OsError;
-import io.milena.files.Shortage;
+import io.milena.files.ResourceShortage;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -107,7 +107,7 @@ final class Acceptor implements Runnable {
 
   @Override
   public void run() {
-    for (int i = 0; i < ACCEPTS_MAX && server.hasRoomForConnection(); i++) {
+    for (int i = 0; i < ACCEPTS_MAX && server.canAcceptConnection(); i++) {
       try {
         SocketChannel accepted = channel.accept();
         if (accepted == null) {
@@ -125,12 +125,12 @@ final class Acceptor implements Runnable {
         // The server is stopping.
         return;
       } catch (IOException e) {
-        if (OpenFiles.ofProcess().makeRoomAfter(e)) {
+        if (OpenFiles.ofProcess().evictAfter(e)) {
           continue;
         }
         if (!isFailing) {
           isFailing = true;
-          Shortage shortage = Shortage.of(e);
+          ResourceShortage shortage = ResourceShortage.of(e);
           log.warn(
               "Failed to accept connections on {}, retrying every {} ms: {}",
               address,
@@ -142,7 +142,7 @@ final class Acceptor implements Runnable {
         return;
       }
     }
-    if (!server.hasRoomForConnection() && key.isValid()) {
+    if (!server.canAcceptConnection() && key.isValid()) {
       key.interestOps(0);
       server.backlogged();
     }

@@ -7,11 +7,11 @@ import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.ConnectionContext.TimerTask;
 import io.milena.wire.handler.MalformedFrameException;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
+import io.milena.wire.login.AuthenticationSession;
 import io.milena.wire.login.ClientEndpoint;
-import io.milena.wire.login.LoginSession;
-import io.milena.wire.login.Logins;
+import io.milena.wire.login.ListenerAuthenticator;
 import io.milena.wire.transport.BufferPool;
 import io.milena.wire.transport.FrameReader;
 import io.milena.wire.transport.OutputQueue;
@@ -75,7 +75,7 @@ final class Connection {
   private static final int STALLED_WRITES_MAX = 16;
 
   /** The authentication timeout, which equals Kafka's default request timeout. */
-  private static final long LOGIN_MS_MAX = 30_000;
+  private static final long AUTHENTICATION_MS_MAX = 30_000;
 
   /**
    * The TLS handshake timeout. A handshake takes milliseconds, or seconds if thousands arrive at
@@ -87,7 +87,7 @@ final class Connection {
    * The delay before closing after a failed TLS handshake. Closing with unread data resets the
    * connection, which could discard the alert before the client reads it.
    */
-  private static final long REFUSED_MS = 100;
+  private static final long CLOSE_DELAY_MS = 100;
 
   /** How long a shared connection waits for a blocked send before it is closed. */
   private static final long BLOCKED_SEND_MS_MAX = 100;
@@ -117,10 +117,10 @@ final class Connection {
   private boolean isNode;
 
   /** The SASL session, or null if the listener does not use SASL. */
-  final @Nullable LoginSession login;
+  final @Nullable AuthenticationSession login;
 
   /** Closes the connection if it does not authenticate in time. Null once it has. */
-  private @Nullable TimerTask loginTimeout;
+  private @Nullable TimerTask authenticationTimeout;
 
   /** The pool for frames that are incomplete or waiting to be processed. */
   private BufferPool pool;
@@ -147,7 +147,7 @@ final class Connection {
   private boolean handshaking;
 
   /** Whether the first request is still to come. Used only on listeners without SASL. */
-  private boolean isStranger = true;
+  private boolean awaitsFirstRequest = true;
 
   private boolean awaitingMemory;
   private boolean draining;
@@ -173,16 +173,17 @@ final class Connection {
     this.listener = listener;
     this.transport = transport;
     this.key = key;
-    Logins logins = listener.security().logins();
+    ListenerAuthenticator logins = listener.security().logins();
     if (logins == null) {
       this.login = null;
       this.pool = loop.pool;
       this.frames = FrameReader.ofRequests(pool, loop.config.requestMaxBytes());
     } else {
       this.login = logins.begin(this::endpoint);
-      this.pool = loop.poolBeforeLogin;
-      this.frames = FrameReader.beforeLogin(pool, login.frameMaxBytes());
-      this.loginTimeout = loop.schedule(LOGIN_MS_MAX, this::loginIsLate);
+      this.pool = loop.unauthenticatedPool;
+      this.frames = FrameReader.beforeAuthentication(pool, login.frameMaxBytes());
+      this.authenticationTimeout =
+          loop.schedule(AUTHENTICATION_MS_MAX, this::onAuthenticationTimeout);
     }
     this.lastActiveNanos = loop.nowNanos();
     this.acceptedNanos = lastActiveNanos;
@@ -198,7 +199,7 @@ final class Connection {
             HANDSHAKE_MS_MAX,
             () -> {
               if (!closed) {
-                refuse("no complete TLS handshake within %d ms".formatted(HANDSHAKE_MS_MAX));
+                reject("no complete TLS handshake within %d ms".formatted(HANDSHAKE_MS_MAX));
               }
             });
     TlsHandshake.begin(
@@ -221,7 +222,7 @@ final class Connection {
             loop.metrics.malformed.increment();
             warn(TlsFailure.ofClient(failure));
             key.interestOps(0);
-            loop.schedule(REFUSED_MS, this::close);
+            loop.schedule(CLOSE_DELAY_MS, this::close);
           }
         });
   }
@@ -300,7 +301,7 @@ final class Connection {
     if (frames.isEmpty() || frames.isWhole()) {
       close();
     } else {
-      refuse(frames.begun());
+      reject(frames.describePartialFrame());
     }
   }
 
@@ -315,7 +316,7 @@ final class Connection {
         frames.advance();
       }
     } catch (MalformedFrameException e) {
-      refuse(String.valueOf(e.getMessage()));
+      reject(String.valueOf(e.getMessage()));
       return;
     }
     if (!frames.keep()) {
@@ -339,7 +340,7 @@ final class Connection {
     if (draining || hasOutput() || throttle.holds(apiId)) {
       return false;
     }
-    if (!loop.isServing() && !loop.dispatcher.isServedAtStart(apiId) && !isLogin(apiId)) {
+    if (!loop.isServing() && !loop.dispatcher.isServedAtStart(apiId) && !isSaslRequest(apiId)) {
       return false;
     }
     if (inFlight.isEmpty()) {
@@ -359,7 +360,7 @@ final class Connection {
    * Returns whether a request is part of SASL authentication. These are served during startup for
    * other nodes; clients send other requests first, and so wait.
    */
-  private boolean isLogin(short apiId) {
+  private boolean isSaslRequest(short apiId) {
     return login != null
         && (apiId == ApiKeys.SASL_HANDSHAKE.id || apiId == ApiKeys.SASL_AUTHENTICATE.id);
   }
@@ -368,13 +369,13 @@ final class Connection {
     RequestHeader header = null;
     try {
       ByteBuffer frame = source.bytes.limit(from + sizeBytes).position(from);
-      if (login != null && login.takesBareToken()) {
+      if (login != null && login.expectsRawToken()) {
         started(TokenRequest.start(this, login, frame, pool));
         return;
       }
-      if (isStranger && login == null) {
-        isStranger = false;
-        loop.isKnown(this);
+      if (awaitsFirstRequest && login == null) {
+        awaitsFirstRequest = false;
+        loop.markAuthenticated(this);
         boolean isNodeProof =
             sizeBytes >= Short.BYTES && frame.getShort(from) == PrivateApi.NODE_PROOF;
         if (!isNodeProof && !buildPrincipal()) {
@@ -382,7 +383,9 @@ final class Connection {
         }
       }
       String refusal =
-          login == null || sizeBytes < Short.BYTES ? null : login.refusal(frame.getShort(from));
+          login == null || sizeBytes < Short.BYTES
+              ? null
+              : login.rejectionReason(frame.getShort(from));
       if (refusal != null) {
         closeWithWarning(refusal);
         return;
@@ -404,7 +407,7 @@ final class Connection {
       loop.metrics.countRequest(api);
       if (header.apiVersion() < handler.minVersion()
           || header.apiVersion() > handler.maxVersion()) {
-        answerUnsupportedVersion(header, handler);
+        respondToUnsupportedVersion(header, handler);
         return;
       }
       boolean views = api.requiresDelayedAllocation;
@@ -421,7 +424,7 @@ final class Connection {
         start(header, handler, Dispatcher.body(header, frame), sizeBytes, views ? source : null);
       }
     } catch (MalformedFrameException e) {
-      refuse(
+      reject(
           header == null
               ? "a frame of " + sizeBytes + " bytes: " + e.getMessage()
               : header.apiKey().name + " v" + header.apiVersion() + ": " + e.getMessage());
@@ -464,23 +467,23 @@ final class Connection {
             "the peer claims to be a node of this cluster, but presented no certificate from the"
                 + " cluster's CA. Was it started without --secure?");
       }
-      servesNode(NodeProof.read(version, frame, loop.guard.secret()));
+      servesNode(NodeAuthentication.read(version, frame, loop.guard.secret()));
       return;
     }
     PrivateApi api = loop.dispatcher.privateApi(key);
     if (api == null) {
       throw new MalformedFrameException("inter-node API " + key + " is not supported");
     }
-    if (!mayAsk(api)) {
+    if (!isAllowed(api)) {
       throw new MalformedFrameException(
           api.name()
-              + switch (api.askedBy()) {
+              + switch (api.accessLevel()) {
                 case NODE -> " is only for nodes that have authenticated with the cluster secret";
                 case CLIENT ->
                     " requires the Describe permission on the cluster, which "
                         + principal
                         + " lacks";
-                case NEWCOMER ->
+                case JOINING_NODE ->
                     " is for joining nodes and requires the ClusterAction permission, which "
                         + principal
                         + " lacks";
@@ -489,7 +492,7 @@ final class Connection {
               });
     }
     if (version < api.minVersion() || version > api.maxVersion()) {
-      refuseVersion(api, version, correlationId);
+      rejectVersion(api, version, correlationId);
       return;
     }
     PrivateRequest request = new PrivateRequest(this, api, version, correlationId);
@@ -502,8 +505,8 @@ final class Connection {
     }
   }
 
-  private void servesNode(NodeProof proof) throws MalformedFrameException {
-    NodeProof.Client spokenFor = proof.client();
+  private void servesNode(NodeAuthentication proof) throws MalformedFrameException {
+    NodeAuthentication.Client spokenFor = proof.client();
     isNode = spokenFor == null;
     throttle.exempt();
     try {
@@ -519,18 +522,18 @@ final class Connection {
     client = spokenFor == null ? peer : new InetSocketAddress(spokenFor.address(), peer.getPort());
     authorizer = spokenFor == null ? Authorizer.NONE : loop.guard.authorizer();
     if (login != null) {
-      login.proved();
-      loggedIn();
+      login.authenticateAsNode();
+      onAuthenticated();
     }
   }
 
-  private boolean mayAsk(PrivateApi api) {
+  private boolean isAllowed(PrivateApi api) {
     return isNode
-        || switch (api.askedBy()) {
+        || switch (api.accessLevel()) {
           case NODE -> false;
           case CLIENT -> may(AclOperation.DESCRIBE);
           // The response contains the cluster secret, which grants every permission.
-          case NEWCOMER -> may(AclOperation.CLUSTER_ACTION);
+          case JOINING_NODE -> may(AclOperation.CLUSTER_ACTION);
           case USER, ANYBODY -> true;
         };
   }
@@ -544,10 +547,10 @@ final class Connection {
    * Responds to an unsupported version. A one-way request is dropped, because its sender finds out
    * from its other requests.
    */
-  private void refuseVersion(PrivateApi api, short version, int correlationId) {
+  private void rejectVersion(PrivateApi api, short version, int correlationId) {
     if (!api.isOneWay()) {
       PrivateRequest refused = new PrivateRequest(this, api, version, ~correlationId);
-      refused.await(CompletableFuture.completedFuture(ServedVersions.of(api).answer()));
+      refused.await(CompletableFuture.completedFuture(ServedVersions.of(api).response()));
       started(refused);
     }
   }
@@ -573,7 +576,7 @@ final class Connection {
 
   private void started(InFlightRequest<?> request) {
     if (request.complete && inFlight.isEmpty()) {
-      answer(request);
+      respond(request);
     } else if (closed) {
       request.connectionClosed();
     } else {
@@ -581,9 +584,9 @@ final class Connection {
     }
   }
 
-  private void answerUnsupportedVersion(RequestHeader header, ApiHandler handler)
+  private void respondToUnsupportedVersion(RequestHeader header, ApiHandler handler)
       throws MalformedFrameException {
-    ApiMessage answer = handler.answerToUnsupportedVersion();
+    ApiMessage answer = handler.unsupportedVersionResponse();
     if (answer == null) {
       throw new MalformedFrameException(
           "only versions %d to %d are supported"
@@ -593,7 +596,7 @@ final class Connection {
   }
 
   /** Called on the loop's thread when a request has completed. */
-  void answerReady() {
+  void responseReady() {
     if (!dirty && !closed) {
       dirty = true;
       loop.addDirty(this);
@@ -607,7 +610,7 @@ final class Connection {
       return;
     }
     try {
-      answerCompleted();
+      sendCompleted();
       if (!closed) {
         serve();
       }
@@ -622,18 +625,18 @@ final class Connection {
     }
   }
 
-  private void answerCompleted() {
+  private void sendCompleted() {
     while (!closed && !hasOutput()) {
       InFlightRequest<?> first = inFlight.peekFirst();
       if (first == null || !first.complete) {
         return;
       }
       inFlight.removeFirst();
-      answer(first);
+      respond(first);
     }
   }
 
-  private void answer(InFlightRequest<?> request) {
+  private void respond(InFlightRequest<?> request) {
     try {
       String reason = request.closeReason;
       if (reason == null && login != null && !loop.isServing()) {
@@ -646,12 +649,12 @@ final class Connection {
         return;
       }
       switch (request) {
-        case Request kafka -> answer(kafka);
-        case PrivateRequest own -> answer(own);
-        case TokenRequest token -> token.answer(loop.batch);
+        case Request kafka -> respond(kafka);
+        case PrivateRequest own -> respond(own);
+        case TokenRequest token -> token.respond(loop.batch);
       }
-      if (login != null && !closed && isOfLogin(request)) {
-        answered(login);
+      if (login != null && !closed && isAuthenticationStep(request)) {
+        onAuthenticationStep(login);
       }
     } catch (IOException e) {
       close();
@@ -663,46 +666,47 @@ final class Connection {
     }
   }
 
-  private boolean isOfLogin(InFlightRequest<?> request) {
+  private boolean isAuthenticationStep(InFlightRequest<?> request) {
     return request instanceof TokenRequest
-        || (request instanceof Request kafka && isLogin(kafka.header.apiKey().id));
+        || (request instanceof Request kafka && isSaslRequest(kafka.header.apiKey().id));
   }
 
   /**
    * Handles the result of an authentication step, which has succeeded, failed or is still in
    * progress.
    */
-  private void answered(LoginSession login) {
+  private void onAuthenticationStep(AuthenticationSession login) {
     String failure = login.failure();
     KafkaPrincipal user = login.principal();
     if (failure != null) {
       closeWithWarning(failure);
     } else if (user != null) {
       principal = user;
-      loggedIn();
+      onAuthenticated();
     }
   }
 
-  private void loggedIn() {
-    if (loginTimeout != null) {
-      loginTimeout.cancel();
-      loginTimeout = null;
-      loop.isKnown(this);
+  private void onAuthenticated() {
+    if (authenticationTimeout != null) {
+      authenticationTimeout.cancel();
+      authenticationTimeout = null;
+      loop.markAuthenticated(this);
       pool = loop.pool;
-      frames.loggedIn(pool, loop.config.requestMaxBytes());
+      frames.onAuthenticated(pool, loop.config.requestMaxBytes());
     }
   }
 
-  private void loginIsLate() {
+  private void onAuthenticationTimeout() {
     if (loop.isServing()) {
-      closeWithWarning("the client did not authenticate within %d ms".formatted(LOGIN_MS_MAX));
+      closeWithWarning(
+          "the client did not authenticate within %d ms".formatted(AUTHENTICATION_MS_MAX));
     } else {
       close();
     }
   }
 
-  private void answer(Request request) throws IOException {
-    loop.metrics.countAnswer(request.header.apiKey(), loop.nanosSince(request.readNanos));
+  private void respond(Request request) throws IOException {
+    loop.metrics.countResponse(request.header.apiKey(), loop.nanosSince(request.readNanos));
     if (request.isProduce()) {
       lastProduceWaited = request.round != loop.round();
     }
@@ -731,8 +735,8 @@ final class Connection {
     }
   }
 
-  private void answer(PrivateRequest request) throws IOException {
-    PrivateAnswer answer = request.response;
+  private void respond(PrivateRequest request) throws IOException {
+    PrivateResponse answer = request.response;
     if (answer == null) {
       failed(request, request.failure);
       flush();
@@ -931,7 +935,7 @@ final class Connection {
   }
 
   /** Closes the connection because the peer sent invalid data. */
-  private void refuse(String reason) {
+  private void reject(String reason) {
     loop.metrics.malformed.increment();
     closeWithWarning("it sent " + reason);
   }
@@ -963,8 +967,8 @@ final class Connection {
       return;
     }
     closed = true;
-    if (loginTimeout != null) {
-      loginTimeout.cancel();
+    if (authenticationTimeout != null) {
+      authenticationTimeout.cancel();
     }
     throttle.end();
     loop.connectionClosed(this);

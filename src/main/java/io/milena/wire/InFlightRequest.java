@@ -77,7 +77,7 @@ abstract sealed class InFlightRequest<R>
     if (connection.isClosed()) {
       releaseBytes();
     } else {
-      connection.answerReady();
+      connection.responseReady();
     }
   }
 

@@ -99,7 +99,7 @@ public final class KafkaServer {
       List<ListenAddress> addresses,
       Collection<? extends ApiHandler> handlers,
       Collection<? extends PrivateApi> privateApis,
-      Guard guard,
+      AccessControl guard,
       PeerSecurity peerSecurity,
       WireConfig config,
       Clock clock)
@@ -211,8 +211,8 @@ public final class KafkaServer {
     resumeAccepting();
   }
 
-  synchronized boolean hasRoomForConnection() {
-    return connections < limits.max() && files.hasRoomForConnection();
+  synchronized boolean canAcceptConnection() {
+    return connections < limits.max() && files.hasCapacityForConnection();
   }
 
   /**
@@ -232,9 +232,9 @@ public final class KafkaServer {
     boolean wasShortOfFiles;
     synchronized (this) {
       backlogged = true;
-      room = hasRoomForConnection();
+      room = canAcceptConnection();
       wasShortOfFiles = isShortOfFiles;
-      isShortOfFiles = !files.hasRoomForConnection();
+      isShortOfFiles = !files.hasCapacityForConnection();
     }
     if (isShortOfFiles) {
       if (!wasShortOfFiles) {
@@ -297,7 +297,7 @@ public final class KafkaServer {
       }
     }
     if (id < 0) {
-      metrics.connectionsRefused.increment();
+      metrics.connectionsRejected.increment();
       peerLog.warn(
           peer.getHostString(),
           "Closing connection from %s: its address already has the %d connections that max.connections.per.ip allows"

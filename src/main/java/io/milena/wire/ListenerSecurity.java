@@ -1,7 +1,7 @@
 package io.milena.wire;
 
 import io.milena.security.PrincipalPlugin;
-import io.milena.wire.login.Logins;
+import io.milena.wire.login.ListenerAuthenticator;
 import io.milena.wire.transport.TlsContext;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ListenerSecurity(
     @Nullable TlsContext tls,
-    @Nullable Logins logins,
+    @Nullable ListenerAuthenticator logins,
     @Nullable PrincipalPlugin principals,
     boolean isController) {
 

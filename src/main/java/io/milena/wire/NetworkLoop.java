@@ -60,15 +60,15 @@ public final class NetworkLoop implements Executor {
   /**
    * The lower bound of the limit on connections that have not yet authenticated or sent a request.
    */
-  static final int STRANGERS_MIN = 256;
+  static final int UNAUTHENTICATED_LIMIT_MIN = 256;
 
   /** Twice the heap that a connection can use during a TLS handshake or authentication. */
-  private static final int HEAP_BYTES_PER_STRANGER = 64 * 1024;
+  private static final int HEAP_BYTES_PER_UNAUTHENTICATED = 64 * 1024;
 
   /**
    * The grace period during which a new connection is not closed, even if that limit is exceeded.
    */
-  static final long STRANGER_MS = 1_000;
+  static final long UNAUTHENTICATED_GRACE_MS = 1_000;
 
   /**
    * How long clients may wait for a node that is starting, which equals Kafka's default request
@@ -77,15 +77,15 @@ public final class NetworkLoop implements Executor {
   private static final long UNSERVED_MS_MAX = 30_000;
 
   /** The memory budget for the requests of unauthenticated clients. */
-  private static final long BEFORE_LOGIN_BYTES_MAX = 16L * 1024 * 1024;
+  private static final long UNAUTHENTICATED_BYTES_MAX = 16L * 1024 * 1024;
 
   private static final Logger log = LoggerFactory.getLogger(NetworkLoop.class);
 
   final WireConfig config;
   final Dispatcher dispatcher;
-  final Guard guard;
+  final AccessControl guard;
   final BufferPool pool;
-  final BufferPool poolBeforeLogin = new BufferPool(BEFORE_LOGIN_BYTES_MAX);
+  final BufferPool unauthenticatedPool = new BufferPool(UNAUTHENTICATED_BYTES_MAX);
   final PeerLog peerLog;
   final WireMetrics metrics;
   final ResponseBatch batch;
@@ -113,10 +113,10 @@ public final class NetworkLoop implements Executor {
   private final Set<Connection> connections = new HashSet<>();
 
   /** The connections that have not yet authenticated or sent a request, oldest first. */
-  private final LinkedHashSet<Connection> strangers = new LinkedHashSet<>();
+  private final LinkedHashSet<Connection> unauthenticated = new LinkedHashSet<>();
 
-  private final int strangersMax;
-  private boolean isClosingStrangers;
+  private final int unauthenticatedMax;
+  private boolean isClosingUnauthenticated;
   private final Set<PeerConnection> peers = new HashSet<>();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
   private final ArrayDeque<SelectionKey> readyKeys = new ArrayDeque<>();
@@ -140,7 +140,7 @@ public final class NetworkLoop implements Executor {
       int index,
       WireConfig config,
       Dispatcher dispatcher,
-      Guard guard,
+      AccessControl guard,
       PeerSecurity peerSecurity,
       Executor handshakes,
       DiskTasks diskTasks,
@@ -151,7 +151,7 @@ public final class NetworkLoop implements Executor {
       Consumer<Connection> onClosed)
       throws IOException {
     this.config = config;
-    this.strangersMax = strangersMax(config);
+    this.unauthenticatedMax = unauthenticatedMax(config);
     this.dispatcher = dispatcher;
     this.guard = guard;
     this.peerSecurity = peerSecurity;
@@ -258,11 +258,11 @@ public final class NetworkLoop implements Executor {
 
   /** Returns the buffer for the next read. If requests still need the last one, they keep it. */
   PooledBuffer readBuffer() {
-    renewReadBufferIfKept();
+    renewReadBufferIfRetained();
     return readBuffer;
   }
 
-  private void renewReadBufferIfKept() {
+  private void renewReadBufferIfRetained() {
     if (readBuffer.isShared()) {
       PooledBuffer fresh = pool.acquireUncharged(READ_BUFFER_BYTES);
       pool.charge(readBuffer);
@@ -300,9 +300,9 @@ public final class NetworkLoop implements Executor {
     Connection connection = new Connection(this, id, peer, listener, transport, key);
     key.attach(connection);
     connections.add(connection);
-    strangers.add(connection);
-    if (strangers.size() > strangersMax && !isClosingStrangers) {
-      closeStrangers();
+    unauthenticated.add(connection);
+    if (unauthenticated.size() > unauthenticatedMax && !isClosingUnauthenticated) {
+      closeUnauthenticated();
     }
     connectionCount = connections.size();
     if (draining) {
@@ -321,28 +321,29 @@ public final class NetworkLoop implements Executor {
    * Returns this loop's limit on connections that have not yet authenticated or sent a request.
    * They may use at most half of the connection limit, so that they cannot lock out other clients.
    */
-  private static int strangersMax(WireConfig config) {
+  private static int unauthenticatedMax(WireConfig config) {
     int all = Math.min(config.connections().max(), FileBudget.ofProcess().connectionsMax());
-    int held = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_STRANGER);
-    return Math.max(STRANGERS_MIN, Math.min(all / 2, held)) / config.networkThreads();
+    int held = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_UNAUTHENTICATED);
+    return Math.max(UNAUTHENTICATED_LIMIT_MIN, Math.min(all / 2, held)) / config.networkThreads();
   }
 
   /**
    * Closes the oldest connections above that limit. Those within the grace period are spared, so
    * that a burst of clients is served.
    */
-  private void closeStrangers() {
-    long since = clock.monotonicNanos() - TimeUnit.MILLISECONDS.toNanos(STRANGER_MS);
-    while (strangers.size() > strangersMax && strangers.getFirst().isOpenSince(since)) {
-      strangers
+  private void closeUnauthenticated() {
+    long since = clock.monotonicNanos() - TimeUnit.MILLISECONDS.toNanos(UNAUTHENTICATED_GRACE_MS);
+    while (unauthenticated.size() > unauthenticatedMax
+        && unauthenticated.getFirst().isOpenSince(since)) {
+      unauthenticated
           .getFirst()
           .closeWithWarning(
               "the client has not authenticated or sent a request, and %d newer connections are waiting"
-                  .formatted(strangersMax));
+                  .formatted(unauthenticatedMax));
     }
-    isClosingStrangers = strangers.size() > strangersMax;
-    if (isClosingStrangers) {
-      schedule(STRANGER_MS, this::closeStrangers);
+    isClosingUnauthenticated = unauthenticated.size() > unauthenticatedMax;
+    if (isClosingUnauthenticated) {
+      schedule(UNAUTHENTICATED_GRACE_MS, this::closeUnauthenticated);
     }
   }
 
@@ -350,13 +351,13 @@ public final class NetworkLoop implements Executor {
    * Exempts a connection from that limit after it has authenticated or, without SASL, sent its
    * first request.
    */
-  void isKnown(Connection connection) {
-    strangers.remove(connection);
+  void markAuthenticated(Connection connection) {
+    unauthenticated.remove(connection);
   }
 
   void connectionClosed(Connection connection) {
     connections.remove(connection);
-    strangers.remove(connection);
+    unauthenticated.remove(connection);
     connectionCount = connections.size();
     runGuarded(() -> onClosed.accept(connection));
   }
@@ -403,7 +404,7 @@ public final class NetworkLoop implements Executor {
   void serve() {
     execute(() -> {
       serving = true;
-      connections.forEach(Connection::answerReady);
+      connections.forEach(Connection::responseReady);
     });
   }
 
@@ -516,7 +517,7 @@ public final class NetworkLoop implements Executor {
       threads.runDiskTasks();
       // Do this now, so that a buffer that requests have retained counts against the request
       // memory.
-      renewReadBufferIfKept();
+      renewReadBufferIfRetained();
       connection.throttle.endWork(since);
     } else if (key.isValid() && key.attachment() instanceof Runnable other) {
       runStep(other);

@@ -47,7 +47,7 @@ public final class PeerConnection implements Runnable {
      * @param memory the buffer that holds the body, which must be retained if it is needed after
      *     this call
      */
-    void answered(int correlationId, ByteBuffer body, ReceivedBytes memory);
+    void onResponse(int correlationId, ByteBuffer body, ReceivedBytes memory);
 
     /** Called when all queued requests have been written; see {@link PeerConnection#hasUnsent}. */
     void drained();
@@ -60,7 +60,7 @@ public final class PeerConnection implements Runnable {
     void closed(String reason);
   }
 
-  private static final int ANSWER_HEADER_BYTES = 4;
+  private static final int RESPONSE_HEADER_BYTES = 4;
 
   private static final Logger log = LoggerFactory.getLogger(PeerConnection.class);
 
@@ -75,7 +75,7 @@ public final class PeerConnection implements Runnable {
 
   private boolean connected;
   private boolean closed;
-  private long lastHeardNanos;
+  private long lastReadNanos;
 
   private PeerConnection(
       NetworkLoop loop,
@@ -93,8 +93,8 @@ public final class PeerConnection implements Runnable {
         tls == null
             ? new PlainTransport(channel)
             : TlsTransport.connecting(channel, address, tls, loop.pool, loop::tlsBuffers);
-    this.frames = FrameReader.ofAnswers(loop.pool, answerMaxBytes);
-    this.lastHeardNanos = loop.nowNanos();
+    this.frames = FrameReader.ofResponses(loop.pool, answerMaxBytes);
+    this.lastReadNanos = loop.nowNanos();
   }
 
   /**
@@ -144,8 +144,8 @@ public final class PeerConnection implements Runnable {
    * Returns the monotonic time of the last read from the peer or, before that, of the connection's
    * creation.
    */
-  public long lastHeardNanos() {
-    return lastHeardNanos;
+  public long lastReadNanos() {
+    return lastReadNanos;
   }
 
   /**
@@ -244,8 +244,9 @@ public final class PeerConnection implements Runnable {
 
   private void onSecured() {
     connected = true;
-    lastHeardNanos = loop.nowNanos();
-    send(new OutputPart.Bytes(new NodeProof(null).frame(loop.guard.secret()), null, false));
+    lastReadNanos = loop.nowNanos();
+    send(
+        new OutputPart.Bytes(new NodeAuthentication(null).frame(loop.guard.secret()), null, false));
     listener.connected();
   }
 
@@ -270,7 +271,7 @@ public final class PeerConnection implements Runnable {
       return;
     }
     loop.metrics.bytesIn.add(count);
-    lastHeardNanos = loop.nowNanos();
+    lastReadNanos = loop.nowNanos();
     take();
   }
 
@@ -280,12 +281,12 @@ public final class PeerConnection implements Runnable {
       while (frames.hasNext()) {
         int from = frames.frameFrom();
         int sizeBytes = frames.frameBytes();
-        if (sizeBytes < ANSWER_HEADER_BYTES) {
+        if (sizeBytes < RESPONSE_HEADER_BYTES) {
           throw new MalformedFrameException("a response of only " + sizeBytes + " bytes");
         }
         PooledBuffer memory = frames.memory();
         ByteBuffer answer = memory.bytes.duplicate().clear().limit(from + sizeBytes).position(from);
-        listener.answered(answer.getInt(), answer, memory);
+        listener.onResponse(answer.getInt(), answer, memory);
         if (closed) {
           return;
         }

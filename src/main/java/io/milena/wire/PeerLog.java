@@ -76,7 +76,7 @@ public final class PeerLog {
     if (isLogged) {
       log.warn("{}", message);
     } else if (isFirstCounted) {
-      afterInterval.accept(() -> tellCounted(address));
+      afterInterval.accept(() -> logSuppressed(address));
     }
   }
 
@@ -85,14 +85,14 @@ public final class PeerLog {
    * that triggers the error could repeat it at will.
    */
   void failed(String address, String message, @Nullable Throwable cause) {
-    if (cause != null && traced.add(place(cause))) {
+    if (cause != null && traced.add(codeLocation(cause))) {
       log.error("{}", message, cause);
     } else {
       warn(address, message + ": " + cause);
     }
   }
 
-  private static String place(Throwable cause) {
+  private static String codeLocation(Throwable cause) {
     StackTraceElement[] trace = cause.getStackTrace();
     return cause.getClass().getName() + (trace.length == 0 ? "" : " at " + trace[0]);
   }
@@ -114,7 +114,7 @@ public final class PeerLog {
   }
 
   /** Logs the number of suppressed warnings about an address, and the last of them. */
-  private void tellCounted(String address) {
+  private void logSuppressed(String address) {
     int counted;
     String last;
     synchronized (this) {

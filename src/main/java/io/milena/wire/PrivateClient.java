@@ -3,7 +3,7 @@ package io.milena.wire;
 import io.milena.security.ClusterSecret;
 import io.milena.wire.handler.Caller;
 import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.login.PeerLogin;
+import io.milena.wire.login.PeerAuthenticator;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PrivateClient {
   /** The maximum response size. */
-  public static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
+  public static final int RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
   /** A plaintext client without credentials, for a CLI command or a joining node. */
-  public static final PrivateClient STRANGER = ofStranger(PeerSecurity.NONE, null);
+  public static final PrivateClient ANONYMOUS = ofNonMember(PeerSecurity.NONE, null);
 
   private final PeerSecurity security;
   private final @Nullable ClusterSecret secret;
-  private final @Nullable PeerLogin login;
+  private final @Nullable PeerAuthenticator login;
 
   private PrivateClient(
-      PeerSecurity security, @Nullable ClusterSecret secret, @Nullable PeerLogin login) {
+      PeerSecurity security, @Nullable ClusterSecret secret, @Nullable PeerAuthenticator login) {
     this.security = security;
     this.secret = secret;
     this.login = login;
@@ -42,7 +42,8 @@ public final class PrivateClient {
    *
    * @param login the SASL authenticator, or null if the listener does not require authentication
    */
-  public static PrivateClient ofStranger(PeerSecurity security, @Nullable PeerLogin login) {
+  public static PrivateClient ofNonMember(
+      PeerSecurity security, @Nullable PeerAuthenticator login) {
     return new PrivateClient(security, null, login);
   }
 
@@ -78,11 +79,11 @@ public final class PrivateClient {
       throws IOException {
     Socket socket = security.secure(connected, node, timeoutMs);
     if (secret != null) {
-      socket.getOutputStream().write(speakingFor(null));
+      socket.getOutputStream().write(identityFrame(null));
     }
     if (login != null) {
       socket.setSoTimeout(timeoutMs);
-      logIn(socket, login.begin());
+      authenticate(socket, login.begin());
       socket.setSoTimeout(0);
     }
     return socket;
@@ -96,13 +97,13 @@ public final class PrivateClient {
    *     identity
    * @return the bytes to send, which are empty unless this is the client of a node
    */
-  public byte[] speakingFor(@Nullable Caller client) {
+  public byte[] identityFrame(@Nullable Caller client) {
     return secret == null
         ? new byte[0]
-        : new NodeProof(
+        : new NodeAuthentication(
                 client == null
                     ? null
-                    : new NodeProof.Client(
+                    : new NodeAuthentication.Client(
                         client.principal(),
                         client.clientAddress().getAddress(),
                         client.authorizer().serialize(client.principal())))
@@ -110,12 +111,13 @@ public final class PrivateClient {
             .array();
   }
 
-  private static void logIn(Socket socket, PeerLogin.Attempt attempt) throws IOException {
+  private static void authenticate(Socket socket, PeerAuthenticator.Attempt attempt)
+      throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     for (byte[] next = attempt.first(); next != null; ) {
       socket.getOutputStream().write(next);
       int sizeBytes = in.readInt();
-      if (sizeBytes < Integer.BYTES || sizeBytes > PeerLogin.ANSWER_BYTES_MAX) {
+      if (sizeBytes < Integer.BYTES || sizeBytes > PeerAuthenticator.RESPONSE_BYTES_MAX) {
         throw new IOException(
             "during authentication, it sent a response with the invalid size of "
                 + sizeBytes
@@ -139,7 +141,7 @@ public final class PrivateClient {
    *     support the API or cannot parse the body, sends an invalid response, or times out. The
    *     message names the node and the cause.
    */
-  public ByteBuffer ask(
+  public ByteBuffer call(
       InetSocketAddress node, short key, short version, ByteBuffer body, int timeoutMs)
       throws IOException {
     long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
@@ -161,7 +163,7 @@ public final class PrivateClient {
    * Sends one request on a connection from {@link #connect}. After a failure, the connection is
    * unusable.
    */
-  public static ByteBuffer ask(
+  public static ByteBuffer call(
       Socket socket, short key, short version, ByteBuffer body, int timeoutMs) throws IOException {
     socket.getOutputStream().write(frame(key, version, body));
     return receive(
@@ -186,9 +188,9 @@ public final class PrivateClient {
     readFully(socket, in, head, deadlineNanos);
     int sizeBytes = ByteBuffer.wrap(head).getInt();
     int correlationId = ByteBuffer.wrap(head).getInt(Integer.BYTES);
-    boolean isRefused = ServedVersions.isRefusal(0, correlationId);
+    boolean isRefused = ServedVersions.isRejection(0, correlationId);
     if (sizeBytes < Integer.BYTES
-        || sizeBytes > ANSWER_BYTES_MAX
+        || sizeBytes > RESPONSE_BYTES_MAX
         || (correlationId != 0 && !isRefused)) {
       throw new IOException(
           "it sent an invalid response with size %d and correlation ID %d"

@@ -3,14 +3,14 @@ package io.milena.wire;
 import io.milena.security.Authorizer;
 import io.milena.wire.handler.Caller;
 import io.milena.wire.handler.MalformedFrameException;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** An in-flight inter-node request. It does not retain the request's bytes after it has started. */
-final class PrivateRequest extends InFlightRequest<PrivateAnswer> implements Caller {
+final class PrivateRequest extends InFlightRequest<PrivateResponse> implements Caller {
   /** The size of the API key, version and correlation ID. */
   static final int HEADER_BYTES = 2 + 2 + 4;
 
@@ -40,7 +40,7 @@ final class PrivateRequest extends InFlightRequest<PrivateAnswer> implements Cal
   }
 
   void start(ByteBuffer body) throws MalformedFrameException {
-    CompletableFuture<? extends PrivateAnswer> future;
+    CompletableFuture<? extends PrivateResponse> future;
     try {
       future = api.handle(this, version, body).toCompletableFuture();
     } catch (RuntimeException e) {

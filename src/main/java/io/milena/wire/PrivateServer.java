@@ -1,7 +1,7 @@
 package io.milena.wire;
 
 import io.milena.wire.login.ClientEndpoint;
-import io.milena.wire.login.Logins;
+import io.milena.wire.login.ListenerAuthenticator;
 import io.milena.wire.transport.TlsContext;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -36,14 +36,14 @@ public final class PrivateServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PrivateServer.class);
 
   /** The maximum number of connections that are served concurrently. Others wait in the backlog. */
-  private static final int ANSWERED_MAX = 64;
+  private static final int CONNECTIONS_MAX = 64;
 
-  private final Semaphore free = new Semaphore(ANSWERED_MAX);
+  private final Semaphore free = new Semaphore(CONNECTIONS_MAX);
   private final ServerSocket listening;
   private final ListenerSecurity security;
   private final short key;
   private final short version;
-  private final Supplier<byte[]> answer;
+  private final Supplier<byte[]> responseBody;
   private final Thread accepting;
 
   private PrivateServer(
@@ -51,12 +51,12 @@ public final class PrivateServer implements AutoCloseable {
       ListenerSecurity security,
       short key,
       short version,
-      Supplier<byte[]> answer) {
+      Supplier<byte[]> responseBody) {
     this.listening = listening;
     this.security = security;
     this.key = key;
     this.version = version;
-    this.answer = answer;
+    this.responseBody = responseBody;
     this.accepting = Thread.ofVirtual().name("milena-private-server").unstarted(this::accept);
   }
 
@@ -121,7 +121,7 @@ public final class PrivateServer implements AutoCloseable {
       TlsContext tls = security.tls();
       Socket socket = tls == null ? accepted : tls.accept(accepted);
       DataInputStream in = new DataInputStream(socket.getInputStream());
-      Logins logins = security.logins();
+      ListenerAuthenticator logins = security.logins();
       if (logins != null) {
         logins.await(
             new ClientEndpoint(
@@ -138,7 +138,7 @@ public final class PrivateServer implements AutoCloseable {
               && in.readShort() == version;
       if (isServed) {
         int correlationId = in.readInt();
-        byte[] body = answer.get();
+        byte[] body = responseBody.get();
         socket
             .getOutputStream()
             .write(

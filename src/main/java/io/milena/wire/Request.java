@@ -3,7 +3,7 @@ package io.milena.wire;
 import io.milena.security.Authorizer;
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.RequestContext;
-import io.milena.wire.handler.SaslLogin;
+import io.milena.wire.handler.SaslAuthentication;
 import io.milena.wire.transport.PooledBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -95,7 +95,7 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
   }
 
   @Override
-  public @Nullable SaslLogin login() {
+  public @Nullable SaslAuthentication saslAuthentication() {
     return connection.login;
   }
 

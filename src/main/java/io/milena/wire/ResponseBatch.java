@@ -1,6 +1,6 @@
 package io.milena.wire;
 
-import io.milena.wire.handler.PrivateAnswer;
+import io.milena.wire.handler.PrivateResponse;
 import io.milena.wire.transport.BufferPool;
 import io.milena.wire.transport.OutputPart;
 import io.milena.wire.transport.OutputQueue;
@@ -70,7 +70,7 @@ final class ResponseBatch {
   }
 
   /** Serializes an inter-node response. If that fails, the batch is unchanged. */
-  void add(int correlationId, PrivateAnswer answer) {
+  void add(int correlationId, PrivateResponse answer) {
     int memoryBytes = answer.memoryBytes();
     int frameBytes = Math.addExact(4, Math.addExact(memoryBytes, answer.recordsBytes()));
     add(correlationId, frameBytes, memoryBytes, answer::write);

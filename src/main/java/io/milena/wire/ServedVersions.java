@@ -1,7 +1,7 @@
 package io.milena.wire;
 
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 
 /**
@@ -15,13 +15,13 @@ public record ServedVersions(short lowest, short highest) {
     return new ServedVersions(api.minVersion(), api.maxVersion());
   }
 
-  PrivateAnswer answer() {
-    return PrivateAnswer.of(
+  PrivateResponse response() {
+    return PrivateResponse.of(
         ByteBuffer.allocate(2 * Short.BYTES).putShort(lowest).putShort(highest).array());
   }
 
   /** Returns whether a response's correlation ID marks it as an unsupported-version response. */
-  public static boolean isRefusal(int askedCorrelationId, int correlationId) {
+  public static boolean isRejection(int askedCorrelationId, int correlationId) {
     return correlationId == ~askedCorrelationId;
   }
 

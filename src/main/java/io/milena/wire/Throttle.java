@@ -29,7 +29,7 @@ final class Throttle {
    * The delay before such a connection is closed, which gives a node time to authenticate and
    * become exempt.
    */
-  private static final int REFUSED_MS = 1_000;
+  private static final int REJECTION_DELAY_MS = 1_000;
 
   /** The interval at which a throttled connection checks whether its quota is still exceeded. */
   private static final long CHECK_MS = 1_000;
@@ -50,7 +50,7 @@ final class Throttle {
   private @Nullable TimerTask timer;
 
   /** Whether the connection is closed instead of being served. */
-  private boolean isRefused;
+  private boolean isRejected;
 
   private boolean isExempt;
 
@@ -65,8 +65,8 @@ final class Throttle {
     if (quotas.isLimited()) {
       int waitMs =
           quotas.connected(connection.peer.getAddress(), CONNECTION_WAIT_MS_MAX, loop.nowMs());
-      isRefused = waitMs > CONNECTION_WAIT_MS_MAX;
-      await(QuotaType.CONNECTION_CREATION_RATE, isRefused ? REFUSED_MS : waitMs);
+      isRejected = waitMs > CONNECTION_WAIT_MS_MAX;
+      await(QuotaType.CONNECTION_CREATION_RATE, isRejected ? REJECTION_DELAY_MS : waitMs);
     }
   }
 
@@ -157,7 +157,7 @@ final class Throttle {
     if (timer != null) {
       timer.cancel();
       timer = null;
-      connection.answerReady();
+      connection.responseReady();
     }
   }
 
@@ -198,10 +198,10 @@ final class Throttle {
   private void check() {
     long nowMs = loop.nowMs();
     long leftMs = untilMs - nowMs;
-    if (leftMs <= 0 && isRefused) {
+    if (leftMs <= 0 && isRejected) {
       connection.closeWithWarning(
           "its address exceeds the connection_creation_rate quota: see 'bin/milena quotas list'");
-    } else if (leftMs <= 0 || (client != null && !quotas.isOver(client, nowMs))) {
+    } else if (leftMs <= 0 || (client != null && !quotas.isExceeded(client, nowMs))) {
       end();
     } else {
       timer = loop.schedule(Math.min(leftMs, CHECK_MS), this::check);

@@ -1,6 +1,6 @@
 package io.milena.wire;
 
-import io.milena.wire.login.LoginSession;
+import io.milena.wire.login.AuthenticationSession;
 import io.milena.wire.transport.BufferPool;
 import io.milena.wire.transport.PooledBuffer;
 import java.nio.ByteBuffer;
@@ -32,7 +32,7 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
    * @param pool the pool for unauthenticated clients
    */
   static TokenRequest start(
-      Connection connection, LoginSession login, ByteBuffer frame, BufferPool pool) {
+      Connection connection, AuthenticationSession login, ByteBuffer frame, BufferPool pool) {
     byte[] token = new byte[frame.remaining()];
     frame.get(token);
     TokenRequest request = new TokenRequest(connection, pool.acquire(token.length));
@@ -47,7 +47,7 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
    * Adds the server's token to a batch. There is no error response; on failure, the connection is
    * just closed.
    */
-  void answer(ResponseBatch batch) {
+  void respond(ResponseBatch batch) {
     if (response != null && response.errorCode() == Errors.NONE.code()) {
       batch.addBare(response.authBytes());
     }

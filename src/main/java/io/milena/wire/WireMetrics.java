@@ -1,7 +1,7 @@
 package io.milena.wire;
 
 import io.milena.quota.QuotaType;
-import io.milena.quota.QuotaUse;
+import io.milena.quota.QuotaUtilization;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class WireMetrics {
   final LongAdder connectionsAccepted = new LongAdder();
   final LongAdder connectionsClosed = new LongAdder();
-  final LongAdder connectionsRefused = new LongAdder();
+  final LongAdder connectionsRejected = new LongAdder();
   final LongAdder bytesIn = new LongAdder();
   final LongAdder bytesOut = new LongAdder();
   final LongAdder malformed = new LongAdder();
@@ -60,7 +60,7 @@ public final class WireMetrics {
   }
 
   /** Records a request's latency, from being read to its response. */
-  void countAnswer(ApiKeys api, long nanos) {
+  void countResponse(ApiKeys api, long nanos) {
     int bucket = 0;
     while (bucket < BOUNDS_NANOS.length && nanos > BOUNDS_NANOS[bucket]) {
       bucket++;
@@ -81,7 +81,7 @@ public final class WireMetrics {
     return new Latency(Arrays.stream(counts).boxed().toList(), latencyNanos[api.id].sum() / 1e9);
   }
 
-  Snapshot snapshot(long bufferBytesUsed, List<QuotaUse> quotas) {
+  Snapshot snapshot(long bufferBytesUsed, List<QuotaUtilization> quotas) {
     Map<ApiKeys, Long> byApi = new EnumMap<>(ApiKeys.class);
     Map<ApiKeys, Latency> latencyByApi = new EnumMap<>(ApiKeys.class);
     for (ApiKeys api : ApiKeys.values()) {
@@ -99,7 +99,7 @@ public final class WireMetrics {
     return new Snapshot(
         connectionsAccepted.sum(),
         connectionsClosed.sum(),
-        connectionsRefused.sum(),
+        connectionsRejected.sum(),
         bytesIn.sum(),
         bytesOut.sum(),
         malformed.sum(),
@@ -138,7 +138,7 @@ public final class WireMetrics {
       Map<ApiKeys, Long> requests,
       Map<ApiKeys, Latency> latencies,
       Map<QuotaType, Throttled> throttled,
-      List<QuotaUse> quotas) {
+      List<QuotaUtilization> quotas) {
 
     public long connectionsOpen() {
       return connectionsAccepted - connectionsClosed;

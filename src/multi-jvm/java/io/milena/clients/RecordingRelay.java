@@ -1,8 +1,8 @@
 package io.milena.clients;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.recorded.ComparableResponse;
 import io.milena.recorded.Exchange;
-import io.milena.recorded.Substance;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -127,7 +127,7 @@ public final class RecordingRelay {
     }
     ApiMessage answer = request.api().messageType.newResponse();
     answer.read(new ByteBufferAccessor(bytes), version);
-    request.answer = Substance.of(answer, version);
+    request.answer = ComparableResponse.of(answer, version);
   }
 
   private void write(Path file, String description) throws IOException {
@@ -159,7 +159,7 @@ public final class RecordingRelay {
         || seen.add(
             request.api().name()
                 + version
-                + form(Substance.json(body, version))
+                + form(ComparableResponse.json(body, version))
                 + bytes.remaining());
   }
 

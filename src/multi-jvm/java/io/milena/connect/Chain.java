@@ -48,7 +48,7 @@ final class Chain implements AutoCloseable {
     node =
         new NodeProcess(
             directory.resolve("node"),
-            NodeProcess.Place.onLoopback(),
+            NodeProcess.Location.onLoopback(),
             directory.resolve("node.out"),
             List.of(
                 "milena.secure=true",
@@ -113,7 +113,7 @@ final class Chain implements AutoCloseable {
     scripts.run(
         0,
         "bin/milena connect start --daemon --listen %s --data %s --config %s -o scheduled.rebalance.max.delay.ms=0 -o session.timeout.ms=4000 -o heartbeat.interval.ms=500 -o consumer.session.timeout.ms=4000 -o consumer.heartbeat.interval.ms=500"
-            .formatted(id, workers.get(id), first().login()),
+            .formatted(id, workers.get(id), first().credentials()),
         options);
     return id;
   }

@@ -151,7 +151,7 @@ class ConnectChainIT {
   @Test
   void restPortDoesNotBypassAuthentication() throws Exception {
     String password =
-        WorkerDirectory.read(chain.first().login()).get(WorkerDirectory.REST_PASSWORD);
+        WorkerDirectory.read(chain.first().credentials()).get(WorkerDirectory.REST_PASSWORD);
     String login =
         "Basic " + Base64.getEncoder().encodeToString(("connect:" + password).getBytes(UTF_8));
     String shop = worker + "/connectors/shop";

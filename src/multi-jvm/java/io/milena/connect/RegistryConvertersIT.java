@@ -240,7 +240,7 @@ class RegistryConvertersIT {
     Map<String, String> settings = new HashMap<>(WorkerDirectory.read(file));
     settings.put("value.converter.max.retries", "0");
     String password =
-        WorkerDirectory.read(chain.first().login()).get(WorkerDirectory.REST_PASSWORD);
+        WorkerDirectory.read(chain.first().credentials()).get(WorkerDirectory.REST_PASSWORD);
     assertThat(
             chain
                 .http(

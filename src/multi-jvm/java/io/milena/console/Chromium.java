@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.http.Answers;
+import io.milena.http.Responses;
 import io.milena.node.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -121,7 +121,7 @@ public final class Chromium implements AutoCloseable {
 
   private static JsonNode parse(String json) {
     try {
-      return Answers.JSON.readTree(json);
+      return Responses.JSON.readTree(json);
     } catch (IOException wrong) {
       throw new UncheckedIOException(wrong);
     }
@@ -135,7 +135,7 @@ public final class Chromium implements AutoCloseable {
     calls.put(++nextId, answer);
     socket
         .sendText(
-            Answers.JSON.writeValueAsString(
+            Responses.JSON.writeValueAsString(
                 Map.of("id", nextId, "method", method, "params", parameters)),
             true)
         .get();

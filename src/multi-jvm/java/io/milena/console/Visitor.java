@@ -3,7 +3,7 @@ package io.milena.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.http.Answers;
+import io.milena.http.Responses;
 import io.milena.node.Await;
 import java.io.IOException;
 import java.io.InputStream;
@@ -142,7 +142,7 @@ public final class Visitor implements AutoCloseable {
   private void tabTo(String label) throws Exception {
     String isIt =
         "(it => it.matches('a, button, input, select, textarea') ? %1$s(it) === %2$s : it.matches('summary') && %1$s(it).includes(%2$s))"
-            .formatted(LABEL, Answers.JSON.writeValueAsString(label));
+            .formatted(LABEL, Responses.JSON.writeValueAsString(label));
     until(
         () ->
             evaluate(

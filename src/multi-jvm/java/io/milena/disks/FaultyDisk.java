@@ -77,7 +77,7 @@ final class FaultyDisk {
     NodeProcess node =
         new NodeProcess(
             directory.resolve("data"),
-            new NodeProcess.Place("127.0.0.1", FreePorts.next(), entry),
+            new NodeProcess.Location("127.0.0.1", FreePorts.next(), entry),
             directory.resolve(OUTPUT),
             List.of(settings));
     node.setting("milena.network.threads=1");

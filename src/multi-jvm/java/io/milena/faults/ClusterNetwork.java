@@ -1,6 +1,6 @@
 package io.milena.faults;
 
-import io.milena.NodeProcess.Place;
+import io.milena.NodeProcess.Location;
 import java.io.IOException;
 
 /** The network that connects the nodes of a test cluster and its clients. */
@@ -10,7 +10,7 @@ interface ClusterNetwork extends AutoCloseable {
   int CLIENTS = 0;
 
   /** Returns the location of a node, which is the same on every call. */
-  Place place(int node) throws IOException;
+  Location place(int node) throws IOException;
 
   /** Returns why network partitions are not supported, or an empty string if they are. */
   String whyNoCuts();

@@ -1,6 +1,6 @@
 package io.milena.faults;
 
-import io.milena.BrokenPromise;
+import io.milena.InvariantViolation;
 import io.milena.node.Await;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,7 +132,7 @@ final class ExactlyOnceCase implements AutoCloseable {
             each + ": " + TransactionalFeed.firstDifference(read(each), reader.values(each)));
       }
     }
-    BrokenPromise.assertNone(name, violations);
+    InvariantViolation.assertNone(name, violations);
     FaultReport.add(
         name + ": transactions", feed.longestGap(), feed.committedCount(), feed.restarts());
   }

@@ -3,8 +3,8 @@ package io.milena.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.AcknowledgedRecords;
-import io.milena.AcknowledgedRecords.Pace;
-import io.milena.BrokenPromise;
+import io.milena.AcknowledgedRecords.LoadRate;
+import io.milena.InvariantViolation;
 import io.milena.node.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,10 +23,10 @@ final class FaultCase implements AutoCloseable {
   static final int PARTITIONS = 4;
 
   /** The load with which Kafka's reference figures were measured. */
-  static final Pace PACE = new Pace(1_000, 100);
+  static final LoadRate PACE = new LoadRate(1_000, 100);
 
   /** Fills segments of 1 MiB within seconds. */
-  static final Pace SEGMENTS = new Pace(1_000, 1_000);
+  static final LoadRate SEGMENTS = new LoadRate(1_000, 1_000);
 
   /**
    * Short client timeouts. After a silent network partition, the Java producer waits for its
@@ -60,7 +60,7 @@ final class FaultCase implements AutoCloseable {
   private final HighWatermarkProbe probe;
 
   private FaultCase(
-      String name, FaultCluster cluster, int leader, Pace pace, Map<String, String> producer)
+      String name, FaultCluster cluster, int leader, LoadRate pace, Map<String, String> producer)
       throws Exception {
     this.name = name;
     this.cluster = cluster;
@@ -79,7 +79,7 @@ final class FaultCase implements AutoCloseable {
    * @param leader the node that leads all partitions
    */
   static FaultCase begin(
-      String name, FaultCluster cluster, int leader, Pace pace, Map<String, String> producer)
+      String name, FaultCluster cluster, int leader, LoadRate pace, Map<String, String> producer)
       throws Exception {
     FaultCase begun = new FaultCase(name, cluster, leader, pace, producer);
     try {
@@ -120,7 +120,7 @@ final class FaultCase implements AutoCloseable {
       Await.until(
           () -> another.count() >= count || !another.violations().isEmpty(),
           "a reader from the beginning has seen everything");
-      BrokenPromise.assertNone(name, another.violations());
+      InvariantViolation.assertNone(name, another.violations());
     }
   }
 
@@ -150,7 +150,7 @@ final class FaultCase implements AutoCloseable {
     List<String> violations = load.violations(reader.seen());
     violations.addAll(probe.violations());
     violations.addAll(replicaDifferences());
-    BrokenPromise.assertNone(name, violations);
+    InvariantViolation.assertNone(name, violations);
     assertThat(gap).as("longest gap of %s", name).isLessThan(outage.plus(RECOVERY_MAX));
     FaultReport.add(name, gap, load);
   }

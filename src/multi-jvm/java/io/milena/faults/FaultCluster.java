@@ -100,7 +100,7 @@ final class FaultCluster implements AutoCloseable {
           whyNoPowerCuts = notAllowed.getMessage();
         }
       }
-      NodeProcess.Place place = network.place(id);
+      NodeProcess.Location place = network.place(id);
       List<String> settings = settings(id, kind.size());
       if (kind.hasHttp()) {
         // A fixed port keeps the address stable across restarts.
@@ -111,7 +111,7 @@ final class FaultCluster implements AutoCloseable {
   }
 
   /** Bootstraps the cluster on the first node, then joins the others one at a time. */
-  private void found() throws Exception {
+  private void bootstrapCluster() throws Exception {
     start(1);
     for (int id : others(1)) {
       if (isSecured) {
@@ -168,7 +168,7 @@ final class FaultCluster implements AutoCloseable {
       throws Exception {
     FaultCluster cluster = new FaultCluster(directory, outputs, network, kind);
     try {
-      cluster.found();
+      cluster.bootstrapCluster();
     } catch (Exception | AssertionError failure) {
       cluster.close();
       throw failure;

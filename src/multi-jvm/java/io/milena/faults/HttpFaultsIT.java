@@ -3,7 +3,7 @@ package io.milena.faults;
 import static io.milena.faults.FaultExtension.WHOLE_LIST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.BrokenPromise;
+import io.milena.InvariantViolation;
 import io.milena.faults.FaultCluster.Disks;
 import io.milena.faults.HttpReader.Transport;
 import io.milena.node.Await;
@@ -65,7 +65,7 @@ class HttpFaultsIT {
           throw new AssertionError("%s lacks some of %d records".formatted(readers, all), late);
         }
         for (int i = 0; i < FaultCase.PARTITIONS; i++) {
-          BrokenPromise.assertNone(
+          InvariantViolation.assertNone(
               "reader by HTTP",
               reader.seen().get(i).violations(faults.load().acknowledgedIn(i), "acknowledged"));
         }
@@ -157,7 +157,7 @@ class HttpFaultsIT {
       }
       violations.addAll(reader.violations());
       writers.forEach(each -> violations.addAll(each.violations()));
-      BrokenPromise.assertNone("transactions by HTTP", violations);
+      InvariantViolation.assertNone("transactions by HTTP", violations);
       for (int node = 1; node <= cluster.size(); node++) {
         HttpTransactions writer = writers.get(node - 1);
         List<Integer> seen = writer.seen(reader.values(partitions.getFirst()));
@@ -177,7 +177,7 @@ class HttpFaultsIT {
             "kill -9 of each node: transactions by HTTP at node " + node,
             writer.longest(),
             writer.committedCount(),
-            writer.refusedCount());
+            writer.rejectedCount());
       }
     } finally {
       for (HttpTransactions each : writers) {

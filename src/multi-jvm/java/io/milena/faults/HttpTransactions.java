@@ -98,7 +98,7 @@ final class HttpTransactions implements AutoCloseable {
   }
 
   /** Returns the number of transactions that the node rejected with a retriable error. */
-  int refusedCount() {
+  int rejectedCount() {
     return refused.size();
   }
 

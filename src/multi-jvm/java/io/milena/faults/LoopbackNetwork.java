@@ -1,6 +1,6 @@
 package io.milena.faults;
 
-import io.milena.NodeProcess.Place;
+import io.milena.NodeProcess.Location;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -8,7 +8,7 @@ import java.util.Map;
 /** Runs all nodes on the loopback interface, which does not support network partitions. */
 final class LoopbackNetwork implements ClusterNetwork {
 
-  private final Map<Integer, Place> places = new HashMap<>();
+  private final Map<Integer, Location> places = new HashMap<>();
   private final String whyNoCuts;
 
   LoopbackNetwork(String whyNoCuts) {
@@ -16,10 +16,10 @@ final class LoopbackNetwork implements ClusterNetwork {
   }
 
   @Override
-  public Place place(int node) throws IOException {
-    Place place = places.get(node);
+  public Location place(int node) throws IOException {
+    Location place = places.get(node);
     if (place == null) {
-      place = Place.onLoopback();
+      place = Location.onLoopback();
       places.put(node, place);
     }
     return place;

@@ -1,6 +1,6 @@
 package io.milena.faults;
 
-import io.milena.NodeProcess.Place;
+import io.milena.NodeProcess.Location;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -102,8 +102,8 @@ final class NamespaceNetwork implements ClusterNetwork {
   }
 
   @Override
-  public Place place(int node) {
-    return new Place(ip(node), KAFKA_PORT, List.of("ip", "netns", "exec", namespace(node)));
+  public Location place(int node) {
+    return new Location(ip(node), KAFKA_PORT, List.of("ip", "netns", "exec", namespace(node)));
   }
 
   @Override

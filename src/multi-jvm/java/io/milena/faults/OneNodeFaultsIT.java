@@ -7,14 +7,14 @@ import static io.milena.faults.FaultExtension.WHOLE_LIST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.AcknowledgedRecords;
-import io.milena.AcknowledgedRecords.Pace;
-import io.milena.BrokenPromise;
+import io.milena.AcknowledgedRecords.LoadRate;
+import io.milena.InvariantViolation;
 import io.milena.NodeProcess;
 import io.milena.Seeds;
 import io.milena.SeenRecords;
 import io.milena.SmallDisk;
 import io.milena.faults.FaultCluster.Disks;
-import io.milena.faults.ReplicaFiles.Damage;
+import io.milena.faults.ReplicaFiles.CorruptedRange;
 import io.milena.node.Await;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -164,7 +164,7 @@ class OneNodeFaultsIT {
         inActiveSegment
             ? "one node: kill -9 and a bit flipped in the active segment"
             : "one node: a bit flipped in a sealed segment";
-    Pace pace = inActiveSegment ? PACE : SEGMENTS;
+    LoadRate pace = inActiveSegment ? PACE : SEGMENTS;
     try (FaultCase faults = FaultCase.begin(name, cluster, NODE, pace, Map.of())) {
       AcknowledgedRecords load = faults.load();
       TopicPartition damaged = faults.partition(0);
@@ -178,7 +178,7 @@ class OneNodeFaultsIT {
         assertThat(cluster.node(NODE).terminate()).isIn(0, 143);
         segment = files.sealedSegments().getFirst();
       }
-      Damage damage = ReplicaFiles.damage(segment);
+      CorruptedRange damage = ReplicaFiles.corrupt(segment);
       cluster.start(NODE);
       faults.awaitProgress();
       load.close();
@@ -193,9 +193,9 @@ class OneNodeFaultsIT {
           "reader: offset %d after %d".formatted(damage.nextOffset(), damage.baseOffset() - 1);
       assertThat(violations).contains(gap);
       violations.remove(gap);
-      BrokenPromise.assertNone(name, violations);
+      InvariantViolation.assertNone(name, violations);
       for (int partition = 1; partition < FaultCase.PARTITIONS; partition++) {
-        BrokenPromise.assertNone(name, load.violationsIn(partition));
+        InvariantViolation.assertNone(name, load.violationsIn(partition));
       }
       FaultReport.add(name, load.longestGap(), load);
     }
@@ -203,7 +203,7 @@ class OneNodeFaultsIT {
 
   /** Reads a partition and skips the corrupt batch, whose fetch is rejected. */
   private static SeenRecords readAround(
-      FaultCluster cluster, TopicPartition partition, Damage damage) throws Exception {
+      FaultCluster cluster, TopicPartition partition, CorruptedRange damage) throws Exception {
     SeenRecords seen = new SeenRecords("reader");
     long end = cluster.highWatermark(partition);
     boolean[] refused = {false};

@@ -3,7 +3,7 @@ package io.milena.faults;
 import static io.milena.faults.FaultExtension.WHOLE_LIST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.BrokenPromise;
+import io.milena.InvariantViolation;
 import io.milena.faults.FaultCluster.Disks;
 import io.milena.node.Await;
 import java.net.http.HttpClient;
@@ -140,7 +140,7 @@ class PowerLossIT {
     if (registerSchema(cluster, topic + "After") <= schemaId) {
       violations.add("Schema ID " + schemaId + " was assigned again");
     }
-    BrokenPromise.assertNone("After the power failure", violations);
+    InvariantViolation.assertNone("After the power failure", violations);
   }
 
   private static List<Integer> upTo(int last) {

@@ -50,7 +50,7 @@ final class ReplicaFiles {
    * Flips a bit in the last byte of a batch in the middle of a segment, and returns the batch's
    * offset range.
    */
-  static Damage damage(Path segment) throws IOException {
+  static CorruptedRange corrupt(Path segment) throws IOException {
     try (FileRecords records = FileRecords.open(segment.toFile(), false);
         FileChannel channel =
             FileChannel.open(segment, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
@@ -61,7 +61,7 @@ final class ReplicaFiles {
           channel.read(last, position);
           last.put(0, (byte) (last.get(0) ^ 1));
           channel.write(last.flip(), position);
-          return new Damage(batch.baseOffset(), batch.nextOffset());
+          return new CorruptedRange(batch.baseOffset(), batch.nextOffset());
         }
       }
     }
@@ -73,7 +73,7 @@ final class ReplicaFiles {
    *
    * @param nextOffset the end of the range, exclusive
    */
-  record Damage(long baseOffset, long nextOffset) {}
+  record CorruptedRange(long baseOffset, long nextOffset) {}
 
   @Override
   public String toString() {

@@ -7,7 +7,7 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.replication.FollowerPosition;
-import io.milena.replication.LeaderAnswer;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -242,7 +242,7 @@ public class ProduceBenchmark {
     public void onFollowerPosition(FollowerPosition position) {}
 
     @Override
-    public CompletionStage<Void> onLeaderAnswer(LeaderAnswer answer) {
+    public CompletionStage<Void> onLeaderResponse(LeaderResponse answer) {
       throw new UnsupportedOperationException();
     }
 

@@ -118,7 +118,7 @@ class CliOnNodeTest {
               .setRebalanceTimeoutMs(120_000);
       join.protocols()
           .add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("sessioned"));
-      member = worker.ask(ApiKeys.JOIN_GROUP, 3, join, new JoinGroupResponseData()).memberId();
+      member = worker.call(ApiKeys.JOIN_GROUP, 3, join, new JoinGroupResponseData()).memberId();
       SyncGroupRequestData sync =
           new SyncGroupRequestData().setGroupId("workers").setMemberId(member).setGenerationId(1);
       sync.assignments()
@@ -126,7 +126,7 @@ class CliOnNodeTest {
               new SyncGroupRequestData.SyncGroupRequestAssignment()
                   .setMemberId(member)
                   .setAssignment(new byte[] {9}));
-      worker.ask(ApiKeys.SYNC_GROUP, 2, sync, new SyncGroupResponseData());
+      worker.call(ApiKeys.SYNC_GROUP, 2, sync, new SyncGroupResponseData());
     }
     assertThat(run("groups describe workers")).as("%s", err).isEqualTo(ExitCode.OK);
     assertThat(out.toString()).contains("Stable, 1 member,", "protocol connect", member);

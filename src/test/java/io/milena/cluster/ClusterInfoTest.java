@@ -45,13 +45,13 @@ class ClusterInfoTest {
   @Test
   void fencedOrUnregisteredNodeIsConsideredFailed() {
     ClusterInfo known = new ClusterInfo(CLUSTER.clusterId(), 11, List.of(), Set.of(), "");
-    assertThat(CLUSTER.hasGivenUp(1, 7, known)).isEmpty();
-    assertThat(CLUSTER.hasGivenUp(1, 6, known)).isPresent();
-    assertThat(CLUSTER.hasGivenUp(2, 7, known)).isPresent();
-    assertThat(CLUSTER.hasGivenUp(40, 9, known)).isPresent();
-    assertThat(CLUSTER.hasGivenUp(40, 9, CLUSTER)).as("it has seen that itself").isEmpty();
+    assertThat(CLUSTER.evictionReason(1, 7, known)).isEmpty();
+    assertThat(CLUSTER.evictionReason(1, 6, known)).isPresent();
+    assertThat(CLUSTER.evictionReason(2, 7, known)).isPresent();
+    assertThat(CLUSTER.evictionReason(40, 9, known)).isPresent();
+    assertThat(CLUSTER.evictionReason(40, 9, CLUSTER)).as("it has seen that itself").isEmpty();
     ClusterInfo another = new ClusterInfo(new Uuid(1, 1), 11, List.of(), Set.of(), "");
-    assertThat(CLUSTER.hasGivenUp(2, 7, another)).as("of another cluster").isEmpty();
+    assertThat(CLUSTER.evictionReason(2, 7, another)).as("of another cluster").isEmpty();
   }
 
   @Test

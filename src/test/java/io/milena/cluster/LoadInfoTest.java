@@ -33,7 +33,7 @@ class LoadInfoTest {
   @Test
   void combinesSetLoadReportedByOldAndNewLeader() {
     ClusterLoad load = new ClusterLoad();
-    load.told(List.of(Map.of(1, 30L, 2, 5L), Map.of(1, 70L)));
+    load.update(List.of(Map.of(1, 30L, 2, 5L), Map.of(1, 70L)));
     assertThat(load.bySet()).isEqualTo(Map.of(1, 100L, 2, 5L));
   }
 }

@@ -25,7 +25,7 @@ class OtherNodesTest {
   }
 
   private CompletableFuture<Void> whenNoneStays() {
-    return others.whenNoneStays().toCompletableFuture();
+    return others.whenNoneRemains().toCompletableFuture();
   }
 
   @Test
@@ -62,6 +62,6 @@ class OtherNodesTest {
   void singleNodeHasNoRemainingPeers() {
     SharedMetadata alone = new SharedMetadata();
     alone.start(life(1, 1));
-    assertThat(new OtherNodes(1, alone).whenNoneStays().toCompletableFuture()).isDone();
+    assertThat(new OtherNodes(1, alone).whenNoneRemains().toCompletableFuture()).isDone();
   }
 }

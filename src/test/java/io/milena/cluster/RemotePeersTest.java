@@ -175,13 +175,17 @@ class RemotePeersTest {
     leader(system);
     ActorSystem<Void> starting = system(new Uuid(1, 1), 2);
     ClusterAddress address = address(system);
-    assertThat(SameNode.isInUse(address)).isTrue();
-    assertThat(SameNode.runsAt(address, 1, starting)).isTrue();
-    assertThat(SameNode.runsAt(address, 3, starting)).as("another node is there now").isFalse();
-    assertThat(SameNode.runsAt(address, 1, system(new Uuid(2, 2), 3))).as("a cluster").isFalse();
+    assertThat(DuplicateNodeCheck.isInUse(address)).isTrue();
+    assertThat(DuplicateNodeCheck.runsAt(address, 1, starting)).isTrue();
+    assertThat(DuplicateNodeCheck.runsAt(address, 3, starting))
+        .as("another node is there now")
+        .isFalse();
+    assertThat(DuplicateNodeCheck.runsAt(address, 1, system(new Uuid(2, 2), 3)))
+        .as("a cluster")
+        .isFalse();
     systems.remove(system);
     system.terminate();
     system.getWhenTerminated().toCompletableFuture().join();
-    assertThat(SameNode.isInUse(address)).as("it has ended").isFalse();
+    assertThat(DuplicateNodeCheck.isInUse(address)).as("it has ended").isFalse();
   }
 }

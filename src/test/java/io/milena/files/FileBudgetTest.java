@@ -12,18 +12,18 @@ class FileBudgetTest {
   @ValueSource(ints = {64, 256, 1_024, 4_096, 20_000, 1_073_741_816, Integer.MAX_VALUE})
   void connectionsLeaveFileDescriptorsForLogsAndEssentialWork(int limit) {
     FileBudget budget = new FileBudget(limit);
-    int setAside = Math.min(FileBudget.SET_ASIDE, limit / 2);
+    int setAside = Math.min(FileBudget.RESERVED, limit / 2);
     assertThat(budget.logFilesMax()).as("without connections").isEqualTo(limit - setAside);
     int connections = Math.min(budget.connectionsMax(), 100_000);
     for (int i = 0; i < connections; i++) {
-      assertThat(budget.hasRoomForConnection()).isTrue();
+      assertThat(budget.hasCapacityForConnection()).isTrue();
       budget.countConnections(1);
     }
-    assertThat(budget.hasRoomForConnection()).isEqualTo(connections < budget.connectionsMax());
+    assertThat(budget.hasCapacityForConnection()).isEqualTo(connections < budget.connectionsMax());
     assertThat((long) connections + budget.logFilesMax() + setAside).isLessThanOrEqualTo(limit);
     assertThat(budget.logFilesMax()).isPositive();
     budget.countConnections(-1);
-    assertThat(budget.hasRoomForConnection()).isTrue();
+    assertThat(budget.hasCapacityForConnection()).isTrue();
   }
 
   @Test

@@ -31,7 +31,7 @@ class OpenFilesTest {
 
   private int allowed = Integer.MAX_VALUE;
 
-  private RestingFile file(OpenFiles files, String name) throws IOException {
+  private ReopenableFileChannel file(OpenFiles files, String name) throws IOException {
     Path path = directory.resolve(name);
     Files.write(path, new byte[0]);
     return files.file(() -> {
@@ -62,13 +62,13 @@ class OpenFilesTest {
   @Test
   void fileIsOpenOnlyWhileItIsUsed() throws Exception {
     OpenFiles files = new OpenFiles(() -> 100);
-    RestingFile file = file(files, "one");
+    ReopenableFileChannel file = file(files, "one");
     assertThat(openedNow()).isZero();
     write(file, "text");
     assertThat(read(file)).isEqualTo("text");
-    files.restIdle();
+    files.closeIdle();
     assertThat(openedNow()).as("just used").isOne();
-    files.restIdle();
+    files.closeIdle();
     assertThat(openedNow()).isZero();
     assertThat(files.count()).isZero();
     assertThat(read(file)).isEqualTo("text");
@@ -77,7 +77,7 @@ class OpenFilesTest {
   @Test
   void openFilesDoNotExceedLimit() throws Exception {
     OpenFiles files = new OpenFiles(() -> 20);
-    List<RestingFile> all = new ArrayList<>();
+    List<ReopenableFileChannel> all = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       all.add(file(files, "file-" + i));
       write(all.get(i), "text " + i);
@@ -94,7 +94,7 @@ class OpenFilesTest {
   @Test
   void frequentlyUsedFileStaysOpen() throws Exception {
     OpenFiles files = new OpenFiles(() -> 40);
-    RestingFile busy = file(files, "busy");
+    ReopenableFileChannel busy = file(files, "busy");
     write(busy, "text");
     FileChannel descriptor = opened.getFirst();
     for (int i = 0; i < 200; i++) {
@@ -107,8 +107,8 @@ class OpenFilesTest {
   @Test
   void fileIsNeverClosedWhileInUse() throws Exception {
     OpenFiles files = new OpenFiles(() -> 1);
-    RestingFile file = file(files, "sent");
-    RestingFile other = file(files, "other");
+    ReopenableFileChannel file = file(files, "sent");
+    ReopenableFileChannel other = file(files, "other");
     write(file, "text");
     StringBuilder sent = new StringBuilder();
     long count =
@@ -118,8 +118,8 @@ class OpenFilesTest {
             new WritableByteChannel() {
               @Override
               public int write(ByteBuffer bytes) throws IOException {
-                files.restIdle();
-                files.restIdle();
+                files.closeIdle();
+                files.closeIdle();
                 OpenFilesTest.write(other, "needs room");
                 assertThat(opened.getFirst().isOpen()).isTrue();
                 sent.append(java.nio.charset.StandardCharsets.UTF_8.decode(bytes));
@@ -143,10 +143,11 @@ class OpenFilesTest {
     OpenFiles files = new OpenFiles(() -> 100);
     Path[] path = {directory.resolve("before")};
     Files.writeString(path[0], "text");
-    RestingFile file = files.file(() -> FileChannel.open(path[0], StandardOpenOption.READ));
+    ReopenableFileChannel file =
+        files.file(() -> FileChannel.open(path[0], StandardOpenOption.READ));
     FutureTask<String> reading = new FutureTask<>(() -> read(file));
     Thread reader = new Thread(reading);
-    file.undisturbed(() -> {
+    file.runExclusively(() -> {
       Path after = directory.resolve("after");
       Files.move(path[0], after);
       reader.start();
@@ -166,10 +167,11 @@ class OpenFilesTest {
       write(file(files, "file-" + i), "text");
     }
     allowed = 0;
-    RestingFile none = file(files, "none");
+    ReopenableFileChannel none = file(files, "none");
     assertThatThrownBy(none::size)
         .isInstanceOfSatisfying(
-            IOException.class, e -> assertThat(Shortage.of(e)).isEqualTo(Shortage.FILES));
+            IOException.class,
+            e -> assertThat(ResourceShortage.of(e)).isEqualTo(ResourceShortage.FILES));
     allowed = 1;
     assertThat(none.size()).isZero();
   }
@@ -177,19 +179,19 @@ class OpenFilesTest {
   @Test
   void fileThatIsClosedStaysClosed() throws Exception {
     OpenFiles files = new OpenFiles(() -> 100);
-    RestingFile file = file(files, "closed");
+    ReopenableFileChannel file = file(files, "closed");
     write(file, "text");
     file.close();
     assertThat(openedNow()).isZero();
     assertThatThrownBy(file::size).isInstanceOf(ClosedChannelException.class);
-    files.restIdle();
+    files.closeIdle();
     assertThat(files.count()).isZero();
   }
 
   @Test
   void interruptedReaderDoesNotCloseFileForOtherReaders() throws Exception {
     OpenFiles files = new OpenFiles(() -> 100);
-    RestingFile file = file(files, "interrupted");
+    ReopenableFileChannel file = file(files, "interrupted");
     write(file, "text");
     Thread.currentThread().interrupt();
     assertThatThrownBy(() -> read(file)).isInstanceOf(ClosedByInterruptException.class);

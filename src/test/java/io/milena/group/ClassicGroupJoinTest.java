@@ -17,7 +17,7 @@ class ClassicGroupJoinTest {
   private final GroupHarness it = GroupHarness.create();
 
   private JoinGroupResponseData joined(long requestId) {
-    return it.answer(JoinGroupResponseData.class, requestId);
+    return it.response(JoinGroupResponseData.class, requestId);
   }
 
   /** KIP-394. */
@@ -87,7 +87,8 @@ class ClassicGroupJoinTest {
     delayed.join(delayed.joinData("", "b", "range", "sticky"), 9);
     long last = delayed.join(delayed.joinData("", "c", "range", "sticky"), 9);
     delayed.advance(60_000);
-    assertThat(delayed.answer(JoinGroupResponseData.class, last).protocolName()).isEqualTo("range");
+    assertThat(delayed.response(JoinGroupResponseData.class, last).protocolName())
+        .isEqualTo("range");
   }
 
   @Test
@@ -95,13 +96,13 @@ class ClassicGroupJoinTest {
     GroupHarness delayed = new GroupHarness(GroupHarness.config(3_000, Integer.MAX_VALUE));
     long first = delayed.joinStatic("", "a");
     delayed.advance(2_999);
-    assertThat(delayed.isAnswered(first)).isFalse();
+    assertThat(delayed.hasResponse(first)).isFalse();
     long second = delayed.joinStatic("", "b");
     delayed.advance(2_999);
-    assertThat(delayed.isAnswered(first)).as("the delay was extended").isFalse();
+    assertThat(delayed.hasResponse(first)).as("the delay was extended").isFalse();
     delayed.advance(2);
-    assertThat(delayed.answer(JoinGroupResponseData.class, first).members()).hasSize(2);
-    assertThat(delayed.answer(JoinGroupResponseData.class, second).members()).isEmpty();
+    assertThat(delayed.response(JoinGroupResponseData.class, first).members()).hasSize(2);
+    assertThat(delayed.response(JoinGroupResponseData.class, second).members()).isEmpty();
     assertThat(delayed.group.generation()).isEqualTo(1);
   }
 
@@ -111,7 +112,7 @@ class ClassicGroupJoinTest {
     small.stable(1);
     long join = small.join("");
     assertThat(small.error(join)).isEqualTo(Errors.GROUP_MAX_SIZE_REACHED);
-    assertThat(small.answer(JoinGroupResponseData.class, join).memberId()).isEmpty();
+    assertThat(small.response(JoinGroupResponseData.class, join).memberId()).isEmpty();
   }
 
   @Test
@@ -129,13 +130,13 @@ class ClassicGroupJoinTest {
     assertThat(it.group.state()).isEqualTo(GroupState.COMPLETING_REBALANCE);
 
     long waiting = it.sync(third, 2, Map.of());
-    assertThat(it.isAnswered(waiting)).isFalse();
+    assertThat(it.hasResponse(waiting)).isFalse();
     it.holdAppends = true;
     long leader = it.sync(members.get(0), 2, Map.of(third, new byte[] {3}));
-    assertThat(it.isAnswered(waiting)).as("not before it is stored").isFalse();
+    assertThat(it.hasResponse(waiting)).as("not before it is stored").isFalse();
     it.completeAppends(Errors.NONE);
-    assertThat(it.answer(SyncGroupResponseData.class, waiting).assignment()).containsExactly(3);
-    assertThat(it.answer(SyncGroupResponseData.class, leader).assignment()).isEmpty();
+    assertThat(it.response(SyncGroupResponseData.class, waiting).assignment()).containsExactly(3);
+    assertThat(it.response(SyncGroupResponseData.class, leader).assignment()).isEmpty();
     assertThat(it.group.state()).isEqualTo(GroupState.STABLE);
   }
 
@@ -162,7 +163,7 @@ class ClassicGroupJoinTest {
   void aLeaderThatJoinsAgainCausesARebalance() {
     List<String> members = it.stable(2);
     long again = it.join(members.get(0));
-    assertThat(it.isAnswered(again)).isFalse();
+    assertThat(it.hasResponse(again)).isFalse();
     assertThat(it.group.state()).isEqualTo(GroupState.PREPARING_REBALANCE);
   }
 
@@ -171,7 +172,7 @@ class ClassicGroupJoinTest {
     List<String> members = it.stable(2);
     long first = it.join(members.get(0));
     for (int second = 0; second < 30; second++) {
-      assertThat(it.isAnswered(first)).isFalse();
+      assertThat(it.hasResponse(first)).isFalse();
       it.heartbeat(members.get(1), 1);
       it.advance(1_000);
     }
@@ -243,6 +244,6 @@ class ClassicGroupJoinTest {
     long older = it.join(members.get(0));
     long newer = it.join(members.get(0));
     assertThat(it.error(older)).isEqualTo(Errors.REBALANCE_IN_PROGRESS);
-    assertThat(it.isAnswered(newer)).isFalse();
+    assertThat(it.hasResponse(newer)).isFalse();
   }
 }

@@ -19,7 +19,7 @@ class ClassicGroupMemberTest {
   private final GroupHarness it = GroupHarness.create();
 
   private JoinGroupResponseData joined(long requestId) {
-    return it.answer(JoinGroupResponseData.class, requestId);
+    return it.response(JoinGroupResponseData.class, requestId);
   }
 
   @Test
@@ -49,7 +49,7 @@ class ClassicGroupMemberTest {
       it.advance(1_000);
       it.heartbeat(members.get(1), 1);
     }
-    assertThat(it.isAnswered(parked)).isFalse();
+    assertThat(it.hasResponse(parked)).isFalse();
     it.join(members.get(1));
     assertThat(it.error(parked)).isEqualTo(Errors.NONE);
     it.advance(GroupHarness.SESSION_MS);
@@ -80,7 +80,7 @@ class ClassicGroupMemberTest {
             new MemberIdentity().setMemberId(members.get(1)).setReason("scaled down"),
             new MemberIdentity().setMemberId("nobody"),
             new MemberIdentity().setMemberId(pending));
-    assertThat(it.answer(LeaveGroupResponseData.class, leave).members())
+    assertThat(it.response(LeaveGroupResponseData.class, leave).members())
         .extracting(MemberResponse::errorCode)
         .containsExactly(Errors.NONE.code(), Errors.UNKNOWN_MEMBER_ID.code(), Errors.NONE.code());
     assertThat(it.heartbeat(members.get(0), 1)).isEqualTo(Errors.REBALANCE_IN_PROGRESS);
@@ -130,7 +130,7 @@ class ClassicGroupMemberTest {
     assertThat(it.group.state()).isEqualTo(GroupState.STABLE);
 
     long sync = it.sync(response.memberId(), 1, Map.of());
-    assertThat(it.answer(SyncGroupResponseData.class, sync).assignment()).containsExactly(7);
+    assertThat(it.response(SyncGroupResponseData.class, sync).assignment()).containsExactly(7);
     assertThat(it.error(it.sync(former, 1, Map.of()))).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
   }
 
@@ -186,7 +186,7 @@ class ClassicGroupMemberTest {
     String former = stableStatic();
     it.holdAppends = true;
     long again = it.joinStatic("", "a");
-    assertThat(it.isAnswered(again)).isFalse();
+    assertThat(it.hasResponse(again)).isFalse();
     it.completeAppends(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(it.error(again)).isEqualTo(Errors.NOT_COORDINATOR);
     assertThat(it.heartbeat(former, 1)).isEqualTo(Errors.NONE);
@@ -207,7 +207,7 @@ class ClassicGroupMemberTest {
     assertThat(it.group.state()).isEqualTo(GroupState.STABLE);
     assertThat(it.heartbeat(members.get(0), 1)).isEqualTo(Errors.NONE);
     long sync = it.sync(members.get(1), 1, Map.of());
-    assertThat(it.answer(SyncGroupResponseData.class, sync).assignment())
+    assertThat(it.response(SyncGroupResponseData.class, sync).assignment())
         .isEqualTo(members.get(1).getBytes(java.nio.charset.StandardCharsets.UTF_8));
     it.advance(GroupHarness.SESSION_MS);
     assertThat(it.heartbeat(members.get(0), 1)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
@@ -235,7 +235,7 @@ class ClassicGroupMemberTest {
   void membersAreDescribedOnceTheGroupIsStable() {
     List<String> members = it.stable(1);
     DescribedGroup group =
-        it.answer(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 6)));
+        it.response(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 6)));
     assertThat(group.groupState()).isEqualTo("Stable");
     assertThat(group.protocolData()).isEqualTo("range");
     assertThat(group.protocolType()).isEqualTo("consumer");
@@ -248,11 +248,11 @@ class ClassicGroupMemberTest {
   @Test
   void unknownGroupIsDescribedAsDeadAndIsErrorFromVersion6() {
     DescribedGroup before =
-        it.answer(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 5)));
+        it.response(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 5)));
     assertThat(before.groupState()).isEqualTo("Dead");
     assertThat(before.errorCode()).isEqualTo(Errors.NONE.code());
     DescribedGroup since =
-        it.answer(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 6)));
+        it.response(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 6)));
     assertThat(since.errorCode()).isEqualTo(Errors.GROUP_ID_NOT_FOUND.code());
     assertThat(since.errorMessage()).isEqualTo("Group g not found.");
   }

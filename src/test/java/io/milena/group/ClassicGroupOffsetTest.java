@@ -2,7 +2,7 @@ package io.milena.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.coordinator.Notice;
+import io.milena.coordinator.CoordinatorEvent;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,7 +30,7 @@ class ClassicGroupOffsetTest {
   void aSimpleConsumerCommitsWithoutAGroup() {
     assertThat(it.error(it.commit("", -1, 42))).isEqualTo(Errors.NONE);
     assertThat(it.committed()).isEqualTo(42);
-    assertThat(it.group.listed())
+    assertThat(it.group.listingEntry())
         .hasValueSatisfying(line -> assertThat(line.protocolType()).isEmpty());
   }
 
@@ -38,7 +38,7 @@ class ClassicGroupOffsetTest {
   void offsetIsVisibleOnlyAfterItIsStored() {
     it.holdAppends = true;
     long commit = it.commit("", -1, 42);
-    assertThat(it.isAnswered(commit)).isFalse();
+    assertThat(it.hasResponse(commit)).isFalse();
     assertThat(it.committed()).isEqualTo(-1);
     it.completeAppends(Errors.NONE);
     assertThat(it.error(commit)).isEqualTo(Errors.NONE);
@@ -90,7 +90,7 @@ class ClassicGroupOffsetTest {
     long join = it.join(members.get(0));
     assertThat(it.error(it.commit(members.get(1), 1, 5))).as("preparing").isEqualTo(Errors.NONE);
     it.join(members.get(1));
-    assertThat(it.answer(JoinGroupResponseData.class, join).generationId()).isEqualTo(2);
+    assertThat(it.response(JoinGroupResponseData.class, join).generationId()).isEqualTo(2);
     assertThat(it.error(it.commit(members.get(1), 2, 6)))
         .as("completing")
         .isEqualTo(Errors.REBALANCE_IN_PROGRESS);
@@ -119,7 +119,7 @@ class ClassicGroupOffsetTest {
         .setCommittedMetadata("ä".repeat(4_096));
     data.setTopics(List.of(data.topics().getFirst(), other.topics().getFirst()));
     OffsetCommitResponseData response =
-        it.answer(
+        it.response(
             OffsetCommitResponseData.class,
             it.send(new GroupRequest.CommitOffsets(data, (short) 9)));
     assertThat(response.topics())
@@ -133,7 +133,7 @@ class ClassicGroupOffsetTest {
     it.commit("", -1, 42);
     OffsetFetchRequestGroup all = new OffsetFetchRequestGroup().setGroupId("g").setTopics(null);
     OffsetFetchResponseGroup response =
-        it.answer(
+        it.response(
             OffsetFetchResponseGroup.class, it.send(new GroupRequest.FetchOffsets(all, true)));
     assertThat(response.topics().getFirst().name()).isEqualTo("topic");
     assertThat(response.topics().getFirst().partitions().getFirst().committedOffset())
@@ -169,7 +169,7 @@ class ClassicGroupOffsetTest {
     it.run(it.group.expire(it.now()));
     assertThat(it.committed()).isEqualTo(-1);
     assertThat(it.group.exists()).as("the group is removed with its last offset").isFalse();
-    assertThat(it.log.getLast()).isEqualTo(new GroupRecord.GroupForgotten("g"));
+    assertThat(it.log.getLast()).isEqualTo(new GroupRecord.GroupTombstone("g"));
   }
 
   @Test
@@ -232,7 +232,7 @@ class ClassicGroupOffsetTest {
     assertThat(it.error(deleteOffset())).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
     List<String> members = it.stable(1);
     it.commit(members.get(0), 1, 42);
-    OffsetDeleteResponseData refused = it.answer(OffsetDeleteResponseData.class, deleteOffset());
+    OffsetDeleteResponseData refused = it.response(OffsetDeleteResponseData.class, deleteOffset());
     assertThat(refused.topics().find("topic").partitions().find(0).errorCode())
         .isEqualTo(Errors.GROUP_SUBSCRIBED_TO_TOPIC.code());
     it.leave(members.get(0));
@@ -253,9 +253,9 @@ class ClassicGroupOffsetTest {
   @Test
   void deletesGroupAfterLastSessionExpiresEvenIfTimerIsLate() {
     it.stable(1);
-    it.oversleep(GroupHarness.SESSION_MS - 1);
+    it.advanceWithoutTimers(GroupHarness.SESSION_MS - 1);
     assertThat(it.error(it.send(new GroupRequest.Delete("g")))).isEqualTo(Errors.NON_EMPTY_GROUP);
-    it.oversleep(1);
+    it.advanceWithoutTimers(1);
     assertThat(it.error(it.send(new GroupRequest.Delete("g")))).isEqualTo(Errors.NONE);
     assertThat(it.group.exists()).isFalse();
   }
@@ -264,7 +264,7 @@ class ClassicGroupOffsetTest {
   void deletesOffsetAfterLastSessionExpiresEvenIfTimerIsLate() {
     List<String> members = it.stable(1);
     it.commit(members.get(0), 1, 42);
-    it.oversleep(GroupHarness.SESSION_MS);
+    it.advanceWithoutTimers(GroupHarness.SESSION_MS);
     assertThat(it.error(deleteOffset())).isEqualTo(Errors.NONE);
     assertThat(it.committed()).isEqualTo(-1);
   }
@@ -312,9 +312,10 @@ class ClassicGroupOffsetTest {
   void removesOffsetsOfDeletedTopic() {
     List<String> members = it.stable(1);
     it.commit(members.get(0), 1, 42);
-    assertThat(it.group.isConcernedBy(new Notice.TopicsDeleted(Set.of("other")))).isFalse();
-    assertThat(it.group.isConcernedBy(new Notice.TopicsDeleted(Set.of("topic")))).isTrue();
-    it.run(it.group.take(new Notice.TopicsDeleted(Set.of("topic")), it.now()));
+    assertThat(it.group.isAffectedBy(new CoordinatorEvent.TopicsDeleted(Set.of("other"))))
+        .isFalse();
+    assertThat(it.group.isAffectedBy(new CoordinatorEvent.TopicsDeleted(Set.of("topic")))).isTrue();
+    it.run(it.group.onEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic")), it.now()));
     assertThat(it.committed()).isEqualTo(-1);
     assertThat(it.sync(members.get(0), 1, Map.of())).isNotNegative();
   }

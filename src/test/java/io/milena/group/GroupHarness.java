@@ -95,7 +95,7 @@ final class GroupHarness {
   }
 
   /** Advances the clock without waking the group, to simulate a late timer. */
-  void oversleep(long ms) {
+  void advanceWithoutTimers(long ms) {
     nowMs += ms;
   }
 
@@ -137,11 +137,11 @@ final class GroupHarness {
   }
 
   /** Returns the response to a request, or null if there is none yet. */
-  <R extends Message> R answer(Class<R> type, long requestId) {
+  <R extends Message> R response(Class<R> type, long requestId) {
     return type.cast(replies.get(requestId));
   }
 
-  boolean isAnswered(long requestId) {
+  boolean hasResponse(long requestId) {
     return replies.containsKey(requestId);
   }
 
@@ -211,7 +211,7 @@ final class GroupHarness {
    * member.
    */
   String newMember() {
-    String memberId = answer(JoinGroupResponseData.class, join("")).memberId();
+    String memberId = response(JoinGroupResponseData.class, join("")).memberId();
     join(memberId);
     return memberId;
   }
@@ -287,7 +287,7 @@ final class GroupHarness {
                             .OffsetFetchRequestTopics()
                         .setName(partition.topic())
                         .setPartitionIndexes(List.of(partition.partition()))));
-    return answer(
+    return response(
             org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup.class,
             send(new GroupRequest.FetchOffsets(request, false)))
         .topics()
@@ -302,7 +302,7 @@ final class GroupHarness {
     List<String> members = new ArrayList<>();
     List<Long> joins = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      members.add(answer(JoinGroupResponseData.class, join("")).memberId());
+      members.add(response(JoinGroupResponseData.class, join("")).memberId());
     }
     members.forEach(member -> joins.add(join(member)));
     advance(config.initialRebalanceDelayMs() + 1L);

@@ -123,11 +123,11 @@ class GroupRecordCodecTest {
   }
 
   private static ByteBuffer offsetKey() {
-    return GroupRecordCodec.encodeKey(new GroupRecord.OffsetForgotten("g", PARTITION));
+    return GroupRecordCodec.encodeKey(new GroupRecord.OffsetTombstone("g", PARTITION));
   }
 
   private static ByteBuffer groupKey() {
-    return GroupRecordCodec.encodeKey(new GroupRecord.GroupForgotten("g"));
+    return GroupRecordCodec.encodeKey(new GroupRecord.GroupTombstone("g"));
   }
 
   private static ByteBuffer bytes(String hex) {

@@ -2,7 +2,7 @@ package io.milena.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.BrokenPromise;
+import io.milena.InvariantViolation;
 import io.milena.Seeds;
 import io.milena.coordinator.CoordinatorRecord;
 import io.milena.coordinator.Effects;
@@ -55,7 +55,7 @@ class GroupSimulationTest {
     try {
       new World(seed).run();
     } catch (Throwable failed) {
-      throw new BrokenPromise("-Dmilena.seed=" + seed + " shows it again", failed);
+      throw new InvariantViolation("-Dmilena.seed=" + seed + " shows it again", failed);
     }
   }
 

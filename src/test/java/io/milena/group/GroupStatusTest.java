@@ -12,7 +12,7 @@ class GroupStatusTest {
   private final GroupHarness it = GroupHarness.create();
 
   private GroupStatus status() {
-    return it.group.listed().orElseThrow();
+    return it.group.listingEntry().orElseThrow();
   }
 
   @Test

@@ -46,11 +46,11 @@ class AclEndpointTest {
   void reportsWhatIsMissing() throws Exception {
     try (TestNode node = start("User:ANONYMOUS;User:root");
         HttpClients http = new HttpClients(node.http())) {
-      JsonNode denied = Answers.JSON.readTree(http.get(QUESTION).body());
+      JsonNode denied = Responses.JSON.readTree(http.get(QUESTION).body());
       assertThat(denied.get("allowed").asBoolean()).isFalse();
       assertThat(denied.get("remedy").asText())
           .isEqualTo("bin/milena acls add --user ana --operation Write --topic orders");
-      JsonNode allowed = Answers.JSON.readTree(http.get(QUESTION.replace("ana", "root")).body());
+      JsonNode allowed = Responses.JSON.readTree(http.get(QUESTION.replace("ana", "root")).body());
       assertThat(allowed.get("allowed").asBoolean()).isTrue();
       assertThat(http.get(QUESTION.replace("Write", "Wriet")).statusCode()).isEqualTo(400);
     }
@@ -111,7 +111,7 @@ class AclEndpointTest {
       String acls =
           "/v3/clusters/%s/acls"
               .formatted(
-                  Answers.JSON
+                  Responses.JSON
                       .readTree(http.get("/v3/clusters").body())
                       .at("/data/0/cluster_id")
                       .asText());

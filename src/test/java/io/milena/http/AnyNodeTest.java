@@ -97,7 +97,7 @@ class AnyNodeTest {
 
   private static JsonNode json(HttpResponse<String> answer) throws IOException {
     assertThat(answer.statusCode()).as(answer.body()).isIn(200, 201);
-    return Answers.JSON.readTree(answer.body());
+    return Responses.JSON.readTree(answer.body());
   }
 
   private static long produce(int node, String topic, int partition, String value)
@@ -127,7 +127,7 @@ class AnyNodeTest {
       List<String> got = new ArrayList<>();
       String stream = "/stream?topics=single&from=earliest&follow=false&value=json";
       for (String line : each.get(stream).body().lines().toList()) {
-        got.add(Answers.JSON.readTree(line).path("value").asText());
+        got.add(Responses.JSON.readTree(line).path("value").asText());
       }
       assertThat(got).containsExactlyInAnyOrderElementsOf(sent);
       assertThat(each.get(stream.replace("earliest", "1")).body().lines()).hasSize(6);
@@ -339,7 +339,7 @@ class AnyNodeTest {
 
   private static void add(List<String> values, String json) {
     try {
-      values.add(Answers.JSON.readTree(json).path("value").asText());
+      values.add(Responses.JSON.readTree(json).path("value").asText());
     } catch (IOException wrong) {
       throw new AssertionError(json, wrong);
     }

@@ -35,7 +35,7 @@ final class ApiDocument {
 
   static ApiDocument read() {
     try (InputStream in = OpenApi.class.getResourceAsStream("openapi.json")) {
-      JsonNode document = Answers.JSON.readTree(in);
+      JsonNode document = Responses.JSON.readTree(in);
       refuseOtherFields(document.path("components").path("schemas"));
       refuseOtherFields(document.path("paths"));
       return new ApiDocument(document);
@@ -122,7 +122,7 @@ final class ApiDocument {
       return;
     }
     JsonSchema compiled = known.computeIfAbsent(schema, this::compiled);
-    try (JsonParser values = Answers.JSON.createParser(body)) {
+    try (JsonParser values = Responses.JSON.createParser(body)) {
       while (values.nextToken() != null) {
         JsonNode value = values.readValueAsTree();
         assertThat(compiled.validate(value)).as(what + value).isEmpty();

@@ -98,7 +98,7 @@ class BodiesTest {
       }
     }
     for (Body body : begun) {
-      body.keep(2 * mebibyte);
+      body.retain(2 * mebibyte);
     }
     assertThat(begun).hasSize(2);
   }
@@ -111,8 +111,8 @@ class BodiesTest {
     // Records refer to these bytes while they wait for a leader.
     Exchange second = chunked(Source.single(bytes(480_000)));
     assertThatThrownBy(() -> read(second)).hasMessageContaining("send it again");
-    first.answered().complete(null);
-    second.answered().complete(null);
+    first.responded().complete(null);
+    second.responded().complete(null);
     assertThat(read(chunked(Source.single(bytes(450_000))))).isEqualTo(450_000);
   }
 
@@ -136,7 +136,7 @@ class BodiesTest {
     }
     assertThat(refused(() -> records.addRecord(2_000))).isEqualTo(413);
     assertThat(refused(() -> read(chunked(Source.single(bytes(2_000)))))).isEqualTo(503);
-    first.answered().complete(null);
+    first.responded().complete(null);
     assertThat(read(chunked(Source.single(bytes(500_000))))).isEqualTo(500_000);
   }
 
@@ -154,11 +154,11 @@ class BodiesTest {
     int mebibyte = 1024 * 1024;
     Bodies four = new Bodies(4 * mebibyte, LONG);
     Body large = body(four, chunked(Source.single(bytes(mebibyte / 2 * 3))));
-    large.keep(mebibyte / 2 * 3);
-    assertThat(refused(() -> large.keep(1))).isEqualTo(413);
+    large.retain(mebibyte / 2 * 3);
+    assertThat(refused(() -> large.retain(1))).isEqualTo(413);
     Exchange another = chunked(Source.single(bytes(mebibyte)));
     assertThat(refused(() -> body(four, another))).isEqualTo(503);
-    body(four, chunked(Source.single(bytes(mebibyte / 2)))).keep(mebibyte / 2);
+    body(four, chunked(Source.single(bytes(mebibyte / 2)))).retain(mebibyte / 2);
   }
 
   @Test
@@ -173,14 +173,14 @@ class BodiesTest {
   void streamedBodyReservesOnlyUnprocessedBytes() {
     StreamedBody endless = bodies.streamed();
     for (int i = 0; i < 100_000; i++) {
-      endless.came(bytes(101));
+      endless.received(bytes(101));
       endless.completed(100, 1_000);
       endless.done(1_000);
     }
-    endless.came(bytes(900_000));
-    assertThat(refused(() -> endless.came(bytes(200_000)))).isEqualTo(413);
-    assertThat(refused(() -> bodies.streamed().came(bytes(200_000)))).isEqualTo(503);
+    endless.received(bytes(900_000));
+    assertThat(refused(() -> endless.received(bytes(200_000)))).isEqualTo(413);
+    assertThat(refused(() -> bodies.streamed().received(bytes(200_000)))).isEqualTo(503);
     endless.end();
-    bodies.streamed().came(bytes(BUDGET_BYTES));
+    bodies.streamed().received(bytes(BUDGET_BYTES));
   }
 }

@@ -94,7 +94,7 @@ class BrowsingTest {
 
   private static JsonNode json(HttpResponse<String> answer) throws Exception {
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-    return Answers.JSON.readTree(answer.body());
+    return Responses.JSON.readTree(answer.body());
   }
 
   private static JsonNode page(String query) throws Exception {
@@ -109,7 +109,7 @@ class BrowsingTest {
     while (!page.get("next").isNull()) {
       long remaining = page.get("remaining").asLong();
       page =
-          Answers.JSON.readTree(
+          Responses.JSON.readTree(
               http.bytes(
                       http.request("/records?topic=" + query)
                           .header("Last-Event-ID", page.get("next").asText()))
@@ -256,7 +256,7 @@ class BrowsingTest {
             "POST",
             "/subjects/encoded-value/versions",
             "application/json",
-            Answers.object().put("schema", schema.replace('\'', '"')).toString()));
+            Responses.object().put("schema", schema.replace('\'', '"')).toString()));
     send("encoded", 1, 1, new byte[] {0, 0, 0, 0, 1, 2});
     send("encoded", 1, 2, new byte[] {0, 0, 0, 0, 1, 4});
     send("encoded", 1, 3, Utils.utf8("plain"));
@@ -338,7 +338,7 @@ class BrowsingTest {
          "value": {"type": "AVRO", "serializer": "schema", "schema": %s, "data": {"total": 12.5}}}\
         """;
     assertThat(
-            produce("typed", record.formatted(Answers.JSON.writeValueAsString(schema)))
+            produce("typed", record.formatted(Responses.JSON.writeValueAsString(schema)))
                 .path("error_code")
                 .asInt())
         .isEqualTo(200);
@@ -386,7 +386,7 @@ class BrowsingTest {
       List<String> lines = http.get(stream).body().lines().filter(l -> !l.isEmpty()).toList();
       assertThat(lines).hasSize(12);
       for (String line : lines) {
-        JsonNode record = Answers.JSON.readTree(line);
+        JsonNode record = Responses.JSON.readTree(line);
         assertThat(record.path("transaction").asText())
             .isEqualTo(record.path("value").asText().replaceAll("plain|committed", ""));
       }

@@ -90,7 +90,7 @@ class GroupLagTest {
   private static JsonNode get(String path) throws Exception {
     var response = http.get(path);
     assertThat(response.statusCode()).as(path).isEqualTo(200);
-    return Answers.JSON.readTree(response.body());
+    return Responses.JSON.readTree(response.body());
   }
 
   private static String describe(String group) {

@@ -29,7 +29,7 @@ class HangingTransactionTest {
     settings.put("milena.http", "127.0.0.1:0");
     try (TestNode node = TestNode.start(data, settings);
         HttpClients http = new HttpClients(node.http())) {
-      JsonNode state = Answers.JSON.readTree(http.get("/cluster").body());
+      JsonNode state = Responses.JSON.readTree(http.get("/cluster").body());
       assertThat(state.path("long_transactions_count").asInt()).isEqualTo(1);
       JsonNode transaction = state.path("long_transactions").get(0);
       assertThat(transaction.path("hanging").asBoolean()).isTrue();
@@ -48,7 +48,7 @@ class HangingTransactionTest {
             .get();
       }
       assertThat(
-              Answers.JSON
+              Responses.JSON
                   .readTree(http.get("/cluster").body())
                   .path("long_transactions_count")
                   .asInt())

@@ -152,7 +152,7 @@ class HttpPortTest {
   void reportsUnknownPathsAndUnsupportedMethods() throws Exception {
     HttpResponse<String> nothing = http.get("/nothing/here");
     assertThat(nothing.statusCode()).isEqualTo(404);
-    assertThat(Answers.JSON.readTree(nothing.body()).path("error_code").asInt()).isEqualTo(404);
+    assertThat(Responses.JSON.readTree(nothing.body()).path("error_code").asInt()).isEqualTo(404);
     HttpResponse<String> wrong = http.send("DELETE", "/metrics", "text/plain", "");
     assertThat(wrong.statusCode()).isEqualTo(405);
     assertThat(wrong.body()).contains("GET");
@@ -182,7 +182,7 @@ class HttpPortTest {
         HttpClients.write(socket, request + "\r\n");
         String[] answer = HttpClients.readAll(socket).split("\r\n\r\n", 2);
         assertThat(answer[0]).contains("Content-Type: application/json");
-        assertThat(Answers.JSON.readTree(answer[1]).path("message").asText()).isNotEmpty();
+        assertThat(Responses.JSON.readTree(answer[1]).path("message").asText()).isNotEmpty();
       }
     }
   }

@@ -68,7 +68,7 @@ class IsolationTest {
   private static List<String> values(String records) throws Exception {
     List<String> values = new ArrayList<>();
     for (String line : records.lines().filter(each -> !each.isEmpty()).toList()) {
-      values.addAll(Answers.JSON.readTree(line).findValuesAsText("value"));
+      values.addAll(Responses.JSON.readTree(line).findValuesAsText("value"));
     }
     return values;
   }
@@ -97,7 +97,7 @@ class IsolationTest {
       String v2 = "application/vnd.kafka.v2+json";
       String settingsOfOne = "{\"format\":\"json\",\"auto.offset.reset\":\"earliest\"}";
       JsonNode made =
-          Answers.JSON.readTree(http.send("POST", "/consumers/g", v2, settingsOfOne).body());
+          Responses.JSON.readTree(http.send("POST", "/consumers/g", v2, settingsOfOne).body());
       String consumer = made.path("base_uri").asText().substring(node.http().length());
       http.send(
           "POST",

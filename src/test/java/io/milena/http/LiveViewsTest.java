@@ -69,7 +69,7 @@ class LiveViewsTest {
   })
   void eachViewMatchesOpenApiDocument(String view, String field, String value) throws Exception {
     assertThat(
-            Answers.JSON
+            Responses.JSON
                 .readTree(http.get("/live/" + view + "follow=false").body())
                 .at(field)
                 .asText())

@@ -24,7 +24,7 @@ class OpenApiTest {
   void theDocumentAndTheRoutesAgree(@TempDir Path data) throws Exception {
     try (TestNode node = TestNode.start(data, Map.of("milena.http", "127.0.0.1:0"));
         HttpClients http = new HttpClients(node.http())) {
-      JsonNode document = Answers.JSON.readTree(http.get("/openapi.json").body());
+      JsonNode document = Responses.JSON.readTree(http.get("/openapi.json").body());
       Set<String> documented = new TreeSet<>();
       document
           .path("paths")

@@ -42,7 +42,7 @@ class RestSchemasTest {
 
   private static JsonNode post(String path, String type, String body, Object... parts)
       throws Exception {
-    return Answers.JSON.readTree(
+    return Responses.JSON.readTree(
         http.send("POST", path, type, body.replace('\'', '"').formatted(parts)).body());
   }
 
@@ -90,7 +90,7 @@ class RestSchemasTest {
         .contains("42205");
 
     String cluster =
-        Answers.JSON.readTree(http.get("/v3/clusters").body()).at("/data/0/cluster_id").asText();
+        Responses.JSON.readTree(http.get("/v3/clusters").body()).at("/data/0/cluster_id").asText();
     String upper = format.toUpperCase(Locale.ROOT);
     JsonNode batch =
         post(
@@ -120,7 +120,8 @@ class RestSchemasTest {
             .asText()
             .substring(node.http().length());
     post(consumer + "/assignments", V2, "{'partitions':[{'topic':'%s','partition':0}]}", format);
-    JsonNode records = Answers.JSON.readTree(http.get(consumer + "/records?timeout=30000").body());
+    JsonNode records =
+        Responses.JSON.readTree(http.get(consumer + "/records?timeout=30000").body());
     assertThat(records.at("/0/value/id")).hasToString(shown);
     assertThat(records.at("/1/value").isNull()).isTrue();
     assertThat(records.findValuesAsText("id")).containsExactly("9007199254740993", "2", "3", "4");

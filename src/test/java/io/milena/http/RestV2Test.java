@@ -57,7 +57,7 @@ class RestV2Test {
   }
 
   private static JsonNode json(HttpResponse<String> answer) throws Exception {
-    return Answers.JSON.readTree(answer.body());
+    return Responses.JSON.readTree(answer.body());
   }
 
   private static String consumer(String group, String settings) throws Exception {
@@ -79,7 +79,7 @@ class RestV2Test {
           HttpResponse<byte[]> answer =
               http.bytes(http.request(consumer + "/records?timeout=500").header("Accept", format));
           assertThat(answer.statusCode()).isEqualTo(200);
-          Answers.JSON.readTree(answer.body()).forEach(all::add);
+          Responses.JSON.readTree(answer.body()).forEach(all::add);
           return all.size() >= count;
         },
         count + " records");
@@ -108,7 +108,7 @@ class RestV2Test {
                   http.request(consumer + "/topics/first")
                       .header("Accept", "application/vnd.kafka.binary.v1+json"));
           assertThat(answer.statusCode()).isEqualTo(200);
-          Answers.JSON
+          Responses.JSON
               .readTree(answer.body())
               .forEach(each -> read.add(each.path("value").asText()));
           return read.size() >= 2;

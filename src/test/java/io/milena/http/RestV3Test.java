@@ -53,7 +53,7 @@ class RestV3Test {
   }
 
   private static JsonNode json(HttpResponse<String> answer) throws Exception {
-    return Answers.JSON.readTree(answer.body());
+    return Responses.JSON.readTree(answer.body());
   }
 
   private static HttpResponse<String> create(String topic, int partitions) throws Exception {
@@ -236,7 +236,7 @@ class RestV3Test {
               http.request(path)
                   .header("X-Forwarded-Host", "events.example:8443, inner")
                   .header(each.get(1), each.get(2)));
-      assertThat(Answers.JSON.readTree(answer.body()).path("metadata").path("self").asText())
+      assertThat(Responses.JSON.readTree(answer.body()).path("metadata").path("self").asText())
           .isEqualTo(each.getFirst() + path);
     }
     HttpResponse<byte[]> nonsense =
@@ -244,7 +244,7 @@ class RestV3Test {
             http.request(path)
                 .header("Forwarded", "proto=javascript;host=\"a/b\"")
                 .header("X-Forwarded-Proto", "https"));
-    assertThat(Answers.JSON.readTree(nonsense.body()).path("metadata").path("self").asText())
+    assertThat(Responses.JSON.readTree(nonsense.body()).path("metadata").path("self").asText())
         .isEqualTo(node.http() + path);
   }
 
@@ -262,7 +262,7 @@ class RestV3Test {
     assertThat(answer.statusCode()).isEqualTo(200);
     List<JsonNode> receipts = new ArrayList<>();
     for (String line : answer.body().lines().toList()) {
-      receipts.add(Answers.JSON.readTree(line));
+      receipts.add(Responses.JSON.readTree(line));
     }
     assertThat(receipts).hasSize(300);
     assertThat(receipts).allMatch(each -> each.path("error_code").asInt() == 200);
@@ -327,7 +327,7 @@ class RestV3Test {
                 + "\"value\":{\"type\":\"BINARY\",\"data\":\"Yg==\"}}");
     List<Integer> codes = new ArrayList<>();
     for (String line : answer.body().lines().toList()) {
-      codes.add(Answers.JSON.readTree(line).path("error_code").asInt());
+      codes.add(Responses.JSON.readTree(line).path("error_code").asInt());
     }
     assertThat(codes).containsExactly(400, 40403, 40401, 200);
     ConsumerRecord<String, String> record = read("refused", 1).getFirst();

@@ -37,7 +37,7 @@ class SchemaNodesTest {
   }
 
   private static String schema(int number) {
-    return Answers.object()
+    return Responses.object()
         .put("schema", "{\"type\":\"enum\",\"name\":\"E%d\",\"symbols\":[\"A\"]}".formatted(number))
         .toString();
   }

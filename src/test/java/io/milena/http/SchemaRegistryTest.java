@@ -71,7 +71,7 @@ class SchemaRegistryTest {
   }
 
   private static String body(String schema) {
-    return Answers.object().put("schema", schema).toString();
+    return Responses.object().put("schema", schema).toString();
   }
 
   private String send(String method, String path, String body) throws Exception {
@@ -86,7 +86,7 @@ class SchemaRegistryTest {
 
   private static void assertCode(String answer, int code) throws Exception {
     String[] parts = answer.split(" ", 2);
-    JsonNode error = Answers.JSON.readTree(parts[1]);
+    JsonNode error = Responses.JSON.readTree(parts[1]);
     assertThat(error.path("error_code").asInt()).as(answer).isEqualTo(code);
     assertThat(Integer.toString(code)).startsWith(parts[0]);
   }
@@ -182,7 +182,7 @@ class SchemaRegistryTest {
     String item = "{\"type\":\"record\",\"name\":\"Item\",\"fields\":[]}";
     String order = record("{\"name\":\"item\",\"type\":\"Item\"}");
     send("POST", "/subjects/item/versions", body(item));
-    ObjectNode body = Answers.object().put("schema", order);
+    ObjectNode body = Responses.object().put("schema", order);
     body.withArray("references")
         .addObject()
         .put("name", "Item")
@@ -348,7 +348,7 @@ class SchemaRegistryTest {
     try (Admin admin = node.admin();
         WireClient other = new WireClient(Utils.getPort(node.bootstrap()))) {
       admin.listConsumerGroupOffsets("schema-registry").all().get();
-      assertThat(other.ask(ApiKeys.JOIN_GROUP, 3, join, new JoinGroupResponseData()).errorCode())
+      assertThat(other.call(ApiKeys.JOIN_GROUP, 3, join, new JoinGroupResponseData()).errorCode())
           .isZero();
       assertThat(send("POST", "/subjects/a/versions", body(V1)))
           .contains("42205", "another schema registry");
@@ -393,11 +393,11 @@ class SchemaRegistryTest {
   @Test
   void returnsProtobufInRequestedFormat() throws Exception {
     String text = "syntax = \"proto3\"; message A { int32 a = 1; }";
-    String sent = Answers.object().put("schemaType", "PROTOBUF").put("schema", text).toString();
+    String sent = Responses.object().put("schemaType", "PROTOBUF").put("schema", text).toString();
     assertThat(send("POST", "/subjects/p-value/versions", sent)).isEqualTo("200 {\"id\":1}");
     assertThat(get("/schemas/ids/1")).isEqualTo("200 " + sent);
     String descriptor =
-        Answers.JSON
+        Responses.JSON
             .readTree(http.get("/schemas/ids/1?format=serialized").body())
             .path("schema")
             .asText();
@@ -406,7 +406,7 @@ class SchemaRegistryTest {
                 "POST",
                 "/subjects/p-value/versions",
                 sent.replace(
-                    Answers.object().put("schema", text).get("schema").toString(),
+                    Responses.object().put("schema", text).get("schema").toString(),
                     '"' + descriptor + '"')))
         .isEqualTo("200 {\"id\":1}");
   }

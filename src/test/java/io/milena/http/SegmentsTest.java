@@ -76,7 +76,7 @@ class SegmentsTest {
   }
 
   private static JsonNode list(String topic) throws Exception {
-    return Answers.JSON.readTree(http.get("/log/" + topic + "/0/segments").body());
+    return Responses.JSON.readTree(http.get("/log/" + topic + "/0/segments").body());
   }
 
   private static Path directory(String topic) throws Exception {

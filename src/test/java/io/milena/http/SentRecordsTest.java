@@ -41,7 +41,7 @@ class SentRecordsTest {
   static void start() throws Exception {
     node = TestNode.start(data, Map.of("milena.http", "127.0.0.1:0", "num.partitions", "6"));
     http = new HttpClients(node.http());
-    JsonNode clusters = Answers.JSON.readTree(http.get("/v3/clusters").body());
+    JsonNode clusters = Responses.JSON.readTree(http.get("/v3/clusters").body());
     topics =
         "/v3/clusters/" + clusters.path("data").get(0).path("cluster_id").asText() + "/topics/";
   }
@@ -154,7 +154,7 @@ class SentRecordsTest {
             + (large + ",").repeat(4)
             + "1]},{\"key\":6,\"value\":6}";
     JsonNode outcomes =
-        Answers.JSON
+        Responses.JSON
             .readTree(
                 http.send("POST", "/topics/choosy", V2, "{\"records\":[" + records + "]}").body())
             .path("offsets");
@@ -220,7 +220,7 @@ class SentRecordsTest {
           client.send("POST", "/topics/nowhere", V2, "{\"records\":[{\"value\":1}]}");
       assertThat(v2.statusCode()).isEqualTo(404);
       assertThat(v2.body()).contains("40401", "nowhere");
-      JsonNode clusters = Answers.JSON.readTree(client.get("/v3/clusters").body());
+      JsonNode clusters = Responses.JSON.readTree(client.get("/v3/clusters").body());
       String id = clusters.path("data").get(0).path("cluster_id").asText();
       HttpResponse<String> v3 =
           client.send("POST", "/v3/clusters/" + id + "/topics/nowhere/records", V3, "{}");
@@ -265,7 +265,7 @@ class SentRecordsTest {
 
   private static JsonNode json(String text) {
     try {
-      return Answers.JSON.readTree(text);
+      return Responses.JSON.readTree(text);
     } catch (IOException wrong) {
       throw new UncheckedIOException(wrong);
     }

@@ -82,7 +82,7 @@ class SharedStreamsTest {
           new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8))) {
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
           if (!line.isEmpty()) {
-            values.add(Answers.JSON.readTree(line).path("value").asText());
+            values.add(Responses.JSON.readTree(line).path("value").asText());
           }
         }
       } catch (IOException closed) {
@@ -275,7 +275,7 @@ class SharedStreamsTest {
                     text.append(part);
                     if (last) {
                       try {
-                        receipts.add(Answers.JSON.readTree(text.toString()));
+                        receipts.add(Responses.JSON.readTree(text.toString()));
                       } catch (IOException wrong) {
                         throw new IllegalStateException(wrong);
                       }

@@ -81,7 +81,7 @@ class StreamsTest {
     List<JsonNode> records = new ArrayList<>();
     for (String line : body.lines().toList()) {
       if (!line.isEmpty()) {
-        records.add(Answers.JSON.readTree(line));
+        records.add(Responses.JSON.readTree(line));
       }
     }
     return records;
@@ -125,7 +125,7 @@ class StreamsTest {
       while (got.size() < 20) {
         String line = reader.readLine();
         if (!line.isEmpty()) {
-          got.add(Answers.JSON.readTree(line).path("value").asText());
+          got.add(Responses.JSON.readTree(line).path("value").asText());
         }
       }
       assertThat(got).isEqualTo(expected(10, 30));
@@ -151,7 +151,7 @@ class StreamsTest {
           if (line.startsWith("id:")) {
             lastId = line.substring(3);
           } else if (line.startsWith("data:")) {
-            got.add(Answers.JSON.readTree(line.substring(5)).path("value").asText());
+            got.add(Responses.JSON.readTree(line.substring(5)).path("value").asText());
           }
         }
       }
@@ -191,7 +191,7 @@ class StreamsTest {
     List<String> got = new ArrayList<>();
     String position;
     try (BufferedReader reader = open(http.request(stream))) {
-      JsonNode first = Answers.JSON.readTree(reader.readLine());
+      JsonNode first = Responses.JSON.readTree(reader.readLine());
       assertThat(first.size()).isEqualTo(1);
       position = first.path("position").asText();
       assertThat(position).matches("lined@....:0=0,1=0,2=10");
@@ -201,7 +201,7 @@ class StreamsTest {
     }
     // Cut off in the middle of what was sent, once as lines and once as messages.
     try (BufferedReader reader = open(http.request(stream + "&lastEventId=" + position))) {
-      assertThat(Answers.JSON.readTree(reader.readLine()).path("position").asText())
+      assertThat(Responses.JSON.readTree(reader.readLine()).path("position").asText())
           .isEqualTo(position);
       for (int i = 0; i < 5; i++) {
         position = take(got, reader.readLine());
@@ -229,7 +229,7 @@ class StreamsTest {
 
   /** Adds a record's value to the list and returns the position after it. */
   private static String take(List<String> values, String json) throws Exception {
-    JsonNode record = Answers.JSON.readTree(json);
+    JsonNode record = Responses.JSON.readTree(json);
     values.add(record.path("value").asText());
     return record.path("position").asText();
   }

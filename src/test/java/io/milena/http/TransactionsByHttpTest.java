@@ -122,7 +122,7 @@ class TransactionsByHttpTest {
              "group": "together", "position": "source:0=16"}
             """);
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-    JsonNode records = Answers.JSON.readTree(answer.body()).path("records");
+    JsonNode records = Responses.JSON.readTree(answer.body()).path("records");
     assertThat(records.findValuesAsText("topic")).containsExactly("a", "d", "a");
     assertThat(records.findValuesAsText("partition")).containsExactly("1", "0", "1");
     assertThat(records.findValuesAsText("offset")).containsExactly("0", "0", "1");

@@ -123,7 +123,7 @@ class EventJournalTest {
     Files.write(first, content);
 
     assertThatThrownBy(() -> open(Disk.REAL))
-        .isInstanceOf(JournalDamagedException.class)
+        .isInstanceOf(JournalCorruptedException.class)
         .hasMessageContaining(first.toString());
     // The directory is not left locked.
     content[content.length / 2] ^= 1;
@@ -145,7 +145,7 @@ class EventJournalTest {
     Files.write(file, content);
 
     assertThatThrownBy(() -> open(Disk.REAL))
-        .isInstanceOf(JournalDamagedException.class)
+        .isInstanceOf(JournalCorruptedException.class)
         .hasMessageContaining(file.toString());
     assertThat(Files.readAllBytes(file)).isEqualTo(content);
   }

@@ -7,7 +7,7 @@ import io.milena.common.Clock;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.LogConfig;
-import io.milena.log.compaction.CompactionPace;
+import io.milena.log.compaction.CompactionThrottle;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.LogView;
@@ -43,7 +43,7 @@ class LogMoveTest {
   private LogDirectory from;
   private LogDirectory to;
   private PartitionLog log;
-  private final List<PartitionLog.LeftBehind> left = new ArrayList<>();
+  private final List<PartitionLog.OldFiles> left = new ArrayList<>();
 
   @BeforeEach
   void open() {
@@ -111,7 +111,7 @@ class LogMoveTest {
     PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
 
     LogMove move = move();
-    assertThat(move.copy(CompactionPace.unlimited())).isTrue();
+    assertThat(move.copy(CompactionThrottle.unlimited())).isTrue();
     assertThat(move.copiedToOffset()).isEqualTo(log.logEndOffset());
     append(2);
     before = content();
@@ -126,7 +126,7 @@ class LogMoveTest {
         .as("producers are known")
         .isInstanceOf(AppendOutcome.Duplicate.class);
 
-    left.getFirst().setAside();
+    left.getFirst().markForDeletion();
     flush.run();
     log.completeFlush(flush);
     assertThat(LogFixtures.readAll(earlier, 1, earlier.logEndOffset(), 10_000))
@@ -188,7 +188,7 @@ class LogMoveTest {
       file.write(file.read() ^ 0x55);
     }
     LogMove move = move();
-    assertThatThrownBy(() -> move.copy(CompactionPace.unlimited()))
+    assertThatThrownBy(() -> move.copy(CompactionThrottle.unlimited()))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(log.directory().toString());
     move.abandon();
@@ -200,7 +200,7 @@ class LogMoveTest {
   void failedSwapLeavesLogInPlace() throws Exception {
     append(10);
     LogMove move = move();
-    move.copy(CompactionPace.unlimited());
+    move.copy(CompactionThrottle.unlimited());
     Files.createDirectories(to.logPath(PARTITION).resolve("in the way"));
     assertThatThrownBy(() -> finish(move)).isInstanceOf(IOException.class);
     assertThat(log.directory()).isEqualTo(from.logPath(PARTITION));
@@ -211,7 +211,7 @@ class LogMoveTest {
   @Test
   void unfinishedCopyIsQuarantinedIfItsOriginalIsUnavailable() throws Exception {
     append(10);
-    move().copy(CompactionPace.unlimited());
+    move().copy(CompactionThrottle.unlimited());
     assertThat(to.removeFutures(_ -> false)).isEmpty();
     assertThat(to.quarantined()).hasSize(1);
   }
@@ -219,7 +219,7 @@ class LogMoveTest {
   @Test
   void unfinishedCopiesAreFoundAndRemovedByTheNextStart() throws Exception {
     append(10);
-    move().copy(CompactionPace.unlimited());
+    move().copy(CompactionThrottle.unlimited());
     assertThat(to.partitions()).as("a copy is no log yet").isEmpty();
     assertThat(to.removeFutures(_ -> true)).containsExactly(PARTITION);
     assertThat(names(to)).isEmpty();

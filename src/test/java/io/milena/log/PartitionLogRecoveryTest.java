@@ -69,7 +69,7 @@ class PartitionLogRecoveryTest {
       Path copy = copy(original, "torn");
       truncate(copy.resolve(last.getFileName()), cut);
       PartitionLog.Opened opened = open(copy, 0, false);
-      assertThat(opened.report().cutBytes())
+      assertThat(opened.report().truncatedBytes())
           .as("cut at %d", cut)
           .isEqualTo(before + cut - opened.log().view().sizeBytes());
       assertHolds(opened.log(), before + cut, "cut at " + cut);
@@ -155,12 +155,12 @@ class PartitionLogRecoveryTest {
       int lost = (int) (bytesBefore(damaged) + start);
       boolean healed = inBatch < BatchLayout.CRC;
       assertHoldsAllBut(opened.log(), healed ? -1 : lost, context);
-      assertThat(opened.report().damages()).as(context).hasSize(healed ? 0 : 1);
+      assertThat(opened.report().corruptRanges()).as(context).hasSize(healed ? 0 : 1);
       if (!healed) {
-        assertThat(opened.report().damages().getFirst())
+        assertThat(opened.report().corruptRanges().getFirst())
             .as(context)
-            .returns((long) start, RecoveryReport.Damage::position)
-            .returns(file, RecoveryReport.Damage::file);
+            .returns((long) start, RecoveryReport.CorruptRange::position)
+            .returns(file, RecoveryReport.CorruptRange::file);
       }
       assertThat(open(copy, 0, false).log().logEndOffset())
           .as("%s, once more", context)
@@ -223,7 +223,7 @@ class PartitionLogRecoveryTest {
         PartitionLog.Opened opened = open(copy, end, true);
         assertThat(opened.log().logEndOffset()).isEqualTo(end);
         boolean healed = field == BatchLayout.LENGTH;
-        assertThat(opened.report().damages()).hasSize(healed ? 0 : 1);
+        assertThat(opened.report().corruptRanges()).hasSize(healed ? 0 : 1);
         assertHoldsAllBut(opened.log(), healed ? -1 : (int) bytesBefore(last) + start, "closed");
         LogFiles.deleteRecursively(copy);
       }
@@ -259,10 +259,10 @@ class PartitionLogRecoveryTest {
     Files.write(file, bytes);
     PartitionLog.Opened opened = open(directory, 0, false);
     assertThat(opened.log().logEndOffset()).isEqualTo(4);
-    assertThat(opened.report().damages())
+    assertThat(opened.report().corruptRanges())
         .singleElement()
-        .returns(1L, RecoveryReport.Damage::firstOffset)
-        .returns(3L, RecoveryReport.Damage::nextOffset);
+        .returns(1L, RecoveryReport.CorruptRange::firstOffset)
+        .returns(3L, RecoveryReport.CorruptRange::nextOffset);
     assertThat(LogFixtures.readAll(opened.log().view(), 3, 4, 10_000))
         .singleElement()
         .isEqualTo(written.getLast());

@@ -16,7 +16,7 @@ import io.milena.log.compaction.CompactedSegmentWriter;
 import io.milena.log.compaction.CompactionSource;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.CheckBudget;
-import io.milena.log.segment.DamagedRecordsException;
+import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
@@ -122,12 +122,12 @@ class PartitionLogTest {
     flipBit(log.directory().resolve("00000000000000000000.log"), 2 * batchBytes - 1);
 
     // The batch was valid when first read, so now only a read that starts at it fails.
-    assertThatThrownBy(() -> readSound(3)).isInstanceOf(DamagedRecordsException.class);
+    assertThatThrownBy(() -> readSound(3)).isInstanceOf(CorruptSegmentException.class);
     log.close();
     log = open("leader", Map.of("segment.bytes", "1000"));
     assertThat(readSound(0)).isEqualTo(batchBytes);
     assertThatThrownBy(() -> readSound(3))
-        .isInstanceOf(DamagedRecordsException.class)
+        .isInstanceOf(CorruptSegmentException.class)
         .hasMessageContaining("offset 3");
     assertThat(readSound(6)).isPositive();
     assertThat(log.view().read(3, 1, 6, true).sizeInBytes()).as("for others").isPositive();
@@ -135,7 +135,7 @@ class PartitionLogTest {
 
   private int readSound(long offset) throws IOException {
     return log.view()
-        .readSound(offset, 1_000_000, log.logEndOffset(), true, new CheckBudget())
+        .readVerified(offset, 1_000_000, log.logEndOffset(), true, new CheckBudget())
         .sizeInBytes();
   }
 

@@ -76,16 +76,16 @@ class MembershipPlanTest {
     assertThat(next(MetadataImage.EMPTY, of(Set.of(0)))).isEmpty();
   }
 
-  private static MembershipPlan.Requested requested(
+  private static MembershipPlan.VoterChangeResult requested(
       MetadataImage image, Membership now, int node, boolean votes) {
-    return MembershipPlan.requested(
+    return MembershipPlan.validateVoterChange(
         image, now, new MetadataCommand.ChangeVoter(node, Uuid.ZERO_UUID, votes), TARGET);
   }
 
-  private static Errors errorOf(MembershipPlan.Requested requested) {
+  private static Errors errorOf(MembershipPlan.VoterChangeResult requested) {
     return switch (requested) {
-      case MembershipPlan.Requested.Due _ -> Errors.NONE;
-      case MembershipPlan.Requested.Refused(MetadataReply.Done reply) -> reply.error();
+      case MembershipPlan.VoterChangeResult.Accepted _ -> Errors.NONE;
+      case MembershipPlan.VoterChangeResult.Rejected(MetadataReply.Done reply) -> reply.error();
     };
   }
 
@@ -95,13 +95,13 @@ class MembershipPlanTest {
     MetadataImage image = MetadataFixture.withNodes(4).image();
     Membership now = of(Set.of(0, 1, 2), 3);
     assertThat(requested(image, now, 3, true))
-        .isEqualTo(new MembershipPlan.Requested.Due(new AddVoter(3)));
+        .isEqualTo(new MembershipPlan.VoterChangeResult.Accepted(new AddVoter(3)));
     assertThat(errorOf(requested(image, now, 2, true))).isEqualTo(Errors.DUPLICATE_VOTER);
     assertThat(errorOf(requested(image, now, 3, false))).isEqualTo(Errors.VOTER_NOT_FOUND);
     assertThat(errorOf(requested(image, of(Set.of(0), 1), 0, false)))
         .isEqualTo(Errors.INVALID_REQUEST);
     assertThat(requested(image, of(Set.of(0, 1, 2, 3)), 0, false))
-        .isEqualTo(new MembershipPlan.Requested.Due(new AddLearner(0)));
+        .isEqualTo(new MembershipPlan.VoterChangeResult.Accepted(new AddLearner(0)));
   }
 
   @Test
@@ -111,6 +111,6 @@ class MembershipPlanTest {
     assertThat(errorOf(requested(group.image(), now, 2, false))).isEqualTo(Errors.INVALID_REQUEST);
     group.fence(2);
     assertThat(requested(group.image(), now, 2, false))
-        .isEqualTo(new MembershipPlan.Requested.Due(new AddLearner(2)));
+        .isEqualTo(new MembershipPlan.VoterChangeResult.Accepted(new AddLearner(2)));
   }
 }

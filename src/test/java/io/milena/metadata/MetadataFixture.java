@@ -99,7 +99,7 @@ public final class MetadataFixture {
     ReplicaSets.reviewEligibility(draft, context.nodeConfig());
     MetadataReply.Done _ =
         apply(
-            SetReview.of(
+            ReplicaSetReconciler.of(
                 draft.decided(
                     new MetadataReply.Done(org.apache.kafka.common.protocol.Errors.NONE, "")),
                 context));

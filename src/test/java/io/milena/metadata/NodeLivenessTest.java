@@ -25,7 +25,9 @@ class NodeLivenessTest {
   }
 
   private List<FenceNode> verdicts() {
-    return liveness.verdicts(group.image()).stream().map(NodeLiveness.Verdict::command).toList();
+    return liveness.fenceDecisions(group.image()).stream()
+        .map(NodeLiveness.FenceDecision::command)
+        .toList();
   }
 
   /**
@@ -34,25 +36,25 @@ class NodeLivenessTest {
    */
   private void ticks(int count, int... heard) {
     for (int i = 0; i < count; i++) {
-      liveness.pass(INTERVAL);
+      liveness.advanceClock(INTERVAL);
       for (int node : heard) {
-        liveness.heard(node);
+        liveness.recordHeartbeat(node);
       }
     }
   }
 
   private void restart(int... nodes) {
-    liveness.see(group.image());
+    liveness.observe(group.image());
     ticks(1);
     for (int node : nodes) {
       group.start(node, Optional.empty());
     }
-    liveness.see(group.image());
+    liveness.observe(group.image());
   }
 
   @Test
   void nodeStartedBeforeThisOneGetsNoGracePeriod() {
-    liveness.see(group.image());
+    liveness.observe(group.image());
     ticks(1, 1, 2);
     ticks(25, 1);
     assertThat(verdicts()).containsExactly(fence(2));
@@ -79,7 +81,7 @@ class NodeLivenessTest {
 
     ticks(100, 1);
     assertThat(verdicts()).as("a second time").containsExactly(fence(2));
-    liveness.see(group.image());
+    liveness.observe(group.image());
     ticks(25);
     assertThat(verdicts())
         .as("the startup grace period has ended")
@@ -91,11 +93,11 @@ class NodeLivenessTest {
     ticks(1, 1, 2);
     for (int tick = 0; tick < 72; tick++) {
       ticks(1, 1);
-      liveness.saw(2);
+      liveness.recordActivity(2);
       assertThat(verdicts()).isEmpty();
     }
     ticks(1, 1);
-    liveness.saw(2);
+    liveness.recordActivity(2);
     assertThat(verdicts()).containsExactly(fence(2));
   }
 
@@ -103,7 +105,7 @@ class NodeLivenessTest {
   void stalledNodeGetsNoGracePeriodDespiteEarlierActivity() {
     ticks(1, 1, 2);
     ticks(8, 1);
-    liveness.saw(2);
+    liveness.recordActivity(2);
     ticks(16, 1);
     assertThat(verdicts()).isEmpty();
     ticks(1, 1);
@@ -115,11 +117,11 @@ class NodeLivenessTest {
     restart(2);
     ticks(1, 1, 2);
     ticks(25);
-    liveness.lead(2);
+    liveness.becomeLeader(2);
     assertThat(verdicts()).containsExactly(fence(2));
 
     group.start(2, Optional.empty());
-    liveness.see(group.image());
+    liveness.observe(group.image());
     ticks(1, 1, 2);
     ticks(25, 1);
     assertThat(verdicts()).as("the node's next incarnation").isEmpty();
@@ -142,12 +144,12 @@ class NodeLivenessTest {
   void fencesCrashedNodeImmediatelyButNotItsNextIncarnation() {
     ticks(1, 1, 2);
     long before = epoch(2);
-    liveness.gone(2, before);
+    liveness.recordExit(2, before);
     assertThat(verdicts()).containsExactly(fence(2));
     group.start(2, Optional.empty());
     ticks(1, 1, 2);
     assertThat(verdicts()).isEmpty();
-    liveness.gone(2, before);
+    liveness.recordExit(2, before);
     assertThat(verdicts()).as("a late report about the previous incarnation").isEmpty();
   }
 
@@ -155,7 +157,7 @@ class NodeLivenessTest {
   void newLeaderGrantsGracePeriodToAllButPreviousLeader() {
     ticks(1, 1, 2);
     ticks(20);
-    liveness.lead(1);
+    liveness.becomeLeader(1);
     ticks(5);
     assertThat(verdicts()).containsExactly(fence(1));
     group.submit(fence(1));
@@ -166,7 +168,7 @@ class NodeLivenessTest {
   @Test
   void noNodeIsFencedWithoutTimeout() {
     NodeLiveness patient = new NodeLiveness(0, 0);
-    patient.pass(1_000 * SILENCE);
-    assertThat(patient.verdicts(group.image())).isEmpty();
+    patient.advanceClock(1_000 * SILENCE);
+    assertThat(patient.fenceDecisions(group.image())).isEmpty();
   }
 }

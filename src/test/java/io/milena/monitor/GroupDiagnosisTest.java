@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
 
 class GroupDiagnosisTest {
 
-  private Standstills standstills = Standstills.NONE;
+  private StalledGroupTracker standstills = StalledGroupTracker.NONE;
   private NodeReport.Partition led = orders(0, 1_214, 1_214);
   private long oldestMs = 0;
 
   private String at(long atMs, GroupStatus group) {
-    Survey survey = survey(null, atMs, led, group);
+    ClusterSnapshot survey = survey(null, atMs, led, group);
     standstills = standstills.next(survey);
     return new GroupDiagnosis(
             survey,
@@ -122,7 +122,8 @@ class GroupDiagnosisTest {
   @Test
   void lagIsUnknownWhileTheLeaderDoesNotReport() {
     GroupStatus group = group(GroupState.STABLE, 1, 10, 0);
-    Survey silent = survey(null, 0, new NodeReport.Partition("other", 0, 0, 0, 0, 0, 0), group);
+    ClusterSnapshot silent =
+        survey(null, 0, new NodeReport.Partition("other", 0, 0, 0, 0, 0, 0), group);
     assertThat(silent.lag(group, Reports.ORDERS, Map.of())).isNull();
   }
 }

@@ -41,9 +41,10 @@ final class Reports {
         true);
   }
 
-  static Survey survey(
-      Survey previous, long atMs, NodeReport.Partition led, GroupStatus... groups) {
-    return new Survey(atMs, MetadataImage.EMPTY, Map.of(1, report(atMs, led, groups)), previous);
+  static ClusterSnapshot survey(
+      ClusterSnapshot previous, long atMs, NodeReport.Partition led, GroupStatus... groups) {
+    return new ClusterSnapshot(
+        atMs, MetadataImage.EMPTY, Map.of(1, report(atMs, led, groups)), previous);
   }
 
   /**

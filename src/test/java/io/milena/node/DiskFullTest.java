@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
-import io.milena.cluster.trouble.Hindrance;
+import io.milena.cluster.trouble.ReplicaStallReason;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.handler.nodes.HindrancesApi;
+import io.milena.wire.handler.nodes.ReplicaStallsApi;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -142,14 +142,14 @@ class DiskFullTest {
       assertThat(sent.getLast().isDone()).isFalse();
       String[] address = node.bootstrap().split(":", 2);
       assertThat(
-              Hindrance.decode(
-                  PrivateClient.STRANGER.ask(
+              ReplicaStallReason.decode(
+                  PrivateClient.ANONYMOUS.call(
                       new InetSocketAddress(address[0], Integer.parseInt(address[1])),
-                      PrivateApi.HINDRANCES,
-                      HindrancesApi.VERSION,
+                      PrivateApi.REPLICA_STALLS,
+                      ReplicaStallsApi.VERSION,
                       ByteBuffer.allocate(0),
                       10_000)))
-          .contains(new Hindrance(1, PARTITION.topic(), 0, true, List.of()));
+          .contains(new ReplicaStallReason(1, PARTITION.topic(), 0, true, List.of()));
       try (InputStream cluster = URI.create(node.http() + "/cluster").toURL().openStream()) {
         assertThat(new String(cluster.readAllBytes(), StandardCharsets.UTF_8))
             .contains("{\"kind\":\"disk full\",\"topic\":\"" + PARTITION.topic() + "\"");

@@ -51,7 +51,7 @@ class KafkaListenersTest {
             "advertised.listeners", "PLAINTEXT://outside.example:31001");
     assertThat(endpoints(settings))
         .containsExactly(
-            Endpoint.OF_NODES + "://127.0.0.1:9092", "PLAINTEXT://outside.example:31001");
+            Endpoint.INTER_NODE + "://127.0.0.1:9092", "PLAINTEXT://outside.example:31001");
 
     Map<String, String> chosen = new HashMap<>(settings);
     chosen.put("inter.broker.listener.name", "PLAINTEXT");
@@ -70,6 +70,6 @@ class KafkaListenersTest {
     named.put("milena.cluster.host", "10.0.0.1");
     assertThat(endpoints(named))
         .containsExactly(
-            Endpoint.OF_NODES + "://10.0.0.1:9092", "PLAINTEXT://outside.example:31001");
+            Endpoint.INTER_NODE + "://10.0.0.1:9092", "PLAINTEXT://outside.example:31001");
   }
 }

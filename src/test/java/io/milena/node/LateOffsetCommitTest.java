@@ -40,7 +40,7 @@ class LateOffsetCommitTest {
   /** Sends FindCoordinator, which creates the coordinator on first use. */
   private void findCoordinator(byte type, String key) throws IOException {
     FindCoordinatorResponseData answer =
-        client.ask(
+        client.call(
             ApiKeys.FIND_COORDINATOR,
             OLD,
             new FindCoordinatorRequestData().setKeyType(type).setKey(key),
@@ -55,7 +55,7 @@ class LateOffsetCommitTest {
         .partitions()
         .add(new TxnOffsetCommitRequestPartition().setPartitionIndex(0).setCommittedOffset(offset));
     TxnOffsetCommitResponseData answer =
-        client.ask(
+        client.call(
             ApiKeys.TXN_OFFSET_COMMIT,
             version,
             new TxnOffsetCommitRequestData()
@@ -79,7 +79,7 @@ class LateOffsetCommitTest {
       findCoordinator((byte) 0, "g");
       findCoordinator((byte) 1, "id");
       InitProducerIdResponseData producer =
-          client.ask(
+          client.call(
               ApiKeys.INIT_PRODUCER_ID,
               OLD,
               new InitProducerIdRequestData()
@@ -87,7 +87,7 @@ class LateOffsetCommitTest {
                   .setTransactionTimeoutMs(60_000),
               new InitProducerIdResponseData());
       AddOffsetsToTxnResponseData added =
-          client.ask(
+          client.call(
               ApiKeys.ADD_OFFSETS_TO_TXN,
               OLD,
               new AddOffsetsToTxnRequestData()
@@ -99,7 +99,7 @@ class LateOffsetCommitTest {
       assertThat(added.errorCode()).isZero();
       assertThat(commitOffset(OLD, producer, 5)).isEqualTo(Errors.NONE);
       EndTxnResponseData ended =
-          client.ask(
+          client.call(
               ApiKeys.END_TXN,
               OLD,
               new EndTxnRequestData()

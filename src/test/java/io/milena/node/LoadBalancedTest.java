@@ -73,7 +73,7 @@ class LoadBalancedTest {
   private LoadInfo load(int node) throws Exception {
     String[] address = nodes.get(node).bootstrap().split(":", 2);
     return LoadInfo.decode(
-        PrivateClient.STRANGER.ask(
+        PrivateClient.ANONYMOUS.call(
             new InetSocketAddress(address[0], Integer.parseInt(address[1])),
             PrivateApi.CLUSTER_LOAD,
             ClusterLoadApi.VERSION,

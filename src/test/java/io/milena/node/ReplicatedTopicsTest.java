@@ -2,7 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.BrokenPromise;
+import io.milena.InvariantViolation;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -180,7 +180,7 @@ class ReplicatedTopicsTest {
     if (seen.size() != count) {
       violations.add("%d records instead of %d".formatted(seen.size(), count));
     }
-    BrokenPromise.assertNone(TOPIC, violations);
+    InvariantViolation.assertNone(TOPIC, violations);
   }
 
   @Test

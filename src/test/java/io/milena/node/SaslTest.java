@@ -387,10 +387,10 @@ class SaslTest {
             "plain.sasl.jaas.config",
             PlainLoginModule.class.getName() + " required " + user + ";");
     URI address = URI.create("kafka://" + node.bootstrap());
-    return PrivateClient.ofStranger(
+    return PrivateClient.ofNonMember(
             PeerSecurity.NONE,
-            SaslConfig.ofNewcomer("SASL_PLAINTEXT", settings, ServerPlugins.on("")))
-        .ask(
+            SaslConfig.ofJoiningNode("SASL_PLAINTEXT", settings, ServerPlugins.on("")))
+        .call(
             new InetSocketAddress(address.getHost(), address.getPort()),
             PrivateApi.CLUSTER_INFO,
             (short) 0,

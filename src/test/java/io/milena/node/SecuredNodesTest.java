@@ -207,8 +207,8 @@ class SecuredNodesTest {
     PeerSecurity encrypted = new PeerSecurity(trusting);
     ClusterSecret guessed = new ClusterSecret("guessed", Uuid.randomUuid());
     for (short api :
-        List.of(PrivateApi.CLUSTER_INFO, PrivateApi.EXCHANGE, PrivateApi.WHEREABOUTS)) {
-      assertThatThrownBy(() -> ask(PrivateClient.ofStranger(encrypted, null), api))
+        List.of(PrivateApi.CLUSTER_INFO, PrivateApi.EXCHANGE, PrivateApi.NODE_ADDRESS)) {
+      assertThatThrownBy(() -> ask(PrivateClient.ofNonMember(encrypted, null), api))
           .hasMessageContaining("closed the connection");
       assertThatThrownBy(() -> ask(PrivateClient.ofNode(encrypted, guessed), api))
           .isInstanceOf(IOException.class);
@@ -291,9 +291,9 @@ class SecuredNodesTest {
 
     for (int round = 0; round < Integer.getInteger("milena.fuzz.rounds", 30); round++) {
       for (int port : List.of(kafka, http, remotingPort())) {
-        fuzzer.sendDamagedHello(port);
+        fuzzer.sendCorruptHello(port);
       }
-      assertThat(fuzzer.sendDamaged(kafka, byKafka) + fuzzer.sendDamaged(http, byHttp))
+      assertThat(fuzzer.sendCorrupt(kafka, byKafka) + fuzzer.sendCorrupt(http, byHttp))
           .as("seed %d", seed)
           .doesNotContain(topic);
     }
@@ -307,7 +307,7 @@ class SecuredNodesTest {
 
   private static void ask(PrivateClient client, short api) throws IOException {
     HostPort address = HostPort.parse("the node", first.bootstrap());
-    client.ask(
+    client.call(
         new InetSocketAddress(address.host(), address.port()),
         api,
         (short) 0,

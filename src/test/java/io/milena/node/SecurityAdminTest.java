@@ -147,7 +147,7 @@ class SecurityAdminTest {
       InetSocketAddress listener = new InetSocketAddress(address[0], Integer.parseInt(address[1]));
       // The response contains the cluster secret, which grants full access.
       assertThatThrownBy(() ->
-              PrivateClient.STRANGER.ask(
+              PrivateClient.ANONYMOUS.call(
                   listener, PrivateApi.CLUSTER_INFO, (short) 0, ByteBuffer.allocate(0), 20_000))
           .hasMessageContaining("closed the connection");
       Acl ofJoiningNodes =

@@ -414,7 +414,7 @@ class ThreeNodesTest {
 
   private static void reportGone(TestNode told, int nodeId) {
     MetadataMember metadata = told.node().metadata();
-    metadata.gone(nodeId, metadata.service().image().nodes().get(nodeId).nodeEpoch());
+    metadata.reportExit(nodeId, metadata.service().image().nodes().get(nodeId).nodeEpoch());
   }
 
   @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.wire.TestCertificates;
-import io.milena.wire.transport.ShownCertificates;
+import io.milena.wire.transport.ServerCertificateChain;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -197,7 +197,7 @@ class TlsNodesTest {
     String address = first.bootstrap();
     int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
     try {
-      return ShownCertificates.at(
+      return ServerCertificateChain.at(
               new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 10_000)
           .getFirst();
     } catch (IOException failure) {

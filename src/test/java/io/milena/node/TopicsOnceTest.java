@@ -3,7 +3,7 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.recorded.Substance;
+import io.milena.recorded.ComparableResponse;
 import io.milena.wire.WireClient;
 import java.net.URI;
 import java.nio.file.Path;
@@ -51,10 +51,10 @@ class TopicsOnceTest {
   }
 
   private static JsonNode ask(ApiKeys api, int version, String request) throws Exception {
-    ApiMessage body = Substance.request(api, version, request);
+    ApiMessage body = ComparableResponse.request(api, version, request);
     client.send(WireClient.frame(api, version, version, body));
     ApiMessage answer = api.messageType.newResponse();
-    return Substance.json(client.receive(api, version, version, answer), version);
+    return ComparableResponse.json(client.receive(api, version, version, answer), version);
   }
 
   /**

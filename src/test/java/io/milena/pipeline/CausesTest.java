@@ -14,22 +14,22 @@ class CausesTest {
             "Exiting",
             new IllegalStateException(
                 "record_key cannot have null schema.", new NullPointerException()));
-    assertThat(Causes.sentence(failure))
+    assertThat(Causes.summary(failure))
         .startsWith(
             "record_key cannot have null schema. This sink needs records with keys and schemas")
         .hasLineCount(1);
-    assertThat(Causes.sentence(new UnknownHostException("db")))
+    assertThat(Causes.summary(new UnknownHostException("db")))
         .isEqualTo("UnknownHostException: db");
   }
 
   @Test
   void connectionErrorsAreTransientAndRecordContentIsIgnored() {
     assertThat(
-            Causes.isPassing(
+            Causes.isTransient(
                 "a.ConnectException: x\nCaused by: java.net.SocketException: Broken pipe"))
         .isTrue();
-    assertThat(Causes.isPassing("a.ConnectException: x\n\tat java.net.Timeout.run()")).isFalse();
-    assertThat(Causes.isPassing("a.DataException: no date: 'Timeout, connection refused'"))
+    assertThat(Causes.isTransient("a.ConnectException: x\n\tat java.net.Timeout.run()")).isFalse();
+    assertThat(Causes.isTransient("a.DataException: no date: 'Timeout, connection refused'"))
         .isFalse();
   }
 }

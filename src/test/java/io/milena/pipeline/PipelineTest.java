@@ -101,7 +101,7 @@ class PipelineTest {
     assertThat(settings)
         .containsEntry("iceberg.kafka.sasl.jaas.config", "${worker:sasl.jaas.config}")
         .containsEntry("iceberg.connect.group-id", "connect-team.a");
-    assertThat(Need.of(group, settings, true))
+    assertThat(RequiredAcl.of(group, settings, true))
         .extracting(need -> need.resource().resourceType() + " " + need.resource().name())
         .containsExactly(
             "TOPIC t",
@@ -127,7 +127,7 @@ class PipelineTest {
     assertThat(settings)
         .containsKey("target.cluster.sasl.jaas.config")
         .doesNotContainKey("source.cluster.sasl.jaas.config");
-    assertThat(Need.of(group, settings, false))
+    assertThat(RequiredAcl.of(group, settings, false))
         .extracting(need -> need.resource().name())
         .contains("old.", "mm2-offset-syncs.old.internal");
   }
@@ -212,7 +212,7 @@ class PipelineTest {
   })
   void topicPatternRequiresPermissionsOnCommonPrefix(String pattern, String prefix) {
     assertThat(
-            Need.of(new WorkerGroup("g"), Map.of("topics.regex", pattern), true).stream()
+            RequiredAcl.of(new WorkerGroup("g"), Map.of("topics.regex", pattern), true).stream()
                 .filter(need -> need.setting().equals("topics.regex"))
                 .map(need -> need.resource().name())
                 .collect(Collectors.joining()))

@@ -18,10 +18,10 @@ class UrlPasswordsTest {
   void detectsAndMasksOnlyThePasswordInUrl(String form) {
     String url = form.formatted("ses@me");
     String shown = form.formatted("[hidden]");
-    assertThat(Causes.sentence("No driver for " + url)).isEqualTo("No driver for " + shown);
+    assertThat(Causes.summary("No driver for " + url)).isEqualTo("No driver for " + shown);
     assertThat(ConnectorSettings.differences(Map.of("url", url), Map.of()))
         .containsExactly("url: " + shown + " -> (not set)");
-    assertThat(UrlPasswords.isWrittenIn(url)).isTrue();
-    assertThat(UrlPasswords.isWrittenIn(form.formatted("${env:PASSWORD}"))).isFalse();
+    assertThat(UrlPasswords.hasLiteralPassword(url)).isTrue();
+    assertThat(UrlPasswords.hasLiteralPassword(form.formatted("${env:PASSWORD}"))).isFalse();
   }
 }

@@ -112,10 +112,10 @@ class QuotaManagerTest {
     limit(Map.of("user", DEFAULT), PRODUCER_BYTE_RATE, 1);
     ClientUsage ana = client("ana", "app");
     ana.record(PRODUCER_BYTE_RATE, 1_000_000, nowMs);
-    assertThat(quotas.isOver(ana, nowMs)).isTrue();
+    assertThat(quotas.isExceeded(ana, nowMs)).isTrue();
     limit(Map.of("user", Optional.of("ben")), PRODUCER_BYTE_RATE, 1);
     assertThat(quotas.isLimited()).isTrue();
-    assertThat(quotas.isOver(ana, nowMs)).isFalse();
+    assertThat(quotas.isExceeded(ana, nowMs)).isFalse();
     quotas.limit(HashTreePMap.empty());
     assertThat(quotas.isLimited()).isFalse();
   }
@@ -155,11 +155,11 @@ class QuotaManagerTest {
     for (int i = 0; i < 2 * QuotaManager.USAGES_MAX; i++) {
       client("ana", "idle " + i);
     }
-    assertThat(quotas.isOver(client("ana", "first"), nowMs)).isTrue();
+    assertThat(quotas.isExceeded(client("ana", "first"), nowMs)).isTrue();
     for (int i = 0; i < 2 * QuotaManager.USAGES_MAX; i++) {
       client("ana", "busy " + i).record(PRODUCER_BYTE_RATE, 1_000, nowMs);
     }
     assertThat(quotas.size()).isBetween(QuotaManager.USAGES_MAX / 2, QuotaManager.USAGES_MAX);
-    assertThat(quotas.isOver(client("ana", "first"), nowMs)).isFalse();
+    assertThat(quotas.isExceeded(client("ana", "first"), nowMs)).isFalse();
   }
 }

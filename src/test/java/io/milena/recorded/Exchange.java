@@ -23,7 +23,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
  *
  * @param connection the client connection, numbered from 1
  * @param frame the request header and body, as received
- * @param answer the response, as reduced by {@link Substance}
+ * @param answer the response, as reduced by {@link ComparableResponse}
  */
 public record Exchange(int connection, ApiKeys api, int version, byte[] frame, JsonNode answer) {
 

@@ -111,7 +111,7 @@ class RecordedClientsTest {
         ByteBuffer.allocate(Integer.BYTES + frame.length).putInt(frame.length).put(frame).array());
     int correlationId = ByteBuffer.wrap(frame).getInt(2 * Short.BYTES);
     ApiMessage answer = exchange.api().messageType.newResponse();
-    return Substance.of(
+    return ComparableResponse.of(
         client.receive(exchange.api(), exchange.version(), correlationId, answer),
         exchange.version());
   }
@@ -131,7 +131,7 @@ class RecordedClientsTest {
             String id = field.getValue().asText();
             if (!field.getValue().isValueNode()) {
               learn(field.getValue(), other);
-            } else if (Substance.IDS.contains(field.getKey())
+            } else if (ComparableResponse.IDS.contains(field.getKey())
                 && !id.isEmpty()
                 && !id.equals("0")
                 && !other.asText().isEmpty()) {

@@ -84,7 +84,7 @@ class CompactedCopyTest {
               .log();
       core =
           new ReplicaCore(
-              id, PARTITION, log, new ReplicaConfig(CONFIG, 1), highWatermark, InSyncReports.NONE);
+              id, PARTITION, log, new ReplicaConfig(CONFIG, 1), highWatermark, IsrListener.NONE);
     }
 
     /** Restarts the node as after {@code kill -9}. */
@@ -127,7 +127,8 @@ class CompactedCopyTest {
       nowMs += 10;
       log.roll(nowMs);
       log.limitPurges(core.purgeLimit(nowNanos, STALL_MAX_NANOS));
-      return CleanableLog.survey(log, core.view().lastStableOffset(), core.highWatermark(), nowMs);
+      return CleanableLog.snapshot(
+          log, core.view().lastStableOffset(), core.highWatermark(), nowMs);
     }
 
     boolean compact(CleanableLog cleanable) throws Exception {
@@ -154,10 +155,10 @@ class CompactedCopyTest {
       boolean agrees = divergence == Divergence.None.NONE;
       if (agrees) {
         leader.core.onFollowerPosition(
-            new FollowerPosition(id, 1, epoch, 0, end, own.keptEndOffset(), nowNanos));
+            new FollowerPosition(id, 1, epoch, 0, end, own.durableEndOffset(), nowNanos));
       }
-      LeaderAnswer answer =
-          new LeaderAnswer(
+      LeaderResponse answer =
+          new LeaderResponse(
               epoch,
               end,
               lastEpoch,
@@ -167,7 +168,7 @@ class CompactedCopyTest {
               divergence instanceof Divergence.Diverging(DivergingEpoch at) ? at : null,
               source.compaction(),
               agrees ? read(source, end, maxBytes) : MemoryRecords.EMPTY);
-      if (core.onLeaderAnswer(answer, nowMs) instanceof FollowedAnswer.Rebuilding) {
+      if (core.onLeaderResponse(answer, nowMs) instanceof FollowerAppendResult.Rebuilding) {
         rebuilds++;
       }
     }
@@ -184,7 +185,7 @@ class CompactedCopyTest {
     }
 
     private boolean isCaughtUp() {
-      return core.view().keptEndOffset() == leader.log.logEndOffset()
+      return core.view().durableEndOffset() == leader.log.logEndOffset()
           && Divergence.of(leader.log.view(), log.logEndOffset(), log.view().latestLeaderEpoch())
               == Divergence.None.NONE;
     }
@@ -336,7 +337,7 @@ class CompactedCopyTest {
     nodes.c.catchUp();
     nodes.a.log.roll(nowMs);
     nodes.a.append(marker(3, ControlRecordType.ABORT));
-    nodes.a.compact(CleanableLog.survey(nodes.a.log, 4, 4, nowMs));
+    nodes.a.compact(CleanableLog.snapshot(nodes.a.log, 4, 4, nowMs));
     nodes.c.lead();
     nodes.c.append(marker(3, ControlRecordType.COMMIT));
 
@@ -425,7 +426,7 @@ class CompactedCopyTest {
       move.copy(_ -> true);
       assertThat(nodes.a.compact(running)).isFalse();
       assertThat(nodes.a.survey().isDue()).isFalse();
-      move.finish(nodes.a.log, nodes.a.core.highWatermark(), PartitionLog.LeftBehind::delete);
+      move.finish(nodes.a.log, nodes.a.core.highWatermark(), PartitionLog.OldFiles::delete);
       assertThat(nodes.a.survey().isDue()).isTrue();
       nodes.a.restart();
 

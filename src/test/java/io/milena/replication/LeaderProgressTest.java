@@ -23,7 +23,7 @@ class LeaderProgressTest {
             logEnd,
             logEnd,
             highWatermark,
-            new InSyncReports() {
+            new IsrListener() {
               @Override
               public void onCaughtUp(int leaderEpoch, int nodeId, long nodeEpoch) {
                 reports.add("caught up " + nodeId + "@" + nodeEpoch);

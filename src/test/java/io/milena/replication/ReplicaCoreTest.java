@@ -33,7 +33,7 @@ class ReplicaCoreTest {
         log,
         new ReplicaConfig(LogConfig.of(config), 1),
         highWatermark,
-        InSyncReports.NONE);
+        IsrListener.NONE);
   }
 
   private static void append(ModelLog log, int epoch, int count) {
@@ -43,7 +43,7 @@ class ReplicaCoreTest {
   }
 
   /** Returns the response of a leader with {@code leaderLog} to the follower's current position. */
-  private LeaderAnswer answer(int epoch, long highWatermark) {
+  private LeaderResponse answer(int epoch, long highWatermark) {
     long offset = log.logEndOffset();
     int lastEpoch = log.latestLeaderEpoch();
     return switch (Divergence.of(leaderLog, offset, lastEpoch)) {
@@ -56,13 +56,13 @@ class ReplicaCoreTest {
     };
   }
 
-  private LeaderAnswer answer(
+  private LeaderResponse answer(
       int epoch,
       Errors error,
       long highWatermark,
       DivergingEpoch diverging,
       MemoryRecords records) {
-    return new LeaderAnswer(
+    return new LeaderResponse(
         epoch,
         log.logEndOffset(),
         log.latestLeaderEpoch(),
@@ -76,7 +76,7 @@ class ReplicaCoreTest {
 
   private void followUntilEqual(int epoch, long highWatermark) {
     for (int i = 0; i < 20 && log.logEndOffset() != leaderLog.logEndOffset(); i++) {
-      core.onLeaderAnswer(answer(epoch, highWatermark), 0);
+      core.onLeaderResponse(answer(epoch, highWatermark), 0);
     }
     assertThat(log.records(0, 1_000).buffer()).isEqualTo(leaderLog.records(0, 1_000).buffer());
   }
@@ -92,12 +92,15 @@ class ReplicaCoreTest {
   void followerAppendsLeadersRecordsAndFollowsHighWatermark() {
     append(leaderLog, 3, 5);
     core.follow(3, 2);
-    assertThat(core.onLeaderAnswer(answer(3, 9), 0)).isEqualTo(FollowedAnswer.Followed.FOLLOWED);
+    assertThat(core.onLeaderResponse(answer(3, 9), 0))
+        .isEqualTo(FollowerAppendResult.Applied.APPLIED);
     assertThat(core.view().role()).isEqualTo(ReplicaRole.FOLLOWER);
     assertThat(core.view().leaderId()).isEqualTo(2);
     assertThat(core.highWatermark()).as("never past its own end").isEqualTo(5);
-    assertThat(core.onLeaderAnswer(answer(3, 5), 0)).isEqualTo(FollowedAnswer.Unchanged.UNCHANGED);
-    assertThat(core.onLeaderAnswer(answer(3, 4), 0)).isEqualTo(FollowedAnswer.Unchanged.UNCHANGED);
+    assertThat(core.onLeaderResponse(answer(3, 5), 0))
+        .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
+    assertThat(core.onLeaderResponse(answer(3, 4), 0))
+        .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
     assertThat(core.highWatermark()).isEqualTo(5);
   }
 
@@ -112,7 +115,7 @@ class ReplicaCoreTest {
     leaderLog.truncateFullyAndStartAt(3);
     core.follow(3, 2);
 
-    core.onLeaderAnswer(answer(3, 3), 0);
+    core.onLeaderResponse(answer(3, 3), 0);
 
     assertThat(log.logStartOffset()).isEqualTo(3);
     assertThat(log.logEndOffset()).isEqualTo(3);
@@ -123,12 +126,13 @@ class ReplicaCoreTest {
   void dropsResponsesForAnotherPositionOrEpoch() {
     append(leaderLog, 3, 5);
     core.follow(3, 2);
-    LeaderAnswer first = answer(3, 5);
-    assertThat(core.onLeaderAnswer(answer(2, 5), 0)).isEqualTo(FollowedAnswer.Unchanged.UNCHANGED);
-    core.onLeaderAnswer(first, 0);
-    assertThat(core.onLeaderAnswer(first, 0)).isEqualTo(FollowedAnswer.Unchanged.UNCHANGED);
-    LeaderAnswer lateCut =
-        new LeaderAnswer(
+    LeaderResponse first = answer(3, 5);
+    assertThat(core.onLeaderResponse(answer(2, 5), 0))
+        .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
+    core.onLeaderResponse(first, 0);
+    assertThat(core.onLeaderResponse(first, 0)).isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
+    LeaderResponse lateCut =
+        new LeaderResponse(
             3,
             0,
             -1,
@@ -138,9 +142,11 @@ class ReplicaCoreTest {
             new DivergingEpoch(-1, 0),
             CompactionState.NONE,
             MemoryRecords.EMPTY);
-    assertThat(core.onLeaderAnswer(lateCut, 0)).isEqualTo(FollowedAnswer.Unchanged.UNCHANGED);
+    assertThat(core.onLeaderResponse(lateCut, 0))
+        .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
     core.follow(4, 3);
-    assertThat(core.onLeaderAnswer(answer(3, 5), 0)).isEqualTo(FollowedAnswer.Unchanged.UNCHANGED);
+    assertThat(core.onLeaderResponse(answer(3, 5), 0))
+        .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
     assertThat(log.logEndOffset()).isEqualTo(5);
   }
 
@@ -151,8 +157,8 @@ class ReplicaCoreTest {
     append(log, 2, 3); // Never committed: the leader of epoch 2 failed.
     append(leaderLog, 4, 6);
     core.follow(4, 2);
-    assertThat(core.onLeaderAnswer(answer(4, 4), 0))
-        .isEqualTo(new FollowedAnswer.Truncated(7, 4, 0));
+    assertThat(core.onLeaderResponse(answer(4, 4), 0))
+        .isEqualTo(new FollowerAppendResult.Truncated(7, 4, 0));
     followUntilEqual(4, 10);
   }
 
@@ -175,7 +181,7 @@ class ReplicaCoreTest {
     leaderLog.appendAsLeader(1, new byte[1], new byte[1], new byte[1]);
     leaderLog.advanceLogStartOffset(4);
     core.follow(1, 2);
-    core.onLeaderAnswer(answer(1, 6), 0);
+    core.onLeaderResponse(answer(1, 6), 0);
     assertThat(log.logStartOffset()).isEqualTo(4);
     assertThat(core.highWatermark()).isEqualTo(4);
     followUntilEqual(1, 6);
@@ -190,9 +196,9 @@ class ReplicaCoreTest {
     assertThat(log.latestLeaderEpoch()).isEqualTo(5);
     append(leaderLog, 2, 3);
     core.follow(6, 2);
-    core.onLeaderAnswer(answer(6, 3), 0);
+    core.onLeaderResponse(answer(6, 3), 0);
     append(leaderLog, 6, 1);
-    core.onLeaderAnswer(answer(6, 4), 0);
+    core.onLeaderResponse(answer(6, 4), 0);
     assertThat(log.logEndOffset()).isEqualTo(4);
   }
 
@@ -200,9 +206,10 @@ class ReplicaCoreTest {
   void aFollowerFollowsTheLogStart() {
     append(leaderLog, 1, 6);
     core.follow(1, 2);
-    core.onLeaderAnswer(answer(1, 6), 0);
+    core.onLeaderResponse(answer(1, 6), 0);
     leaderLog.advanceLogStartOffset(4);
-    assertThat(core.onLeaderAnswer(answer(1, 6), 0)).isEqualTo(FollowedAnswer.Followed.FOLLOWED);
+    assertThat(core.onLeaderResponse(answer(1, 6), 0))
+        .isEqualTo(FollowerAppendResult.Applied.APPLIED);
     assertThat(log.logStartOffset()).isEqualTo(4);
   }
 
@@ -210,12 +217,12 @@ class ReplicaCoreTest {
   void rejectsCorruptBatchAndKeepsEarlierBatches() {
     append(leaderLog, 1, 3);
     core.follow(1, 2);
-    LeaderAnswer answer = answer(1, 3);
+    LeaderResponse answer = answer(1, 3);
     int last = answer.records().sizeInBytes() - 1;
     answer.records().buffer().put(last, (byte) ~answer.records().buffer().get(last));
-    assertThat(core.onLeaderAnswer(answer, 0))
+    assertThat(core.onLeaderResponse(answer, 0))
         .isInstanceOfSatisfying(
-            FollowedAnswer.Refused.class,
+            FollowerAppendResult.Rejected.class,
             refused -> assertThat(refused.error()).isEqualTo(Errors.CORRUPT_MESSAGE));
     assertThat(log.logEndOffset()).isEqualTo(2);
     assertThat(core.highWatermark()).isEqualTo(2);
@@ -226,12 +233,12 @@ class ReplicaCoreTest {
     core = core(Map.of("durability", "fsync"), 0);
     append(leaderLog, 1, 4);
     core.follow(1, 2);
-    core.onLeaderAnswer(answer(1, 0), 0);
-    assertThat(core.view().keptEndOffset()).isZero();
+    core.onLeaderResponse(answer(1, 0), 0);
+    assertThat(core.view().durableEndOffset()).isZero();
     assertThat(core.awaitsFlush()).isTrue();
     log.flush(4);
     core.onLogEnd();
-    assertThat(core.view().keptEndOffset()).isEqualTo(4);
+    assertThat(core.view().durableEndOffset()).isEqualTo(4);
     assertThat(core.awaitsFlush()).isFalse();
   }
 
@@ -280,7 +287,7 @@ class ReplicaCoreTest {
   void pendingAppendsCompleteAccordingToIsrChanges() {
     core = core(Map.of(), 0);
     core.lead(1, List.of(1, 2, 3), REPLICAS, 2, 0);
-    assertThat(core.refusal(1, ALL)).isNull();
+    assertThat(core.checkAppend(1, ALL)).isNull();
     CompletableFuture<AppendOutcome> committed = appendOne();
     CompletableFuture<AppendOutcome> left = appendOne();
     core.onFollowerPosition(new FollowerPosition(2, 0, 1, 0, 1, 1, 0));
@@ -289,14 +296,14 @@ class ReplicaCoreTest {
     assertThat(left).isNotDone();
     core.lead(1, List.of(1, 2, 3), List.of(1), 2, 0);
     assertRejected(left.join(), Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
-    assertRejected(core.refusal(1, ALL), Errors.NOT_ENOUGH_REPLICAS);
-    assertThat(core.refusal(1, ONE)).isNull();
+    assertRejected(core.checkAppend(1, ALL), Errors.NOT_ENOUGH_REPLICAS);
+    assertThat(core.checkAppend(1, ONE)).isNull();
     core.lead(1, List.of(1, 2, 3), REPLICAS, 2, 0);
     CompletableFuture<AppendOutcome> late = appendOne();
     core.expire(2_000_000);
     assertRejected(late.join(), Errors.REQUEST_TIMED_OUT);
     CompletableFuture<AppendOutcome> cutOff = appendOne();
-    core.refuseWaiting();
+    core.rejectPendingAppends();
     assertRejected(cutOff.join(), Errors.NOT_LEADER_OR_FOLLOWER);
     CompletableFuture<AppendOutcome> orphaned = appendOne();
     core.stepDown(2);
@@ -323,8 +330,8 @@ class ReplicaCoreTest {
     long base = log.appendAsLeader(core.leaderEpoch(), new byte[1]);
     core.onLogEnd();
     CompletableFuture<AppendOutcome> reply = new CompletableFuture<>();
-    assertThat(core.isKept(base + 1, ALL)).isFalse();
-    core.acknowledgeOnceKept(
+    assertThat(core.isDurable(base + 1, ALL)).isFalse();
+    core.acknowledgeWhenDurable(
         base + 1, ALL, 1, new AppendOutcome.Appended(base, base, -1), reply, 0);
     return reply;
   }

@@ -2,7 +2,7 @@ package io.milena.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.BrokenPromise;
+import io.milena.InvariantViolation;
 import io.milena.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -96,7 +96,7 @@ class ReplicationSimulationTest {
     try {
       replication.run();
     } catch (AssertionError failure) {
-      throw new BrokenPromise(
+      throw new InvariantViolation(
           "Replay with -Dmilena.seed=" + seed + ": " + failure.getMessage(), failure);
     }
     return replication.happened();

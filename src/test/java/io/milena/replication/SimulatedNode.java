@@ -8,9 +8,9 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.metadata.placement.NodeLives;
+import io.milena.metadata.placement.IsrSufficiency;
+import io.milena.metadata.placement.NodeUptimeTracker;
 import io.milena.metadata.placement.RepairSource;
-import io.milena.metadata.placement.SufficientInSync;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -53,10 +53,10 @@ final class SimulatedNode {
   private final Map<TopicIdPartition, Disk> disk = new LinkedHashMap<>();
   private final Map<TopicIdPartition, SimulatedReplica> replicas = new LinkedHashMap<>();
   private MetadataImage image = MetadataImage.EMPTY;
-  private InSyncKeeper keeper = new InSyncKeeper(new KeeperEffects(), 1, 1);
-  private NodeLives lives = new NodeLives();
+  private IsrManager keeper = new IsrManager(new KeeperEffects(), 1, 1);
+  private NodeUptimeTracker lives = new NodeUptimeTracker();
   private Set<Integer> led = Set.of();
-  private int life;
+  private int incarnationNumber;
   private boolean up;
   private long pausedUntil;
   private long fetchesStalledUntil;
@@ -75,8 +75,8 @@ final class SimulatedNode {
     this.world = world;
   }
 
-  int life() {
-    return life;
+  int incarnationNumber() {
+    return incarnationNumber;
   }
 
   boolean isUp() {
@@ -111,7 +111,7 @@ final class SimulatedNode {
     return image;
   }
 
-  InSyncKeeper keeper() {
+  IsrManager keeper() {
     return keeper;
   }
 
@@ -129,23 +129,23 @@ final class SimulatedNode {
 
   /** Schedules an action in the current incarnation. A paused node runs it late. */
   void later(int delayMs, Runnable action) {
-    world.at(world.now() + delayMs, this, life, action);
+    world.at(world.now() + delayMs, this, incarnationNumber, action);
   }
 
   // ---- lifecycle
 
   void start() {
-    life++;
+    incarnationNumber++;
     up = true;
     nodeEpoch = -1;
     registered = false;
     unfenced = false;
     pausedUntil = 0;
     keeperBusyUntil = 0;
-    incarnation = new Uuid(id, life);
+    incarnation = new Uuid(id, incarnationNumber);
     led = Set.of();
-    keeper = new InSyncKeeper(new KeeperEffects(), PAUSE_MS * MILLI, LAG_MAX_MS * MILLI);
-    lives = new NodeLives();
+    keeper = new IsrManager(new KeeperEffects(), PAUSE_MS * MILLI, LAG_MAX_MS * MILLI);
+    lives = new NodeUptimeTracker();
     replicas.clear();
     if (image.appliedIndex() > 0) {
       onImage(image);
@@ -163,7 +163,7 @@ final class SimulatedNode {
   /** Kills the process. Written data survives in the page cache. */
   void kill() {
     up = false;
-    life++;
+    incarnationNumber++;
     for (SimulatedReplica replica : replicas.values()) {
       if (world.fault == ReplicationFault.PURGES_FORGOTTEN_AT_RESTART) {
         replica.log.updateCompaction(CompactionState.NONE);
@@ -275,7 +275,7 @@ final class SimulatedNode {
     } else if (unfenced && self != null && self.fenced()) {
       world.restartSoon(this);
     }
-    tellKeeper(now -> onImageOfKeeper(next, now));
+    notifyIsrManager(now -> onImageOfKeeper(next, now));
     reconfigure(next);
     Set<TopicIdPartition> present = new HashSet<>();
     for (TopicImage topic : next.topicsById().values()) {
@@ -335,7 +335,7 @@ final class SimulatedNode {
   // ---- corrupt logs: mirrors ReplicaRepairs and OfflineReports
 
   /** Simulates the detection of corrupt records in a replica. */
-  void damage(SimulatedReplica replica, long fromOffset) {
+  void corrupt(SimulatedReplica replica, long fromOffset) {
     replica.lose(fromOffset);
     if (world.fault == ReplicationFault.CUTS_WHILE_IT_COUNTS) {
       replica.log.truncateTo(fromOffset);
@@ -424,9 +424,9 @@ final class SimulatedNode {
   // ---- the in-sync replicas
 
   /** Delivers a message to the ISR manager, in order and after a random delay. */
-  void tellKeeper(LongConsumer message) {
+  void notifyIsrManager(LongConsumer message) {
     keeperBusyUntil = Math.max(keeperBusyUntil, world.now() + world.random.nextInt(6));
-    world.at(keeperBusyUntil, this, life, () -> message.accept(nowNanos()));
+    world.at(keeperBusyUntil, this, incarnationNumber, () -> message.accept(nowNanos()));
   }
 
   private void onImageOfKeeper(MetadataImage next, long nowNanos) {
@@ -452,7 +452,7 @@ final class SimulatedNode {
         }
       }
       keeper.onLed(
-          new LedSet(
+          new LeaderSetState(
               set.id(),
               set.leaderEpoch(),
               set.partitionEpoch(),
@@ -472,8 +472,8 @@ final class SimulatedNode {
    */
   private Map<Integer, Long> settling(MetadataImage next, ReplicaSetImage set) {
     Map<Integer, Long> settling = new HashMap<>();
-    lives.see(next, node -> !node.fenced(), nowNanos());
-    if (new SufficientInSync(next).isMetBy(set.isr(), set)) {
+    lives.observe(next, node -> !node.fenced(), nowNanos());
+    if (new IsrSufficiency(next).isMetBy(set.isr(), set)) {
       for (NodeImage node : next.nodes().values()) {
         settling.put(node.id(), lives.since(node, nowNanos()) + SETTLING_MS * MILLI);
       }
@@ -482,7 +482,7 @@ final class SimulatedNode {
   }
 
   private void review() {
-    tellKeeper(now -> {
+    notifyIsrManager(now -> {
       keeper.onReview(now);
       for (SimulatedReplica replica : List.copyOf(replicas.values())) {
         replica.core.review(nowNanos(), LAG_MAX_MS * MILLI);
@@ -492,11 +492,11 @@ final class SimulatedNode {
   }
 
   private void keepTime() {
-    tellKeeper(now -> keeper.onTime(now));
+    notifyIsrManager(now -> keeper.onTime(now));
     later(PAUSE_MS, this::keepTime);
   }
 
-  private final class KeeperEffects implements InSyncKeeper.Effects {
+  private final class KeeperEffects implements IsrManager.Effects {
     @Override
     public void join(TopicIdPartition partition, int leaderEpoch, int node, long epoch) {
       world.note(partition);
@@ -522,7 +522,7 @@ final class SimulatedNode {
     }
 
     @Override
-    public void propose(InSyncProposal proposal) {
+    public void propose(IsrProposal proposal) {
       List<MetadataCommand.InSyncReplica> isr = new ArrayList<>();
       for (int i = 0; i < proposal.isr().size(); i++) {
         isr.add(
@@ -540,7 +540,7 @@ final class SimulatedNode {
           PROPOSAL_TIMEOUT_MS,
           () -> {},
           reply ->
-              tellKeeper(now -> {
+              notifyIsrManager(now -> {
                 if (world.fault == ReplicationFault.ANSWER_ENDS_THE_WAITING && reply != null) {
                   for (SimulatedReplica replica : replicas.values()) {
                     proposal
@@ -549,7 +549,7 @@ final class SimulatedNode {
                     replica.changed();
                   }
                 }
-                keeper.onAnswer(proposal, now);
+                keeper.onResponse(proposal, now);
               }));
     }
   }
@@ -585,7 +585,7 @@ final class SimulatedNode {
     long kept =
         world.fault == ReplicationFault.WRITTEN_COUNTS_AS_KEPT
             ? replica.log.logEndOffset()
-            : view.keptEndOffset();
+            : view.durableEndOffset();
     Position position =
         new Position(
             id,
@@ -642,8 +642,8 @@ final class SimulatedNode {
   }
 
   private void answer(SimulatedReplica replica, Position position, Divergence divergence) {
-    LeaderAnswer answer =
-        new LeaderAnswer(
+    LeaderResponse answer =
+        new LeaderResponse(
             replica.core.leaderEpoch(),
             position.logEndOffset(),
             position.lastFetchedEpoch(),
@@ -662,14 +662,14 @@ final class SimulatedNode {
     world.send(id, follower, () -> follower.onAnswer(position.key(), answer));
   }
 
-  private void onAnswer(TopicIdPartition key, LeaderAnswer answer) {
+  private void onAnswer(TopicIdPartition key, LeaderResponse answer) {
     SimulatedReplica replica = replicas.get(key);
     if (replica == null) {
       return;
     }
-    LeaderAnswer taken =
+    LeaderResponse taken =
         world.fault == ReplicationFault.EPOCH_OF_ANSWERS_IGNORED
-            ? new LeaderAnswer(
+            ? new LeaderResponse(
                 replica.core.leaderEpoch(),
                 answer.fetchOffset(),
                 answer.lastFetchedEpoch(),
@@ -680,7 +680,7 @@ final class SimulatedNode {
                 answer.compaction(),
                 answer.records())
             : answer;
-    if (replica.onLeaderAnswer(taken)) {
+    if (replica.onLeaderResponse(taken)) {
       fetch(replica);
     }
   }
@@ -710,6 +710,6 @@ final class SimulatedNode {
 
   @Override
   public String toString() {
-    return "node " + id + " (life " + life + ")";
+    return "node " + id + " (life " + incarnationNumber + ")";
   }
 }

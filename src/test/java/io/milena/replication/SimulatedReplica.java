@@ -10,7 +10,7 @@ import org.apache.kafka.common.TopicIdPartition;
  * Drives one replica's core for one incarnation of its node, as {@code ReplicaActor} does, but in
  * virtual time. The log outlives this object.
  */
-final class SimulatedReplica implements InSyncReports {
+final class SimulatedReplica implements IsrListener {
 
   private static final int ACKNOWLEDGE_WITHIN_MS = 300;
 
@@ -135,7 +135,7 @@ final class SimulatedReplica implements InSyncReports {
 
   /** Appends a client's batch as the leader. */
   void append(byte[]... values) {
-    if (offline || core.refusal(-1, (short) -1) != null) {
+    if (offline || core.checkAppend(-1, (short) -1) != null) {
       return;
     }
     if (node.world.chance(8)) {
@@ -153,10 +153,11 @@ final class SimulatedReplica implements InSyncReports {
     long end = batch.lastOffset() + 1;
     CompletableFuture<AppendOutcome> reply = new CompletableFuture<>();
     AppendOutcome outcome = new AppendOutcome.Appended(base, end - 1, -1);
-    if (core.isKept(end, (short) -1) || node.world.fault == ReplicationFault.ACKNOWLEDGES_ALONE) {
+    if (core.isDurable(end, (short) -1)
+        || node.world.fault == ReplicationFault.ACKNOWLEDGES_ALONE) {
       reply.complete(outcome);
     } else {
-      core.acknowledgeOnceKept(
+      core.acknowledgeWhenDurable(
           end, (short) -1, ACKNOWLEDGE_WITHIN_MS, outcome, reply, node.nowNanos());
     }
     node.later(ACKNOWLEDGE_WITHIN_MS + 1, () -> core.expire(node.nowNanos()));
@@ -185,16 +186,16 @@ final class SimulatedReplica implements InSyncReports {
    * Handles a leader's response as a follower. Returns true if more data may be available
    * immediately.
    */
-  boolean onLeaderAnswer(LeaderAnswer answer) {
+  boolean onLeaderResponse(LeaderResponse answer) {
     if (offline) {
       return false;
     }
     long end = log.logEndOffset();
     boolean wasPartial = log.compaction().isPartial(end);
     try {
-      FollowedAnswer followed = core.onLeaderAnswer(answer, 0);
-      if (followed instanceof FollowedAnswer.Rebuilding
-          || (wasPartial && followed instanceof FollowedAnswer.Truncated)) {
+      FollowerAppendResult followed = core.onLeaderResponse(answer, 0);
+      if (followed instanceof FollowerAppendResult.Rebuilding
+          || (wasPartial && followed instanceof FollowerAppendResult.Truncated)) {
         shownTo = 0;
         node.world.onRebuilt(this);
       }
@@ -203,9 +204,9 @@ final class SimulatedReplica implements InSyncReports {
         node.world.onTruncated(this);
       }
       changed();
-      return followed instanceof FollowedAnswer.Followed
-          || followed instanceof FollowedAnswer.Rebuilding
-          || followed instanceof FollowedAnswer.Truncated;
+      return followed instanceof FollowerAppendResult.Applied
+          || followed instanceof FollowerAppendResult.Rebuilding
+          || followed instanceof FollowerAppendResult.Truncated;
     } catch (UncheckedIOException full) {
       changed();
       return false;
@@ -214,18 +215,19 @@ final class SimulatedReplica implements InSyncReports {
 
   @Override
   public void onCaughtUp(int leaderEpoch, int nodeId, long nodeEpoch) {
-    node.tellKeeper(
+    node.notifyIsrManager(
         now -> node.keeper().onCaughtUp(setId, key, leaderEpoch, nodeId, nodeEpoch, now));
   }
 
   @Override
   public void onJoined(int leaderEpoch, int nodeId, long nodeEpoch) {
-    node.tellKeeper(now -> node.keeper().onJoined(setId, key, leaderEpoch, nodeId, nodeEpoch, now));
+    node.notifyIsrManager(
+        now -> node.keeper().onJoined(setId, key, leaderEpoch, nodeId, nodeEpoch, now));
   }
 
   @Override
   public void onLagging(int leaderEpoch, int nodeId) {
-    node.tellKeeper(now -> node.keeper().onLagging(setId, leaderEpoch, nodeId, now));
+    node.notifyIsrManager(now -> node.keeper().onLagging(setId, leaderEpoch, nodeId, now));
   }
 
   @Override
@@ -238,7 +240,7 @@ final class SimulatedReplica implements InSyncReports {
         + " high watermark "
         + core.highWatermark()
         + " kept "
-        + core.keptEndOffset()
+        + core.durableEndOffset()
         + " "
         + log.compaction()
         + " of "

@@ -320,7 +320,7 @@ final class SimulatedReplication {
       SimulatedNode node = event.node;
       if (node == null) {
         event.action.run();
-      } else if (node.life() == event.life) {
+      } else if (node.incarnationNumber() == event.life) {
         if (node.pausedUntil() > now) {
           events.add(new Event(node.pausedUntil(), event.order, node, event.life, event.action));
         } else {
@@ -361,7 +361,11 @@ final class SimulatedReplication {
       return;
     }
     for (int copies = chance(rates.duplication) ? 2 : 1; copies > 0; copies--) {
-      at(now + delay() + (chance(rates.late) ? random.nextInt(200) : 0), to, to.life(), arrival);
+      at(
+          now + delay() + (chance(rates.late) ? random.nextInt(200) : 0),
+          to,
+          to.incarnationNumber(),
+          arrival);
     }
   }
 
@@ -397,7 +401,7 @@ final class SimulatedReplication {
       Runnable onDecided,
       Consumer<@Nullable R> onReply) {
     boolean[] answered = {false};
-    int life = node.life();
+    int life = node.incarnationNumber();
     Consumer<@Nullable R> once =
         reply -> {
           if (!answered[0]) {
@@ -421,7 +425,7 @@ final class SimulatedReplication {
                         && done.error() != org.apache.kafka.common.protocol.Errors.NONE
                     || reply instanceof MetadataReply.NodeRegistered registered
                         && registered.error() != org.apache.kafka.common.protocol.Errors.NONE;
-            if (!refused && node.life() == life) {
+            if (!refused && node.incarnationNumber() == life) {
               onDecided.run();
             }
             if (!isCut(0, node.id) && !chance(rates.loss)) {
@@ -604,7 +608,7 @@ final class SimulatedReplication {
         long from = random.nextInt((int) replica.log.logEndOffset());
         trace("damaged", node.id, replica.key, from);
         damaged = true;
-        node.damage(replica, from);
+        node.corrupt(replica, from);
       } else {
         trace("disk fails", node.id, replica.key);
         replica.fail();
@@ -657,11 +661,11 @@ final class SimulatedReplication {
   /** Fences a stopped node after a delay, and restarts it either before or after that. */
   private void onGone(SimulatedNode node) {
     later(random.nextInt(120), () -> fenceIfDown(node));
-    int life = node.life();
+    int life = node.incarnationNumber();
     later(
         random.nextInt(healed ? 50 : 300),
         () -> {
-          if (!node.isUp() && node.life() == life) {
+          if (!node.isUp() && node.incarnationNumber() == life) {
             trace("start", node.id);
             node.start();
           }
@@ -683,11 +687,11 @@ final class SimulatedReplication {
 
   /** Starts a new incarnation of a fenced node in the same process. */
   void restartSoon(SimulatedNode node) {
-    int life = node.life();
+    int life = node.incarnationNumber();
     later(
         random.nextInt(40),
         () -> {
-          if (node.isUp() && node.life() == life) {
+          if (node.isUp() && node.incarnationNumber() == life) {
             trace("another life", node.id);
             node.kill();
             node.start();

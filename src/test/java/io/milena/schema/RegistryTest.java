@@ -35,8 +35,8 @@ class RegistryTest {
     return "{'type':'record','name':'R','fields':[%s]}".formatted(fields).replace('\'', '"');
   }
 
-  private static Registration.Sent sent(String schema) {
-    return new Registration.Sent(
+  private static Registration.Submission sent(String schema) {
+    return new Registration.Submission(
         new SchemaContent(SchemaContent.AVRO, schema, List.of(), null, null), -1, -1, false);
   }
 
@@ -58,7 +58,7 @@ class RegistryTest {
   }
 
   private void configure(String subject, String body) {
-    write(new Administration(registry).configure(subject, SubjectConfig.sent(json(body))));
+    write(new Administration(registry).configure(subject, SubjectConfig.fromRequest(json(body))));
   }
 
   /**
@@ -69,7 +69,8 @@ class RegistryTest {
   private SchemaVersion register(String subject, String schema, String more) {
     ObjectNode body =
         ((ObjectNode) json("{" + more + "}")).put("schema", schema.replace('\'', '"'));
-    return write(new Registration(registry).register(subject, Registration.Sent.of(body, false)));
+    return write(
+        new Registration(registry).register(subject, Registration.Submission.of(body, false)));
   }
 
   private void read(String key, String value) {
@@ -149,7 +150,9 @@ class RegistryTest {
             List.of(),
             RecordFormat.parse("{\"properties\":{\"owner\":\"ana\"}}"),
             null);
-    write(new Registration(registry).register("s", new Registration.Sent(content, -1, -1, false)));
+    write(
+        new Registration(registry)
+            .register("s", new Registration.Submission(content, -1, -1, false)));
     assertThat(register(EMPTY).version()).isEqualTo(1);
     assertThat(register(OPTIONAL).content().metadata()).isEqualTo(content.metadata());
   }
@@ -182,8 +185,8 @@ class RegistryTest {
 
   @Test
   void metadataAloneCreatesAVersionWithTheLatestSchema() {
-    Registration.Sent metadata =
-        Registration.Sent.of(json("{'metadata':{'properties':{'owner':'ana'}}}"), false);
+    Registration.Submission metadata =
+        Registration.Submission.of(json("{'metadata':{'properties':{'owner':'ana'}}}"), false);
     assertThatThrownBy(() -> new Registration(registry).register("s", metadata))
         .hasMessageContaining("Empty schema");
     SchemaVersion first = register("s", "{'type':'string'}", "'schemaType':'JSON'");
@@ -302,7 +305,7 @@ class RegistryTest {
             Stream.of(
                     first,
                     administration.configure(
-                        Subjects.ALL, SubjectConfig.sent(json("{'compatibility':'full'}"))),
+                        Subjects.ALL, SubjectConfig.fromRequest(json("{'compatibility':'full'}"))),
                     administration.setMode("s", "READONLY", false),
                     administration.deleteSubject(":.eu:s", false))
                 .flatMap(each -> each.changes().stream())

@@ -71,7 +71,7 @@ class TransactionRecordCodecTest {
           .isEqualTo(record);
     }
     assertThat(TransactionRecordCodec.decode(KEY, null))
-        .isEqualTo(new TransactionRecord.Forgotten("tx"));
+        .isEqualTo(new TransactionRecord.Tombstone("tx"));
   }
 
   @Test

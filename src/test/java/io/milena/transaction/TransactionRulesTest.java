@@ -50,7 +50,7 @@ class TransactionRulesTest {
 
   private static String told(Verdict verdict) {
     return switch (verdict) {
-      case Verdict.Answer(Message response) -> told(response);
+      case Verdict.Respond(Message response) -> told(response);
       case Verdict.Store(TransactionMetadata next, Message response) ->
           next.state() + " " + told(response);
       case Verdict.Wait _ -> "waits";

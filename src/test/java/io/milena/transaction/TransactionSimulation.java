@@ -1,7 +1,7 @@
 package io.milena.transaction;
 
+import io.milena.coordinator.CoordinatorTask;
 import io.milena.coordinator.Effects;
-import io.milena.coordinator.Errand;
 import io.milena.coordinator.Moment;
 import io.milena.log.Batches;
 import io.milena.log.batch.AppendOrigin;
@@ -272,7 +272,7 @@ final class TransactionSimulation {
     void ask(TransactionRequest<?> request, Consumer<Message> reply) {
       Transaction alive = core;
       if (alive == null) {
-        reply.accept(request.refusal(Errors.NOT_COORDINATOR));
+        reply.accept(request.errorResponse(Errors.NOT_COORDINATOR));
         return;
       }
       long requestId = nextRequestId++;
@@ -286,7 +286,7 @@ final class TransactionSimulation {
 
     private void run(Effects effects) {
       effects.appends().forEach(this::append);
-      effects.errands().forEach(this::send);
+      effects.tasks().forEach(this::send);
       for (Effects.Reply reply : effects.replies()) {
         Consumer<Message> asker = waiting.remove(reply.requestId());
         if (asker != null) {
@@ -330,7 +330,7 @@ final class TransactionSimulation {
           });
     }
 
-    private void send(Errand errand) {
+    private void send(CoordinatorTask errand) {
       Markers markers = (Markers) errand;
       Set<TopicPartition> left = new HashSet<>(markers.partitions());
       boolean mayBeLate = markers.version() >= 2;
@@ -357,7 +357,7 @@ final class TransactionSimulation {
                   boolean over = error == Errors.NONE || error == Errors.INVALID_PRODUCER_EPOCH;
                   if (alive != null && epoch == life && over && left.remove(name)) {
                     if (left.isEmpty()) {
-                      run(alive.done(markers, now()));
+                      run(alive.onTaskCompleted(markers, now()));
                     }
                   }
                 });

@@ -53,8 +53,8 @@ class ApiVersionsTest {
             (short) 13,
             (_, _) ->
                 java.util.concurrent.CompletableFuture.completedFuture(new ProduceResponseData())));
-    handlers.add(ScriptedHandler.answering(ApiKeys.DESCRIBE_CLUSTER, (_, _) -> describeCluster()));
-    handlers.add(ScriptedHandler.answering(ApiKeys.METADATA, (_, _) -> metadata()));
+    handlers.add(ScriptedHandler.responding(ApiKeys.DESCRIBE_CLUSTER, (_, _) -> describeCluster()));
+    handlers.add(ScriptedHandler.responding(ApiKeys.METADATA, (_, _) -> metadata()));
     handlers.add(new ApiVersionsHandler(handlers, () -> FEATURES, CLUSTER_ID, NODE_ID));
     server =
         KafkaServer.bind(

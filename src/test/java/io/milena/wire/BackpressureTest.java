@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Tests slow peers, connection limits, idle connections and shutdown. */
 class BackpressureTest {
   private static final ScriptedHandler HEARTBEAT =
-      ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
+      ScriptedHandler.responding(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
 
   @Test
   void aPeerThatDoesNotReadIsNotReadFrom() throws Exception {
@@ -38,7 +38,7 @@ class BackpressureTest {
                   .setName("topic-" + "y".repeat(50) + i));
     }
     ScriptedHandler metadata =
-        ScriptedHandler.answering(
+        ScriptedHandler.responding(
             ApiKeys.METADATA,
             (_, _) -> {
               served.incrementAndGet();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Tests many clients connecting at the same time. */
 class ConnectBurstTest {
   private static final ApiHandler HEARTBEAT =
-      ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
+      ScriptedHandler.responding(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
 
   private static final int CLIENTS = 1_000;
 
@@ -35,7 +35,7 @@ class ConnectBurstTest {
   @Test
   void evictsSilentConnectionsInFavorOfClientsThatSendRequests() throws Exception {
     ManualClock clock = new ManualClock();
-    int max = 2 * NetworkLoop.STRANGERS_MIN;
+    int max = 2 * NetworkLoop.UNAUTHENTICATED_LIMIT_MIN;
     try (WireServer server =
             WireServer.start(
                 new WireConfig(
@@ -62,7 +62,7 @@ class ConnectBurstTest {
             Thread.ofVirtual()
                 .start(() -> {
                   while (!Thread.currentThread().isInterrupted()) {
-                    clock.advanceMs(NetworkLoop.STRANGER_MS);
+                    clock.advanceMs(NetworkLoop.UNAUTHENTICATED_GRACE_MS);
                     LockSupport.parkNanos(1_000_000);
                   }
                 });

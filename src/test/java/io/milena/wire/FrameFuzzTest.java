@@ -29,12 +29,12 @@ class FrameFuzzTest {
     long seed = Seeds.single();
     Random random = new Random(seed);
     ScriptedHandler metadata =
-        ScriptedHandler.answering(ApiKeys.METADATA, (_, _) -> new MetadataResponseData());
+        ScriptedHandler.responding(ApiKeys.METADATA, (_, _) -> new MetadataResponseData());
     ScriptedHandler heartbeat =
-        ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
+        ScriptedHandler.responding(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
     // The records of a mutated request may be null, which a real handler rejects.
     ScriptedHandler produce =
-        ScriptedHandler.answering(ApiKeys.PRODUCE, (_, request) -> Produces.answer(0));
+        ScriptedHandler.responding(ApiKeys.PRODUCE, (_, request) -> Produces.response(0));
     try (WireServer server =
             WireServer.start(
                 WireServer.config(REQUEST_MAX_BYTES, 1_000_000),

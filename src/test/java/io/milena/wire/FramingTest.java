@@ -183,7 +183,7 @@ class FramingTest {
                     .setTopic("topic-" + topic)
                     .setPartitions(partitions));
       }
-      try (WireServer server = start(ScriptedHandler.answering(ApiKeys.FETCH, (_, _) -> answer));
+      try (WireServer server = start(ScriptedHandler.responding(ApiKeys.FETCH, (_, _) -> answer));
           WireClient client = server.connect()) {
         for (int i = 0; i < 3; i++) {
           client.send(WireClient.frame(ApiKeys.FETCH, 12, i, new FetchRequestData()));
@@ -208,7 +208,7 @@ class FramingTest {
           .topics()
           .add(new MetadataResponseData.MetadataResponseTopic().setName("topic-number-" + i));
     }
-    try (WireServer server = start(ScriptedHandler.answering(ApiKeys.METADATA, (_, _) -> answer));
+    try (WireServer server = start(ScriptedHandler.responding(ApiKeys.METADATA, (_, _) -> answer));
         WireClient client = server.connect()) {
       for (int i = 0; i < 10; i++) {
         client.send(WireClient.frame(ApiKeys.METADATA, 9, i, new MetadataRequestData()));
@@ -224,7 +224,7 @@ class FramingTest {
   @Test
   void bytesAfterTheBodyOfARequestAreIgnored() throws Exception {
     ScriptedHandler heartbeat =
-        ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
+        ScriptedHandler.responding(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
     try (WireServer server = start(heartbeat);
         WireClient client = server.connect()) {
       for (int extra = 1; extra <= 5; extra++) {
@@ -240,7 +240,7 @@ class FramingTest {
   @Test
   void malformedRequestClosesOnlyItsConnection() throws Exception {
     ScriptedHandler heartbeat =
-        ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
+        ScriptedHandler.responding(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
     byte[] good = WireClient.frame(ApiKeys.HEARTBEAT, 4, 1, heartbeat());
     byte[] unknownApi = good.clone();
     unknownApi[4] = 0x7f;
@@ -291,7 +291,7 @@ class FramingTest {
     byte[] good = WireClient.frame(ApiKeys.HEARTBEAT, 4, 1, heartbeat());
     try (WireServer server =
             start(
-                ScriptedHandler.answering(
+                ScriptedHandler.responding(
                     ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData()));
         LoggedWarnings warnings = new LoggedWarnings()) {
       for (int sent : new int[] {3, 4, good.length - 1}) {
@@ -317,7 +317,7 @@ class FramingTest {
     byte[] good = WireClient.frame(ApiKeys.HEARTBEAT, 4, 1, heartbeat());
     try (WireServer server =
             start(
-                ScriptedHandler.answering(
+                ScriptedHandler.responding(
                     ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData()));
         WireClient client = server.connect()) {
       client.send(join(good, ByteBuffer.allocate(4).putInt(-5).array()));

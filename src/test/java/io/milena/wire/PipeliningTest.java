@@ -58,7 +58,7 @@ class PipeliningTest {
       WireServer.await("all started", () -> produces.size() == count);
       for (int i = count - 1; i >= 0; i--) {
         // The records must still be what was sent, whatever the loop has read since.
-        produces.get(i).complete(Produces.answer(Produces.hashOf(requests.get(i))));
+        produces.get(i).complete(Produces.response(Produces.hashOf(requests.get(i))));
       }
       for (int i = 0; i < count; i++) {
         assertThat(Produces.receiveOffset(client, i))
@@ -103,7 +103,7 @@ class PipeliningTest {
       client.send(frames.toByteArray());
       WireServer.await("produce started", () -> produces.containsKey(1));
       assertThat(heartbeats).isEmpty();
-      produces.get(1).complete(Produces.answer(11));
+      produces.get(1).complete(Produces.response(11));
       assertThat(Produces.receiveOffset(client, 1)).isEqualTo(11);
       WireServer.await("heartbeat started", () -> heartbeats.containsKey(2));
       assertThat(heartbeats).doesNotContainKey(3);
@@ -114,7 +114,7 @@ class PipeliningTest {
       heartbeats.get(3).complete(new HeartbeatResponseData());
       client.receive(ApiKeys.HEARTBEAT, 4, 3, new HeartbeatResponseData());
       WireServer.await("last produce started", () -> produces.containsKey(4));
-      produces.get(4).complete(Produces.answer(44));
+      produces.get(4).complete(Produces.response(44));
       assertThat(Produces.receiveOffset(client, 4)).isEqualTo(44);
     }
   }
@@ -125,11 +125,11 @@ class PipeliningTest {
     AtomicInteger served = new AtomicInteger();
     CompletableFuture<ApiMessage> gate = new CompletableFuture<>();
     ScriptedHandler counting =
-        ScriptedHandler.answering(
+        ScriptedHandler.responding(
             ApiKeys.PRODUCE,
             (_, request) -> {
               served.incrementAndGet();
-              return Produces.answer(Produces.hashOf((ProduceRequestData) request));
+              return Produces.response(Produces.hashOf((ProduceRequestData) request));
             });
     ScriptedHandler blocking = ScriptedHandler.of(ApiKeys.HEARTBEAT, (_, _) -> gate);
     try (WireServer server = WireServer.start(counting, blocking);
@@ -219,7 +219,7 @@ class PipeliningTest {
         WireServer.await("started", () -> server.metrics().bufferBytesUsed() > 0);
       }
       assertThat(told).succeedsWithin(java.time.Duration.ofMillis(WireServer.DEADLINE_MS));
-      late.complete(Produces.answer(1));
+      late.complete(Produces.response(1));
       WireServer.await("memory back", () -> server.metrics().bufferBytesUsed() == 0);
     }
   }

@@ -7,8 +7,8 @@ import io.milena.common.Clock;
 import io.milena.security.ClusterSecret;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.MalformedFrameException;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -41,17 +41,18 @@ class PrivateApiTest {
   private static final int TIMEOUT_MS = 20_000;
 
   private static final ScriptedHandler HEARTBEAT =
-      ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
+      ScriptedHandler.responding(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
 
   @FunctionalInterface
   private interface Behaviour {
-    CompletionStage<? extends PrivateAnswer> handle(ConnectionContext context, ByteBuffer body)
+    CompletionStage<? extends PrivateResponse> handle(ConnectionContext context, ByteBuffer body)
         throws MalformedFrameException;
   }
 
-  private record Scripted(short key, Behaviour behaviour, Asker askedBy) implements PrivateApi {
+  private record Scripted(short key, Behaviour behaviour, AccessLevel accessLevel)
+      implements PrivateApi {
     Scripted(short key, Behaviour behaviour) {
-      this(key, behaviour, Asker.NEWCOMER);
+      this(key, behaviour, AccessLevel.JOINING_NODE);
     }
 
     @Override
@@ -70,7 +71,7 @@ class PrivateApiTest {
     }
 
     @Override
-    public CompletionStage<? extends PrivateAnswer> handle(
+    public CompletionStage<? extends PrivateResponse> handle(
         ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
       return behaviour.handle(context, body);
     }
@@ -88,35 +89,35 @@ class PrivateApiTest {
 
   @Test
   void interNodeApiRequiresClusterSecret() throws Exception {
-    Scripted api = new Scripted(KEY, (_, body) -> echo(body), PrivateApi.Asker.NODE);
+    Scripted api = new Scripted(KEY, (_, body) -> echo(body), PrivateApi.AccessLevel.NODE);
     try (WireServer server =
         WireServer.start(WireServer.config(), Clock.system(), List.of(), List.of(api))) {
       InetSocketAddress node = address(server.port());
       byte[] body = {1, 2, 3};
       for (PrivateClient stranger :
           List.of(
-              PrivateClient.STRANGER,
+              PrivateClient.ANONYMOUS,
               PrivateClient.ofNode(
                   PeerSecurity.NONE, new ClusterSecret("guessed", Uuid.ZERO_UUID)))) {
         assertThatThrownBy(
-                () -> stranger.ask(node, KEY, (short) 1, ByteBuffer.wrap(body), TIMEOUT_MS))
+                () -> stranger.call(node, KEY, (short) 1, ByteBuffer.wrap(body), TIMEOUT_MS))
             .hasMessageContaining("closed the connection without responding");
       }
       assertThat(
               PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
-                  .ask(node, KEY, (short) 1, ByteBuffer.wrap(body), TIMEOUT_MS))
+                  .call(node, KEY, (short) 1, ByteBuffer.wrap(body), TIMEOUT_MS))
           .isEqualTo(ByteBuffer.wrap(body));
     }
   }
 
   @Test
   void forwardedRequestHasPermissionsOfItsClient() throws Exception {
-    NodeProof.Client client =
-        new NodeProof.Client(
+    NodeAuthentication.Client client =
+        new NodeAuthentication.Client(
             new KafkaPrincipal("User", "ana"), InetAddress.getByName("192.0.2.7"), new byte[0]);
     BlockingQueue<String> asked = new LinkedBlockingQueue<>();
     ScriptedHandler heartbeat =
-        ScriptedHandler.answering(
+        ScriptedHandler.responding(
             ApiKeys.HEARTBEAT,
             (context, _) -> {
               asked.add(
@@ -127,7 +128,8 @@ class PrivateApiTest {
             });
     try (WireServer server = WireServer.start(heartbeat);
         WireClient connection = server.connect()) {
-      for (NodeProof proof : List.of(new NodeProof(client), new NodeProof(null))) {
+      for (NodeAuthentication proof :
+          List.of(new NodeAuthentication(client), new NodeAuthentication(null))) {
         connection.send(proof.frame(WireServer.GUARD.secret()).array());
         connection.send(WireClient.frame(ApiKeys.HEARTBEAT, 4, 12, new HeartbeatRequestData()));
         connection.receive(ApiKeys.HEARTBEAT, 4, 12, new HeartbeatResponseData());
@@ -138,10 +140,10 @@ class PrivateApiTest {
 
   @Test
   void responsesKeepRequestOrderAcrossApiKinds() throws Exception {
-    LinkedBlockingQueue<CompletableFuture<PrivateAnswer>> waiting = new LinkedBlockingQueue<>();
+    LinkedBlockingQueue<CompletableFuture<PrivateResponse>> waiting = new LinkedBlockingQueue<>();
     Behaviour later =
         (_, _) -> {
-          CompletableFuture<PrivateAnswer> answer = new CompletableFuture<>();
+          CompletableFuture<PrivateResponse> answer = new CompletableFuture<>();
           waiting.add(answer);
           return answer;
         };
@@ -150,10 +152,10 @@ class PrivateApiTest {
       client.send(frame(KEY, 1, 11, new byte[3]));
       client.send(WireClient.frame(ApiKeys.HEARTBEAT, 4, 12, new HeartbeatRequestData()));
       client.send(frame(KEY, 1, 13, new byte[0]));
-      next(waiting).complete(PrivateAnswer.of(new byte[] {1}));
+      next(waiting).complete(PrivateResponse.of(new byte[] {1}));
       assertAnswer(client.receive(), 11, new byte[] {1});
       client.receive(ApiKeys.HEARTBEAT, 4, 12, new HeartbeatResponseData());
-      next(waiting).complete(PrivateAnswer.of(new byte[] {2}));
+      next(waiting).complete(PrivateResponse.of(new byte[] {2}));
       assertAnswer(client.receive(), 13, new byte[] {2});
     }
   }
@@ -162,7 +164,7 @@ class PrivateApiTest {
   void startingNodeServesOnlyStartupApis() throws Exception {
     AtomicBoolean isServing = new AtomicBoolean();
     ScriptedHandler heartbeat =
-        ScriptedHandler.answering(
+        ScriptedHandler.responding(
             ApiKeys.HEARTBEAT,
             (_, _) -> {
               assertThat(isServing).isTrue();
@@ -171,8 +173,8 @@ class PrivateApiTest {
     PrivateApi atStart =
         new PrivateApi() {
           @Override
-          public Asker askedBy() {
-            return Asker.NEWCOMER;
+          public AccessLevel accessLevel() {
+            return AccessLevel.JOINING_NODE;
           }
 
           @Override
@@ -201,7 +203,7 @@ class PrivateApiTest {
           }
 
           @Override
-          public CompletionStage<? extends PrivateAnswer> handle(
+          public CompletionStage<? extends PrivateResponse> handle(
               ConnectionContext context, short version, ByteBuffer body) {
             return echo(body);
           }
@@ -240,7 +242,7 @@ class PrivateApiTest {
     }
   }
 
-  private record WithRegion(FileRecords records, int recordsBytes) implements PrivateAnswer {
+  private record WithRegion(FileRecords records, int recordsBytes) implements PrivateResponse {
     @Override
     public int memoryBytes() {
       return 12;
@@ -308,8 +310,8 @@ class PrivateApiTest {
 
   @Test
   void doesNotSendResponseWithWrongDeclaredSize() throws Exception {
-    PrivateAnswer wrong =
-        new PrivateAnswer() {
+    PrivateResponse wrong =
+        new PrivateResponse() {
           @Override
           public int memoryBytes() {
             return 5;
@@ -355,7 +357,7 @@ class PrivateApiTest {
   void clientReportsCauseOfFailure() throws Exception {
     try (WireServer server = start((_, _) -> new CompletableFuture<>())) {
       assertThatThrownBy(() ->
-              PrivateClient.STRANGER.ask(address(server.port()), KEY, (short) 1, empty(), 200))
+              PrivateClient.ANONYMOUS.call(address(server.port()), KEY, (short) 1, empty(), 200))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("did not respond within 200 ms");
       assertThatThrownBy(() -> ask(server.port(), (short) 9, new byte[0]))
@@ -391,15 +393,16 @@ class PrivateApiTest {
         List.of(new Scripted(KEY, behaviour)));
   }
 
-  private static CompletionStage<PrivateAnswer> echo(ByteBuffer body) {
+  private static CompletionStage<PrivateResponse> echo(ByteBuffer body) {
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);
-    return CompletableFuture.completedFuture(PrivateAnswer.of(bytes));
+    return CompletableFuture.completedFuture(PrivateResponse.of(bytes));
   }
 
   private static byte[] ask(int port, short version, byte[] body) throws IOException {
     ByteBuffer answer =
-        PrivateClient.STRANGER.ask(address(port), KEY, version, ByteBuffer.wrap(body), TIMEOUT_MS);
+        PrivateClient.ANONYMOUS.call(
+            address(port), KEY, version, ByteBuffer.wrap(body), TIMEOUT_MS);
     byte[] bytes = new byte[answer.remaining()];
     answer.get(bytes);
     return bytes;

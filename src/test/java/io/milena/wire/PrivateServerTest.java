@@ -17,14 +17,14 @@ class PrivateServerTest {
   private static PrivateServer start(int port) throws IOException {
     return PrivateServer.start(
         new ListenAddress("PLAINTEXT", "127.0.0.1", port),
-        PrivateApi.NEWCOMER,
+        PrivateApi.PEER_DISCOVERY,
         (short) 3,
         () -> new byte[] {1, 2});
   }
 
   private static ByteBuffer ask(InetSocketAddress address, short key, int version)
       throws IOException {
-    return PrivateClient.STRANGER.ask(
+    return PrivateClient.ANONYMOUS.call(
         address, key, (short) version, ByteBuffer.allocate(0), TIMEOUT_MS);
   }
 
@@ -34,9 +34,9 @@ class PrivateServerTest {
     InetSocketAddress address = server.address();
     try (Socket silent = new Socket()) {
       silent.connect(address);
-      assertThat(ask(address, PrivateApi.NEWCOMER, 3))
+      assertThat(ask(address, PrivateApi.PEER_DISCOVERY, 3))
           .isEqualTo(ByteBuffer.wrap(new byte[] {1, 2}));
-      assertThatThrownBy(() -> ask(address, PrivateApi.NEWCOMER, 4))
+      assertThatThrownBy(() -> ask(address, PrivateApi.PEER_DISCOVERY, 4))
           .isInstanceOf(IOException.class);
       assertThatThrownBy(() -> ask(address, PrivateApi.CLUSTER_INFO, 3))
           .isInstanceOf(IOException.class)

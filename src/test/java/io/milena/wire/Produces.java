@@ -52,7 +52,7 @@ public final class Produces {
     return hash;
   }
 
-  public static ProduceResponseData answer(long baseOffset) {
+  public static ProduceResponseData response(long baseOffset) {
     ProduceResponseData answer = new ProduceResponseData();
     answer
         .responses()
@@ -78,8 +78,8 @@ public final class Produces {
 
   /** Returns a handler that responds immediately with the hash of the records. */
   public static ScriptedHandler hashing() {
-    return ScriptedHandler.answering(
-        ApiKeys.PRODUCE, (_, request) -> answer(hashOf((ProduceRequestData) request)));
+    return ScriptedHandler.responding(
+        ApiKeys.PRODUCE, (_, request) -> response(hashOf((ProduceRequestData) request)));
   }
 
   public static byte[] records(int sizeBytes, long seed) {

@@ -8,8 +8,8 @@ import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.security.ServerPlugins;
 import io.milena.wire.handler.ConnectionContext;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import io.milena.wire.handler.security.SaslHandlers;
 import io.milena.wire.login.Credentials;
 import io.milena.wire.login.SaslConfig;
@@ -66,7 +66,7 @@ class SaslListenerTest {
   void start() throws IOException {
     List<io.milena.wire.handler.ApiHandler> handlers = new ArrayList<>(SaslHandlers.all());
     handlers.add(
-        ScriptedHandler.answering(
+        ScriptedHandler.responding(
             ApiKeys.HEARTBEAT,
             (context, _) -> {
               assertThat(context.principal().getName()).isEqualTo("ana");
@@ -86,8 +86,8 @@ class SaslListenerTest {
           }
 
           @Override
-          public Asker askedBy() {
-            return Asker.NEWCOMER;
+          public AccessLevel accessLevel() {
+            return AccessLevel.JOINING_NODE;
           }
 
           @Override
@@ -101,17 +101,17 @@ class SaslListenerTest {
           }
 
           @Override
-          public CompletionStage<? extends PrivateAnswer> handle(
+          public CompletionStage<? extends PrivateResponse> handle(
               ConnectionContext context, short version, ByteBuffer body) {
             served.incrementAndGet();
-            return CompletableFuture.completedFuture(PrivateAnswer.of(new byte[] {1}));
+            return CompletableFuture.completedFuture(PrivateResponse.of(new byte[] {1}));
           }
         };
     server =
         WireServer.accept(
             new ListenerSecurity(
                 null,
-                SaslConfig.logins(
+                SaslConfig.authenticator(
                     "SASL", settings(""), Credentials.NONE, ServerPlugins.on(""), Clock.system()),
                 null,
                 false),
@@ -263,7 +263,7 @@ class SaslListenerTest {
         .as("a node of the cluster")
         .isOne();
 
-    assertThatThrownBy(() -> ask(PrivateClient.STRANGER, address)).hasMessageContaining("closed");
+    assertThatThrownBy(() -> ask(PrivateClient.ANONYMOUS, address)).hasMessageContaining("closed");
     assertThatThrownBy(() -> ask(newcomer(""), address))
         .hasMessageContaining("listener.name.sasl.plain.sasl.jaas.config");
     assertThatThrownBy(() -> ask(newcomer("username=\"ana\" password=\"x\""), address))
@@ -273,13 +273,13 @@ class SaslListenerTest {
   }
 
   private static PrivateClient newcomer(String jaas) {
-    return PrivateClient.ofStranger(
-        PeerSecurity.NONE, SaslConfig.ofNewcomer("SASL", settings(jaas), ServerPlugins.on("")));
+    return PrivateClient.ofNonMember(
+        PeerSecurity.NONE, SaslConfig.ofJoiningNode("SASL", settings(jaas), ServerPlugins.on("")));
   }
 
   private static ByteBuffer ask(PrivateClient client, InetSocketAddress address)
       throws IOException {
-    return client.ask(address, PRIVATE_KEY, (short) 0, ByteBuffer.allocate(0), 20_000);
+    return client.call(address, PRIVATE_KEY, (short) 0, ByteBuffer.allocate(0), 20_000);
   }
 
   /** Sends complete requests, partial requests and noise in any order. None may reach a handler. */

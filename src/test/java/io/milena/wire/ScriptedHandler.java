@@ -24,7 +24,7 @@ record ScriptedHandler(
   }
 
   /** Returns a handler that responds immediately. */
-  static ScriptedHandler answering(
+  static ScriptedHandler responding(
       ApiKeys api, BiFunction<RequestContext, ApiMessage, ApiMessage> answer) {
     return of(
         api,

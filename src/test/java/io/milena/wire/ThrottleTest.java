@@ -42,8 +42,8 @@ class ThrottleTest {
   void start() throws IOException {
     List<ApiHandler> handlers =
         List.of(
-            ScriptedHandler.answering(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData()),
-            ScriptedHandler.answering(
+            ScriptedHandler.responding(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData()),
+            ScriptedHandler.responding(
                 ApiKeys.PRODUCE,
                 (_, _) -> {
                   produced.incrementAndGet();
@@ -54,7 +54,7 @@ class ThrottleTest {
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
             handlers,
             List.of(),
-            new Guard(WireServer.GUARD.authorizer(), WireServer.GUARD.secret(), quotas),
+            new AccessControl(WireServer.GUARD.authorizer(), WireServer.GUARD.secret(), quotas),
             PeerSecurity.NONE,
             new WireConfig(1, -1, -1, 50, 1_000_000, 10_000_000, -1, ConnectionLimits.NONE),
             clock);
@@ -154,7 +154,7 @@ class ThrottleTest {
     try (WireClient waiting = connect();
         WireClient node = connect()) {
       waiting.send(Produces.frame(1, new byte[1]));
-      node.send(new NodeProof(null).frame(WireServer.GUARD.secret()).array());
+      node.send(new NodeAuthentication(null).frame(WireServer.GUARD.secret()).array());
       heartbeat(node, 1);
       letItWork();
       assertThat(produced).hasValue(0);
@@ -173,7 +173,7 @@ class ThrottleTest {
     }
     try (WireClient refused = connect();
         WireClient node = connect()) {
-      node.send(new NodeProof(null).frame(WireServer.GUARD.secret()).array());
+      node.send(new NodeAuthentication(null).frame(WireServer.GUARD.secret()).array());
       heartbeat(node, 1);
       clock.advanceMs(1_000);
       letItWork();

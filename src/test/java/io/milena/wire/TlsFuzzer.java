@@ -40,14 +40,14 @@ public final class TlsFuzzer {
   }
 
   /** Sends corrupt bytes instead of a handshake. */
-  public void sendDamagedHello(int port) throws IOException {
+  public void sendCorruptHello(int port) throws IOException {
     try (Socket socket = connect(port)) {
       exchange(socket, hello);
     }
   }
 
   /** Sends a corrupt request after a handshake and returns the response, one character per byte. */
-  public String sendDamaged(int port, byte[] request) throws IOException {
+  public String sendCorrupt(int port, byte[] request) throws IOException {
     try (Socket plain = connect(port);
         Socket socket = tls.connect(plain, HOST, port)) {
       return exchange(socket, request);

@@ -63,7 +63,7 @@ class TlsHandshakeTest {
     settings.put("ssl.provider", provider());
     settings.putAll(more);
     ScriptedHandler handler =
-        ScriptedHandler.answering(
+        ScriptedHandler.responding(
             ApiKeys.HEARTBEAT,
             (context, _) -> {
               users.add(context.principal().toString());

@@ -109,7 +109,7 @@ public final class WireClient implements Closeable {
   }
 
   /** Sends a request and returns the response body. */
-  public <T extends ApiMessage> T ask(ApiKeys api, int version, ApiMessage request, T answer)
+  public <T extends ApiMessage> T call(ApiKeys api, int version, ApiMessage request, T answer)
       throws IOException {
     send(frame(api, version, ++requests, request));
     return receive(api, version, requests, answer);

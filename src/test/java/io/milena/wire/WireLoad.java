@@ -51,8 +51,8 @@ final class WireLoad {
           KafkaServer.bind(
               List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
               List.of(
-                  ScriptedHandler.answering(ApiKeys.PRODUCE, (_, _) -> Produces.answer(1)),
-                  ScriptedHandler.answering(ApiKeys.FETCH, (_, _) -> fetched(records))),
+                  ScriptedHandler.responding(ApiKeys.PRODUCE, (_, _) -> Produces.response(1)),
+                  ScriptedHandler.responding(ApiKeys.FETCH, (_, _) -> fetched(records))),
               List.of(),
               WireServer.GUARD,
               PeerSecurity.NONE,

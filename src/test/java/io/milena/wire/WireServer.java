@@ -21,8 +21,8 @@ import org.apache.kafka.common.Uuid;
 public final class WireServer implements AutoCloseable {
 
   /** A guard that allows every operation. */
-  public static final Guard GUARD =
-      new Guard(
+  public static final AccessControl GUARD =
+      new AccessControl(
           Authorizer.NONE,
           new ClusterSecret("of the tests", Uuid.ZERO_UUID),
           new QuotaManager(QuotaWindow.DEFAULT, QuotaWindow.DEFAULT));

@@ -1,10 +1,10 @@
 package io.milena.cli.acls;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import io.milena.metadata.image.security.Acl;
 import io.milena.security.Explanation;
 import java.util.List;
@@ -47,16 +47,16 @@ final class AddCommand implements Callable<Integer> {
   public Integer call() {
     rule.requireAddressOrNetwork();
     List<Acl> rules = rule.rules(isPrefix, isDenied);
-    Several several = new Several(output, "rule");
+    BulkOperation several = new BulkOperation(output, "rule");
     try (Admin admin = connection.admin()) {
       var added = admin.createAcls(rules.stream().map(Acl::toBinding).toList()).values();
       for (Acl each : rules) {
-        String name = Explanation.inWords(each);
+        String name = Explanation.describe(each);
         try {
           Failures.await(added.get(each.toBinding()), "add the ACL that " + name);
           several.done(name, "added");
         } catch (CliException refusal) {
-          several.refused(name, refusal);
+          several.failed(name, refusal);
         }
       }
     }

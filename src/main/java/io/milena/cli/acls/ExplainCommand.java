@@ -76,7 +76,7 @@ final class ExplainCommand implements Callable<Integer> {
               explanation.forUnknownHost(
                   principal, acls.stream().filter(acl -> resource.matches(acl.pattern())).toList());
         }
-        String question = Explanation.inWords(asked);
+        String question = Explanation.describe(asked);
         report
             .addObject()
             .put("question", question)

@@ -1,11 +1,11 @@
 package io.milena.cli.acls;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import io.milena.metadata.image.security.Acl;
 import io.milena.security.Explanation;
 import java.util.List;
@@ -39,10 +39,10 @@ final class RemoveCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "rule");
+    BulkOperation several = new BulkOperation(output, "rule");
     try (Admin admin = connection.admin()) {
       for (Acl each : rule.rules(isPrefix, isDenied)) {
-        String name = Explanation.inWords(each);
+        String name = Explanation.describe(each);
         AclBindingFilter filter = each.toBinding().toFilter();
         try {
           var removed =
@@ -55,7 +55,7 @@ final class RemoveCommand implements Callable<Integer> {
           }
           several.done(name, "removed");
         } catch (CliException refusal) {
-          several.refused(name, refusal);
+          several.failed(name, refusal);
         }
       }
     }

@@ -48,7 +48,7 @@ final class InitCommand implements Callable<Integer> {
       throw new CliException(ExitCode.CONFLICT, data + " already has a CA: see 'bin/milena certs'");
     }
     try {
-      certificates.found(Uuid.randomUuid().toString(), Instant.now());
+      certificates.createAuthority(Uuid.randomUuid().toString(), Instant.now());
     } catch (IOException failure) {
       throw Failures.failed("create the CA", failure);
     }

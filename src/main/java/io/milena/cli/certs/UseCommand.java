@@ -85,7 +85,7 @@ final class UseCommand implements Callable<Integer> {
           String chain = Files.readString(certificate);
           check(each, ownKey, chain);
 
-          each.show(ownKey, chain);
+          each.installListenerCertificate(ownKey, chain);
           output.remark(
               "installed "
                   + certificate
@@ -116,7 +116,7 @@ final class UseCommand implements Callable<Integer> {
    * reject it.
    */
   private static void checkNames(NodeCertificates node, Path file) throws IOException {
-    List<String> missing = node.advertisedWithout(authorities(file).getFirst());
+    List<String> missing = node.uncoveredHosts(authorities(file).getFirst());
     if (!missing.isEmpty()) {
       throw CliException.usage(
           "%s is not valid for %s, which the node advertises to clients: add that to the certificate's subject alternative names, or change advertised.listeners to match the certificate"

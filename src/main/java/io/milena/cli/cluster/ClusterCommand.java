@@ -7,13 +7,13 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
 import io.milena.cluster.LoadInfo;
-import io.milena.cluster.trouble.Hindrance;
 import io.milena.cluster.trouble.NodeState;
+import io.milena.cluster.trouble.PartitionHealthIssue;
 import io.milena.cluster.trouble.PartitionState;
-import io.milena.cluster.trouble.Trouble;
+import io.milena.cluster.trouble.ReplicaStallReason;
 import io.milena.transaction.LongTransaction;
 import io.milena.transaction.ProducerReport;
-import io.milena.wire.HindrancesClient;
+import io.milena.wire.NodeDiagnosticsClient;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -60,18 +60,18 @@ public final class ClusterCommand implements Callable<Integer> {
     try (Admin admin = connection.admin()) {
       ClusterView view = ClusterView.read(connection, admin);
       // If a node does not respond, the data from the standard Admin API is still shown.
-      HindrancesClient.Told told =
-          HindrancesClient.ask(
-              connection.privateClient(), HindrancesClient.addresses(view.running()));
-      List<Hindrance> hindrances = told.hindrances();
-      List<Trouble> troubles =
-          Trouble.find(
+      NodeDiagnosticsClient.Diagnostics told =
+          NodeDiagnosticsClient.query(
+              connection.privateClient(), NodeDiagnosticsClient.addresses(view.running()));
+      List<ReplicaStallReason> hindrances = told.stallReasons();
+      List<PartitionHealthIssue> troubles =
+          PartitionHealthIssue.find(
               view.partitions(), view.nodeStates(), view.minInSync(admin, hindrances), hindrances);
       Map<Integer, List<String>> dead =
           troubles.isEmpty()
               ? Map.of()
               : DeadDirectories.of(admin, view.running().stream().map(Node::id).toList());
-      Optional<LoadInfo> load = ClusterLoads.ask(connection.privateClient(), view.running());
+      Optional<LoadInfo> load = ClusterLoads.fetch(connection.privateClient(), view.running());
       QuarantineReport quarantine = QuarantineReport.request(connection, view.running());
       if (output.isJson()) {
         output.json(quarantine.addTo(json(view, troubles, told.transactions(), dead, load)));
@@ -85,7 +85,7 @@ public final class ClusterCommand implements Callable<Integer> {
 
   private void print(
       ClusterView view,
-      List<Trouble> troubles,
+      List<PartitionHealthIssue> troubles,
       List<LongTransaction> transactions,
       Map<Integer, List<String>> dead,
       Optional<LoadInfo> load) {
@@ -117,7 +117,9 @@ public final class ClusterCommand implements Callable<Integer> {
           node.id(),
           node.host() + ":" + node.port(),
           node.hasRack() ? node.rack() : "-",
-          view.isSilent(node) ? "no response" : node.isFenced() ? NodeState.FENCED : NodeState.LIVE,
+          view.isUnresponsive(node)
+              ? "no response"
+              : node.isFenced() ? NodeState.FENCED : NodeState.LIVE,
           role(view, node.id()),
           lag(view, node.id()).map(String::valueOf).orElse("-"),
           load.map(LoadInfo::byNode)
@@ -131,7 +133,7 @@ public final class ClusterCommand implements Callable<Integer> {
     }
     nodes.lines().forEach(output::line);
     view.leaderless().ifPresent(leaderless -> leaderless.lines().forEach(output::line));
-    for (Trouble trouble : troubles) {
+    for (PartitionHealthIssue trouble : troubles) {
       output.line(
           "%s: %s %s: %s"
               .formatted(trouble.kind(), trouble.topic(), trouble.ranges(), trouble.reason()));
@@ -226,7 +228,7 @@ public final class ClusterCommand implements Callable<Integer> {
 
   private static ObjectNode json(
       ClusterView view,
-      List<Trouble> troubles,
+      List<PartitionHealthIssue> troubles,
       List<LongTransaction> transactions,
       Map<Integer, List<String>> dead,
       Optional<LoadInfo> load) {
@@ -255,7 +257,7 @@ public final class ClusterCommand implements Callable<Integer> {
           .put("address", node.host() + ":" + node.port())
           .put("rack", node.rack())
           .put("fenced", node.isFenced())
-          .put("silent", view.isSilent(node))
+          .put("silent", view.isUnresponsive(node))
           .put("loadMicros", load.map(LoadInfo::byNode).map(all -> all.get(node.id())).orElse(null))
           .put("metadata", role(view, node.id()))
           .put("leads", counts.leads())
@@ -269,7 +271,7 @@ public final class ClusterCommand implements Callable<Integer> {
         .put("partitionsWithoutLeader", view.withoutLeader())
         .put("partitionsUnderReplicated", view.underReplicated());
     ArrayNode found = report.putArray("troubles");
-    for (Trouble trouble : troubles) {
+    for (PartitionHealthIssue trouble : troubles) {
       ObjectNode node =
           found.addObject().put("kind", trouble.kind().toString()).put("topic", trouble.topic());
       trouble.partitions().forEach(node.putArray("partitions")::add);

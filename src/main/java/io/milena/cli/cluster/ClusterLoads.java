@@ -26,12 +26,12 @@ final class ClusterLoads {
    * Returns the load from the first node that responds, or empty if none does, as in a Kafka
    * cluster.
    */
-  static Optional<LoadInfo> ask(PrivateClient client, List<Node> nodes) {
+  static Optional<LoadInfo> fetch(PrivateClient client, List<Node> nodes) {
     for (Node node : nodes) {
       try {
         return Optional.of(
             LoadInfo.decode(
-                client.ask(
+                client.call(
                     new InetSocketAddress(node.host(), node.port()),
                     PrivateApi.CLUSTER_LOAD,
                     ClusterLoadApi.VERSION,

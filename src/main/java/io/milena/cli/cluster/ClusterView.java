@@ -3,9 +3,9 @@ package io.milena.cli.cluster;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
-import io.milena.cluster.trouble.Hindrance;
 import io.milena.cluster.trouble.NodeState;
 import io.milena.cluster.trouble.PartitionState;
+import io.milena.cluster.trouble.ReplicaStallReason;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -51,7 +51,7 @@ public record ClusterView(
     int controller,
     List<Node> nodes,
     Optional<QuorumInfo> quorum,
-    Optional<LeaderlessMetadata> leaderless,
+    Optional<LeaderlessQuorum> leaderless,
     int topics,
     List<PartitionState> partitions) {
 
@@ -91,14 +91,14 @@ public record ClusterView(
         topic.partitions().forEach(info -> partitions.add(PartitionState.of(name, info))));
     List<Node> sorted = nodes.stream().sorted(Comparator.comparingInt(Node::id)).toList();
     Optional<QuorumInfo> quorum = Optional.empty();
-    Optional<LeaderlessMetadata> leaderless = Optional.empty();
+    Optional<LeaderlessQuorum> leaderless = Optional.empty();
     try {
       quorum = quorum(admin, Math.min(connection.timeout().toMillis(), QUORUM_TIMEOUT_MS));
     } catch (CliException e) {
       if (!(e.getCause() instanceof TimeoutException)) {
         throw e;
       }
-      leaderless = LeaderlessMetadata.find(connection, sorted);
+      leaderless = LeaderlessQuorum.find(connection, sorted);
       if (leaderless.isEmpty()) { // the quorum was slow, or has just elected a leader
         quorum = quorum(admin, connection.timeout().toMillis());
       }
@@ -190,20 +190,22 @@ public record ClusterView(
 
   /** Returns the nodes that are neither fenced nor known to be unresponsive. */
   List<Node> running() {
-    return nodes.stream().filter(node -> !node.isFenced() && !isSilent(node)).toList();
+    return nodes.stream().filter(node -> !node.isFenced() && !isUnresponsive(node)).toList();
   }
 
   /**
    * Returns whether a node is unresponsive. Nodes are probed only if the metadata quorum has no
    * leader.
    */
-  boolean isSilent(Node node) {
-    return leaderless.map(LeaderlessMetadata::silent).orElse(Set.of()).contains(node.id());
+  boolean isUnresponsive(Node node) {
+    return leaderless.map(LeaderlessQuorum::silent).orElse(Set.of()).contains(node.id());
   }
 
   Map<Integer, NodeState> nodeStates() {
     Map<Integer, NodeState> states = new HashMap<>(states(nodes));
-    nodes.stream().filter(this::isSilent).forEach(node -> states.put(node.id(), NodeState.SILENT));
+    nodes.stream()
+        .filter(this::isUnresponsive)
+        .forEach(node -> states.put(node.id(), NodeState.SILENT));
     return states;
   }
 
@@ -215,13 +217,13 @@ public record ClusterView(
   }
 
   /** Returns {@code min.insync.replicas} for each topic that has a missing or stalled replica. */
-  Map<String, Integer> minInSync(Admin admin, List<Hindrance> hindrances) {
+  Map<String, Integer> minInSync(Admin admin, List<ReplicaStallReason> hindrances) {
     List<ConfigResource> asked =
         Stream.concat(
                 partitions.stream()
                     .filter(partition -> !partition.missing().isEmpty())
                     .map(PartitionState::topic),
-                hindrances.stream().map(Hindrance::topic))
+                hindrances.stream().map(ReplicaStallReason::topic))
             .distinct()
             .map(topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic))
             .toList();

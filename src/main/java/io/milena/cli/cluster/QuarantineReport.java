@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cli.Connection;
 import io.milena.cluster.trouble.QuarantinedLogs;
-import io.milena.wire.HindrancesClient;
+import io.milena.wire.NodeDiagnosticsClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,8 +22,8 @@ record QuarantineReport(Map<Integer, QuarantinedLogs> byNode) {
 
   static QuarantineReport request(Connection connection, List<Node> nodes) {
     return new QuarantineReport(
-        HindrancesClient.quarantinedLogs(
-            connection.privateClient(), HindrancesClient.addresses(nodes)));
+        NodeDiagnosticsClient.quarantinedLogs(
+            connection.privateClient(), NodeDiagnosticsClient.addresses(nodes)));
   }
 
   List<String> lines() {

@@ -1,7 +1,7 @@
 package io.milena.cli.connect;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import io.milena.notation.Utf8;
 import io.milena.pipeline.message.Verdict;
 import io.milena.pipeline.message.WorkerRequest;
@@ -37,8 +37,8 @@ abstract class ActionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws ExecutionException, InterruptedException {
-    List<Verdict> verdicts = workers.ask(WorkerRequest.of(action, name, List.of()));
-    Several several = new Several(output, "pipeline");
+    List<Verdict> verdicts = workers.request(WorkerRequest.of(action, name, List.of()));
+    BulkOperation several = new BulkOperation(output, "pipeline");
     several.done(name, done);
     verdicts.stream()
         .flatMap(verdict -> verdict.findings().stream())

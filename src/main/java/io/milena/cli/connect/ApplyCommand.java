@@ -62,7 +62,7 @@ final class ApplyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, ExecutionException, InterruptedException {
     List<Verdict> verdicts =
-        workers.ask(
+        workers.request(
             WorkerRequest.of(
                 isDryRun ? WorkerRequest.Action.DRY_RUN : WorkerRequest.Action.APPLY,
                 Files.isDirectory(path) ? PipelineFile.nameOf(path) : "",
@@ -85,7 +85,7 @@ final class ApplyCommand implements Callable<Integer> {
     verdict.differences().forEach(difference -> output.line("  " + difference));
     if (!isDryRun || verdict.change() == Verdict.Change.REMOVED) {
       verdict.findings().stream()
-          .filter(Finding::isComplaint)
+          .filter(Finding::isWarningOrError)
           .forEach(finding -> output.line("  " + text(verdict, finding)));
     } else {
       printSteps(verdict);
@@ -128,7 +128,8 @@ final class ApplyCommand implements Callable<Integer> {
   }
 
   private static String text(Verdict verdict, Finding finding) {
-    return Utf8.printable(finding.isComplaint() ? finding.in(verdict.fileName()) : finding.text());
+    return Utf8.printable(
+        finding.isWarningOrError() ? finding.in(verdict.fileName()) : finding.text());
   }
 
   static String word(Enum<?> constant) {

@@ -43,7 +43,7 @@ final class DeadLetters implements AutoCloseable {
 
   /** Identifies a source record by its partition, its offset, and a digest of its key and value. */
   private record Original(TopicPartition partition, long offset, ByteBuffer digest) {
-    static Original of(Letter letter) {
+    static Original of(DeadLetterRecord letter) {
       return of(letter.origin(), letter.offset(), letter.record());
     }
 
@@ -75,8 +75,8 @@ final class DeadLetters implements AutoCloseable {
     ends = consumer.endOffsets(partitions);
   }
 
-  void forEach(java.util.function.Consumer<Letter> action) {
-    read(starts, ends, record -> Letter.of(record, pipeline).ifPresent(action));
+  void forEach(java.util.function.Consumer<DeadLetterRecord> action) {
+    read(starts, ends, record -> DeadLetterRecord.of(record, pipeline).ifPresent(action));
   }
 
   /**
@@ -85,7 +85,7 @@ final class DeadLetters implements AutoCloseable {
    * record. In the latter case a later record may have been deleted too, or the dead letter may be
    * forged.
    */
-  Predicate<Letter> outdated(Predicate<Letter> chosen) {
+  Predicate<DeadLetterRecord> outdated(Predicate<DeadLetterRecord> chosen) {
     Map<Key, Long> latest = new HashMap<>();
     Set<Original> missing = new HashSet<>();
     Map<TopicPartition, Long> from = new HashMap<>();
@@ -117,11 +117,11 @@ final class DeadLetters implements AutoCloseable {
                 && latest.getOrDefault(key(letter), -1L) > letter.offset());
   }
 
-  private static Key key(Letter letter) {
+  private static Key key(DeadLetterRecord letter) {
     return new Key(letter.origin(), ByteBuffer.wrap(letter.record().key()));
   }
 
-  long count(Predicate<Letter> which) {
+  long count(Predicate<DeadLetterRecord> which) {
     AtomicLong count = new AtomicLong();
     forEach(letter -> count.addAndGet(which.test(letter) ? 1 : 0));
     return count.get();
@@ -132,7 +132,7 @@ final class DeadLetters implements AutoCloseable {
    * only be deleted from the start of a log, so the remaining dead letters are appended again
    * first. An interruption can duplicate dead letters but never loses any.
    */
-  void takeOut(Predicate<Letter> chosen, Predicate<Letter> toSend) {
+  void remove(Predicate<DeadLetterRecord> chosen, Predicate<DeadLetterRecord> toSend) {
     AtomicReference<Exception> failure = new AtomicReference<>();
     org.apache.kafka.clients.producer.Callback noted =
         (_, thrown) -> failure.compareAndSet(null, thrown);
@@ -143,16 +143,17 @@ final class DeadLetters implements AutoCloseable {
           starts,
           ends,
           record ->
-              Letter.of(record, pipeline)
+              DeadLetterRecord.of(record, pipeline)
                   .filter(chosen)
                   .filter(toSend)
-                  .ifPresent(letter -> producer.send(letter.again(), noted)));
+                  .ifPresent(letter -> producer.send(letter.toOriginalRecord(), noted)));
       producer.flush();
       read(
           starts,
           ends,
           record -> {
-            if (failure.get() == null && Letter.of(record, pipeline).filter(chosen).isEmpty()) {
+            if (failure.get() == null
+                && DeadLetterRecord.of(record, pipeline).filter(chosen).isEmpty()) {
               producer.send(
                   new ProducerRecord<>(
                       record.topic(),

@@ -49,7 +49,7 @@ final class ErrorsCommand implements Callable<Integer> {
     DROP
   }
 
-  private record Cause(long count, Letter first) {}
+  private record Cause(long count, DeadLetterRecord first) {}
 
   @Parameters(paramLabel = "PIPELINE", description = "The pipeline name.")
   private String name = "";
@@ -93,7 +93,7 @@ final class ErrorsCommand implements Callable<Integer> {
     }
     try (DeadLetters letters = new DeadLetters(workers, pipeline)) {
       if (isRetry || isDrop) {
-        takeOut(letters);
+        remove(letters);
       } else {
         show(byCause(letters));
       }
@@ -101,12 +101,12 @@ final class ErrorsCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private boolean isChosen(Letter letter) {
+  private boolean isChosen(DeadLetterRecord letter) {
     return letter.cause().contains(text);
   }
 
-  private void takeOut(DeadLetters letters) {
-    Predicate<Letter> toSend =
+  private void remove(DeadLetters letters) {
+    Predicate<DeadLetterRecord> toSend =
         isDrop || outdated == Outdated.SEND
             ? _ -> isRetry
             : letters.outdated(this::isChosen).negate();
@@ -125,7 +125,7 @@ final class ErrorsCommand implements Callable<Integer> {
               .formatted(dropped, sent + dropped, topics));
     }
     if (sent + dropped > 0) {
-      letters.takeOut(this::isChosen, toSend);
+      letters.remove(this::isChosen, toSend);
     }
     if (output.isJson()) {
       output.json(Output.object().put("sent", sent).put("dropped", dropped));
@@ -159,7 +159,7 @@ final class ErrorsCommand implements Callable<Integer> {
     if (output.isJson()) {
       ArrayNode all = Output.array();
       for (Cause cause : causes) {
-        Letter first = cause.first;
+        DeadLetterRecord first = cause.first;
         ConsumerRecord<byte[], byte[]> record = decoded(first);
         all.addObject()
             .put("count", cause.count)
@@ -176,7 +176,7 @@ final class ErrorsCommand implements Callable<Integer> {
       return;
     }
     for (Cause cause : causes) {
-      Letter first = cause.first;
+      DeadLetterRecord first = cause.first;
       ConsumerRecord<byte[], byte[]> record = decoded(first);
       output.line("%d x %s".formatted(cause.count, first.cause()));
       output.line(
@@ -193,7 +193,7 @@ final class ErrorsCommand implements Callable<Integer> {
   }
 
   /** Returns the letter's record with Avro, Protobuf and JSON Schema payloads as JSON. */
-  private ConsumerRecord<byte[], byte[]> decoded(Letter letter) {
+  private ConsumerRecord<byte[], byte[]> decoded(DeadLetterRecord letter) {
     // A letter that cannot be decoded is printed as it is: its cause usually says why.
     return new Decoding(workers.connection(), letter.origin().topic(), _ -> {})
         .apply(letter.record());

@@ -10,9 +10,9 @@ import io.milena.pipeline.message.Messages;
 import io.milena.pipeline.message.Overview;
 import io.milena.pipeline.message.PipelineStatus;
 import io.milena.pipeline.message.Verdict;
-import io.milena.pipeline.message.WorkerAnswer;
 import io.milena.pipeline.message.WorkerReport;
 import io.milena.pipeline.message.WorkerRequest;
+import io.milena.pipeline.message.WorkerResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,7 +54,7 @@ final class Workers {
     try (KafkaConsumer<byte[], byte[]> consumer = consumer()) {
       Overview overview = Overview.read(consumer, option.group());
       if (overview.workers().isEmpty()) {
-        throw new CliException(ExitCode.UNREACHABLE, option.group().absence());
+        throw new CliException(ExitCode.UNREACHABLE, option.group().noWorkerMessage());
       }
       return overview;
     }
@@ -71,8 +71,8 @@ final class Workers {
   }
 
   /** Sends a request to a worker and waits for the response. */
-  List<Verdict> ask(WorkerRequest request) throws ExecutionException, InterruptedException {
-    String worker = overview().workerToAsk().orElseThrow();
+  List<Verdict> request(WorkerRequest request) throws ExecutionException, InterruptedException {
+    String worker = overview().workerForRequests().orElseThrow();
     TopicPartition partition = option.group().requests();
     try (KafkaConsumer<byte[], byte[]> consumer = consumer();
         KafkaProducer<byte[], byte[]> producer = connection.producer(Map.of())) {
@@ -88,7 +88,7 @@ final class Workers {
                       Messages.bytes(request)))
               .get()
               .offset());
-      WorkerAnswer answer = await(consumer, request, worker);
+      WorkerResponse answer = await(consumer, request, worker);
       return switch (answer.status()) {
         case 200 -> answer.pipelines();
         case 404 -> throw new CliException(ExitCode.NOT_FOUND, answer.refusal());
@@ -98,13 +98,13 @@ final class Workers {
     }
   }
 
-  private WorkerAnswer await(
+  private WorkerResponse await(
       KafkaConsumer<byte[], byte[]> consumer, WorkerRequest request, String worker) {
-    long deadlineNanos = System.nanoTime() + WorkerRequest.PATIENCE.toNanos();
+    long deadlineNanos = System.nanoTime() + WorkerRequest.TIMEOUT.toNanos();
     while (System.nanoTime() - deadlineNanos < 0) {
       ConsumerRecords<byte[], byte[]> records = consumer.poll(WorkerReport.LIFETIME);
       for (ConsumerRecord<byte[], byte[]> record : records) {
-        Optional<WorkerAnswer> answer = request.answerIn(record.key(), record.value());
+        Optional<WorkerResponse> answer = request.responseIn(record.key(), record.value());
         if (answer.isPresent()) {
           return answer.get();
         }

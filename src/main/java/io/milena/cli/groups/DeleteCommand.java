@@ -1,11 +1,11 @@
 package io.milena.cli.groups;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
@@ -35,7 +35,7 @@ final class DeleteCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "group");
+    BulkOperation several = new BulkOperation(output, "group");
     try (Admin admin = connection.admin()) {
       var deleted = admin.deleteConsumerGroups(groups).deletedGroups();
       for (String group : groups) {
@@ -44,7 +44,7 @@ final class DeleteCommand implements Callable<Integer> {
           Failures.await(deleted.get(group), "delete group '" + group + "'");
         } catch (CliException e) {
           if (e.exitCode() != ExitCode.NOT_FOUND || !isMissingAccepted) {
-            several.refused(group, e);
+            several.failed(group, e);
             continue;
           }
           state = "did not exist";

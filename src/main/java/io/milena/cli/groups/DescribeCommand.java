@@ -2,12 +2,12 @@ package io.milena.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
-import io.milena.cli.Several;
 import io.milena.cli.Table;
 import io.milena.monitor.GroupLag;
 import java.util.HashMap;
@@ -53,7 +53,7 @@ final class DescribeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "group");
+    BulkOperation several = new BulkOperation(output, "group");
     try (Admin admin = connection.admin()) {
       var described = admin.describeConsumerGroups(groups).describedGroups();
       boolean isFirst = true;
@@ -62,7 +62,7 @@ final class DescribeCommand implements Callable<Integer> {
         try {
           description = description(admin, group, Objects.requireNonNull(described.get(group)));
         } catch (CliException refusal) {
-          several.refused(group, refusal);
+          several.failed(group, refusal);
           continue;
         }
         if (!isFirst && !output.isJson()) {
@@ -156,10 +156,10 @@ final class DescribeCommand implements Callable<Integer> {
             owners.keySet(),
             committed.keySet(),
             topic -> partitionCount(admin, topic)));
-    PartitionOffsets ends = PartitionOffsets.ask(admin, partitions, OffsetSpec.latest());
+    PartitionOffsets ends = PartitionOffsets.fetch(admin, partitions, OffsetSpec.latest());
     Map<TopicPartition, Long> positions =
         new HashMap<>(
-            PartitionOffsets.ask(admin, ends.known().keySet(), OffsetSpec.earliest()).known());
+            PartitionOffsets.fetch(admin, ends.known().keySet(), OffsetSpec.earliest()).known());
     committed.forEach(
         (partition, offset) -> positions.merge(partition, offset.offset(), Math::max));
     Set<TopicPartition> drained =
@@ -208,7 +208,7 @@ final class DescribeCommand implements Callable<Integer> {
         .put("unknownLagPartitions", total.unknownPartitions());
     report.set("partitions", rows);
     show(group.groupId(), report, describe(total), table);
-    ends.tellMissing(output);
+    ends.warnAboutMissing(output);
   }
 
   private static String describe(GroupLag lag) {

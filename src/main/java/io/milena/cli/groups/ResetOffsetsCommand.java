@@ -79,7 +79,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
   @Mixin private Output output = new Output();
 
   /** The requested offsets that were out of range for their partitions. */
-  private final Map<TopicPartition, Long> asked = new HashMap<>();
+  private final Map<TopicPartition, Long> outOfRange = new HashMap<>();
 
   @Override
   public Integer call() {
@@ -119,7 +119,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
     Map<TopicPartition, Long> ends = GroupOffsets.offsets(admin, partitions, OffsetSpec.latest());
     Map<TopicPartition, Long> wanted = new TreeMap<>(PartitionOffsets.ORDER);
     if (target != null) {
-      target.refuseBeyond(ends.values(), StartOffset.TIME_LEAST_MS);
+      target.rejectBeyondEnd(ends.values(), StartOffset.TIMESTAMP_MIN_MS);
       Map<TopicPartition, Long> found =
           target instanceof StartOffset.AtTime(long timestampMs)
               ? GroupOffsets.offsets(admin, partitions, OffsetSpec.forTimestamp(timestampMs))
@@ -142,10 +142,10 @@ final class ResetOffsetsCommand implements Callable<Integer> {
       long end = Math.max(start, ends.getOrDefault(partition, start));
       long held = StartOffset.within(offset, start, end);
       if (held != offset) {
-        asked.put(partition, offset);
+        outOfRange.put(partition, offset);
         output.warning(
             "%s has no offset %d: %s; %d is used instead"
-                .formatted(partition, offset, ReadPlan.held(start, end), held));
+                .formatted(partition, offset, ReadPlan.describeRange(start, end), held));
       }
       return held;
     });
@@ -207,8 +207,8 @@ final class ResetOffsetsCommand implements Callable<Integer> {
               .put("partition", partition.partition())
               .put("before", before == null ? null : before.offset())
               .put("after", offset);
-      if (asked.containsKey(partition)) {
-        row.put("asked", asked.get(partition));
+      if (outOfRange.containsKey(partition)) {
+        row.put("asked", outOfRange.get(partition));
       }
     });
     var report = Output.object().put("group", group).put("executed", isExecuted);

@@ -83,7 +83,7 @@ public final class KafkaTools {
     tools.option("bootstrap-server", "--bootstrap");
     tools.option("command-config", "--command-config");
     tools.option("command-property", "--property");
-    tools.refuseRest();
+    tools.rejectRemaining();
     return tools.command;
   }
 
@@ -278,7 +278,7 @@ public final class KafkaTools {
     }
   }
 
-  private void refuseRest() {
+  private void rejectRemaining() {
     if (!options.isEmpty()) {
       throw unknown("--" + options.keySet().iterator().next() + " is not supported");
     }

@@ -48,7 +48,7 @@ final class CheckCommand implements Callable<Integer> {
     if (!output.isJson()) {
       found.forEach(log -> Findings.lines(log).forEach(output::line));
     }
-    boolean sound = found.stream().allMatch(LogCondition::sound);
+    boolean sound = found.stream().allMatch(LogCondition::isValid);
     if (!sound) {
       output.remark("run 'bin/milena log repair PARTITION' to see the repair options");
     }

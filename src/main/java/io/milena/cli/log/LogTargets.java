@@ -82,7 +82,7 @@ final class LogTargets {
     List<LogDirectory> locked = new ArrayList<>();
     try {
       for (Path holder : logs.stream().map(Path::getParent).distinct().toList()) {
-        if (holder != null && LogDirectory.isOne(holder)) {
+        if (holder != null && LogDirectory.isLogDirectory(holder)) {
           locked.add(lock(holder));
         }
       }

@@ -42,7 +42,7 @@ final class RepairCommand implements Callable<Integer> {
       description =
           "Truncate a corrupt log after the last valid batch before the corruption. All later"
               + " records are lost, and their offsets are printed.")
-  private boolean isCut;
+  private boolean truncates;
 
   @Mixin private LogTargets targets = new LogTargets();
   @Mixin private Output output = new Output();
@@ -63,10 +63,10 @@ final class RepairCommand implements Callable<Integer> {
     boolean sound = true;
     for (Path directory : logs) {
       LogCondition before = LogCheck.check(directory);
-      List<String> done = LogRepair.repair(before, isCut);
+      List<String> done = LogRepair.repair(before, truncates);
       LogCondition after = done.isEmpty() ? before : LogCheck.check(directory);
-      sound &= after.sound();
-      boolean hasLost = isCut && before.has(Kind.DAMAGED);
+      sound &= after.isValid();
+      boolean hasLost = truncates && before.has(Kind.DAMAGED);
       if (output.isJson()) {
         var node = Findings.json(after);
         var steps = node.putArray("done");
@@ -76,7 +76,7 @@ final class RepairCommand implements Callable<Integer> {
         }
         report.add(node);
       } else {
-        tell(before, after, done, hasLost);
+        printResult(before, after, done, hasLost);
       }
     }
     if (output.isJson()) {
@@ -85,18 +85,19 @@ final class RepairCommand implements Callable<Integer> {
     return sound ? ExitCode.OK : ExitCode.FAILURE;
   }
 
-  private void tell(LogCondition before, LogCondition after, List<String> done, boolean hasLost) {
+  private void printResult(
+      LogCondition before, LogCondition after, List<String> done, boolean hasLost) {
     String name = Findings.name(before);
     done.forEach(step -> output.line(name + ": " + step));
     if (hasLost) {
       output.line(name + ": lost " + Findings.losses(before));
     }
-    if (!after.sound()) {
+    if (!after.isValid()) {
       Findings.lines(after).forEach(output::line);
     }
     if (after.has(Kind.DAMAGED)) {
       output.line(name + ": --cut would lose " + Findings.losses(after));
-    } else if (after.sound()) {
+    } else if (after.isValid()) {
       output.line(name + ": sound, offsets " + after.startOffset() + " to " + after.endOffset());
     }
   }

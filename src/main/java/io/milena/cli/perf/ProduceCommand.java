@@ -4,8 +4,8 @@ import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.records.PartitionsToWrite;
 import io.milena.cli.records.ProducerOptions;
+import io.milena.cli.records.WritablePartitions;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import org.HdrHistogram.Histogram;
@@ -86,7 +86,7 @@ final class ProduceCommand implements Callable<Integer> {
     Measurement measurement;
     try (KafkaProducer<byte[], byte[]> producer = connection.producer(producing.settings())) {
       // Fetch the metadata before the measurement starts.
-      PartitionsToWrite.require(producer, connection, topic, null, output::warning);
+      WritablePartitions.require(producer, connection, topic, null, output::warning);
       long start = System.nanoTime();
       Pacer pacer = new Pacer(rate, start);
       for (long index = 0; index < records && refusal.get() == null; index++) {

@@ -1,8 +1,8 @@
 package io.milena.cli.quotas;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.Connection;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
@@ -24,13 +24,13 @@ final class RemoveCommand implements Callable<Integer> {
   @Parameters(arity = "1..*", paramLabel = "QUOTA", description = "The quota names.")
   private List<String> quotas = List.of();
 
-  @Mixin private Whose whose = new Whose();
+  @Mixin private QuotaEntityOptions whose = new QuotaEntityOptions();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "quota");
+    BulkOperation several = new BulkOperation(output, "quota");
     try (Admin admin = connection.admin()) {
       whose.change(
           admin, quotas.stream().map(quota -> new ClientQuotaAlteration.Op(quota, null)).toList());

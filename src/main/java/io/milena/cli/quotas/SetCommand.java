@@ -1,8 +1,8 @@
 package io.milena.cli.quotas;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.Connection;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -33,13 +33,13 @@ final class SetCommand implements Callable<Integer> {
   @Parameters(arity = "1..*", paramLabel = "QUOTA=VALUE", description = "The quotas.")
   private Map<String, Double> quotas = new LinkedHashMap<>();
 
-  @Mixin private Whose whose = new Whose();
+  @Mixin private QuotaEntityOptions whose = new QuotaEntityOptions();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "quota");
+    BulkOperation several = new BulkOperation(output, "quota");
     try (Admin admin = connection.admin()) {
       whose.change(
           admin,

@@ -9,8 +9,8 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
-import io.milena.quota.QuotaUse;
-import io.milena.wire.HindrancesClient;
+import io.milena.quota.QuotaUtilization;
+import io.milena.wire.NodeDiagnosticsClient;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -38,13 +38,13 @@ final class UsageCommand implements Callable<Integer> {
   public Integer call() {
     try (Admin admin = connection.admin()) {
       Map<Integer, InetSocketAddress> nodes =
-          HindrancesClient.addresses(
+          NodeDiagnosticsClient.addresses(
               Failures.await(admin.describeCluster().nodes(), "list the nodes"));
       Table table = new Table("NODE", "USER", "CLIENT-ID", "IP", "QUOTA", "USED");
       var report = Output.array();
-      HindrancesClient.quotas(connection.privateClient(), nodes)
+      NodeDiagnosticsClient.quotas(connection.privateClient(), nodes)
           .forEach((node, uses) -> {
-            for (QuotaUse use : uses) {
+            for (QuotaUtilization use : uses) {
               Map<String, String> names = use.names();
               table.row(
                   node,

@@ -258,7 +258,7 @@ public final class ConsumeCommand implements Callable<Integer> {
       }
     } catch (WakeupException _) {
       // Interrupted. The printed records have been committed, and the consumer has left the group.
-    } catch (ConsumeLoop.ReaderGone _) {
+    } catch (ConsumeLoop.OutputClosedException _) {
       // The reader of the output, such as 'head', closed the pipe.
       Runtime.getRuntime().halt(ExitCode.OK);
     } catch (IOException | KafkaException e) {

@@ -3,7 +3,7 @@ package io.milena.cli.records;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
-import io.milena.cli.cluster.Leaderless;
+import io.milena.cli.cluster.LeaderlessPartitions;
 import io.milena.files.OsError;
 import io.milena.notation.StartOffset;
 import java.io.IOException;
@@ -32,9 +32,9 @@ final class ConsumeLoop {
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(250);
 
   /** Thrown when the reader of the output has closed the pipe. */
-  static final class ReaderGone extends RuntimeException {
+  static final class OutputClosedException extends RuntimeException {
 
-    ReaderGone(IOException cause) {
+    OutputClosedException(IOException cause) {
       super(cause);
     }
   }
@@ -54,7 +54,7 @@ final class ConsumeLoop {
   private long lastRecordNanos = System.nanoTime();
 
   /** Whether the warning about a partition without a leader has been printed. */
-  private boolean isLeaderlessTold;
+  private boolean isLeaderlessReported;
 
   ConsumeLoop(
       KafkaConsumer<byte[], byte[]> consumer,
@@ -99,7 +99,7 @@ final class ConsumeLoop {
     }
     Map<TopicPartition, Long> starts = consumer.beginningOffsets(partitions, timeout);
     if (start instanceof StartOffset.At at) {
-      ReadPlan.checkHeld(at, starts, ends).forEach(warnings);
+      ReadPlan.checkInRange(at, starts, ends).forEach(warnings);
     }
     start.resolve(starts, ends, found).forEach(consumer::seek);
     lastRecordNanos = System.nanoTime();
@@ -175,7 +175,7 @@ final class ConsumeLoop {
     if (!records.isEmpty()) {
       lastRecordNanos = System.nanoTime();
     } else if (!assigned.isEmpty()) {
-      onNothing(topic);
+      onEmptyPoll(topic);
     }
   }
 
@@ -183,21 +183,23 @@ final class ConsumeLoop {
    * Handles an empty poll. With --follow, warns about missing leaders. Otherwise, fails if a leader
    * is missing or no record has arrived within the timeout.
    */
-  private void onNothing(String topic) {
+  private void onEmptyPoll(String topic) {
     List<Integer> assigned = consumer.assignment().stream().map(TopicPartition::partition).toList();
     // The consumer's cached metadata suffices, because it is refreshed whenever a leader fails.
-    boolean isLed = !Leaderless.isAny(ReadPlan.partitionsOf(consumer, connection, topic, assigned));
+    boolean isLed =
+        !LeaderlessPartitions.isAny(ReadPlan.partitionsOf(consumer, connection, topic, assigned));
     if (isFollowing) {
       if (isLed) {
-        isLeaderlessTold = false;
-      } else if (!isLeaderlessTold) {
-        tellLeaderless(topic, assigned);
+        isLeaderlessReported = false;
+      } else if (!isLeaderlessReported) {
+        warnAboutLeaderless(topic, assigned);
       }
       return;
     }
     if (!isLed) {
-      Leaderless.await(connection, topic, assigned)
-          .refuse("continue reading topic '%s' after %d records".formatted(topic, count), false);
+      LeaderlessPartitions.await(connection, topic, assigned)
+          .throwIfAny(
+              "continue reading topic '%s' after %d records".formatted(topic, count), false);
     }
     if (System.nanoTime() - lastRecordNanos > timeout.toNanos()) {
       throw new CliException(
@@ -208,10 +210,10 @@ final class ConsumeLoop {
     }
   }
 
-  private void tellLeaderless(String topic, List<Integer> assigned) {
+  private void warnAboutLeaderless(String topic, List<Integer> assigned) {
     String trouble;
     try {
-      Leaderless without = Leaderless.await(connection, topic, assigned);
+      LeaderlessPartitions without = LeaderlessPartitions.await(connection, topic, assigned);
       if (without.partitions().isEmpty()) {
         return;
       }
@@ -219,7 +221,7 @@ final class ConsumeLoop {
     } catch (CliException unanswered) {
       trouble = String.valueOf(unanswered.getMessage());
     }
-    isLeaderlessTold = true;
+    isLeaderlessReported = true;
     warnings.accept(trouble + ". Waiting for recovery");
   }
 
@@ -239,7 +241,7 @@ final class ConsumeLoop {
       out.flush();
     } catch (IOException e) {
       if (OsError.of(e) == OsError.EPIPE) {
-        throw new ReaderGone(e);
+        throw new OutputClosedException(e);
       }
       throw e;
     }

@@ -141,7 +141,7 @@ public final class ProduceCommand implements Callable<Integer> {
   private boolean isDone;
   private int partitionCount;
   private final LongAdder acknowledged = new LongAdder();
-  private final AtomicReference<Exception> refusal = new AtomicReference<>();
+  private final AtomicReference<Exception> sendFailure = new AtomicReference<>();
 
   @Override
   public Integer call() {
@@ -159,20 +159,20 @@ public final class ProduceCommand implements Callable<Integer> {
       // If the command is interrupted, send the records that it has already read.
       Thread flush = new Thread(producer::flush, "flush");
       Runtime.getRuntime().addShutdownHook(flush);
-      PartitionsToWrite.require(producer, connection, topic, partition, output::warning);
+      WritablePartitions.require(producer, connection, topic, partition, output::warning);
       UnaryOperator<ProducerRecord<byte[], byte[]>> encoder =
           schemas.encoder(connection, topic, input == InputForm.TEXT ? output::warning : _ -> {});
       for (String file : files) {
         send(producer, encoder, file);
       }
       producer.flush();
-      checkRefusal();
+      checkSendFailure();
       isDone = true;
       var _ = Runtime.getRuntime().removeShutdownHook(flush);
     } catch (IOException | KafkaException e) {
       throw failed(e);
     } finally {
-      tell();
+      printSummary();
     }
     return ExitCode.OK;
   }
@@ -195,7 +195,7 @@ public final class ProduceCommand implements Callable<Integer> {
           if (failure == null) {
             acknowledged.increment();
           } else {
-            refusal.compareAndSet(null, failure);
+            sendFailure.compareAndSet(null, failure);
           }
         };
     try (InputStream stream =
@@ -229,7 +229,7 @@ public final class ProduceCommand implements Callable<Integer> {
         fixedHeaders.forEach(
             (name, value) -> record.headers().add(name, value.getBytes(StandardCharsets.UTF_8)));
         producer.send(record, onAnswer);
-        checkRefusal();
+        checkSendFailure();
       }
     }
   }
@@ -241,7 +241,7 @@ public final class ProduceCommand implements Callable<Integer> {
     }
     partitionCount = producer.partitionsFor(topic).size();
     if (wanted >= partitionCount) {
-      throw PartitionsToWrite.missing(
+      throw WritablePartitions.missing(
           topic, wanted, partitionCount, "; use --by-key to partition by key");
     }
   }
@@ -261,19 +261,19 @@ public final class ProduceCommand implements Callable<Integer> {
     }
   }
 
-  private void checkRefusal() {
-    Exception failure = refusal.get();
+  private void checkSendFailure() {
+    Exception failure = sendFailure.get();
     if (failure != null) {
       throw failed(failure);
     }
   }
 
   private CliException failed(Exception failure) {
-    PartitionsToWrite.explain(connection, topic, failure);
+    WritablePartitions.explain(connection, topic, failure);
     return Failures.failed("produce to '" + topic + "'", failure);
   }
 
-  private void tell() {
+  private void printSummary() {
     long count = acknowledged.sum();
     if (isQuiet || (!isDone && count == 0 && !output.isJson())) {
       return; // the error message already implies that nothing was sent

@@ -3,7 +3,7 @@ package io.milena.cli.records;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
-import io.milena.cli.cluster.Leaderless;
+import io.milena.cli.cluster.LeaderlessPartitions;
 import io.milena.notation.StartOffset;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,11 +42,11 @@ public final class ReadPlan {
       Collection<Integer> only,
       boolean hasOptionForOthers) {
     List<PartitionInfo> known = partitionsOf(consumer, connection, topic, only);
-    if (Leaderless.isAny(known)) {
-      Leaderless without =
-          Leaderless.await(
+    if (LeaderlessPartitions.isAny(known)) {
+      LeaderlessPartitions without =
+          LeaderlessPartitions.await(
               connection, topic, known.stream().map(PartitionInfo::partition).toList());
-      without.refuse(
+      without.throwIfAny(
           "read topic '" + topic + "'",
           hasOptionForOthers && known.size() > without.partitions().size());
     }
@@ -102,15 +102,16 @@ public final class ReadPlan {
    * @return a warning for each partition in which the offset is out of range
    * @throws CliException if the offset is out of range in all partitions
    */
-  static List<String> checkHeld(
+  static List<String> checkInRange(
       StartOffset.At start, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends) {
-    start.refuseBeyond(ends.values(), StartOffset.TIME_LEAST_MS);
+    start.rejectBeyondEnd(ends.values(), StartOffset.TIMESTAMP_MIN_MS);
     List<String> outside = new ArrayList<>();
     ends.forEach((partition, end) -> {
       long first = starts.getOrDefault(partition, 0L);
       if (start.offset() < first || start.offset() > end) {
         outside.add(
-            "%s has no offset %d: %s".formatted(partition, start.offset(), held(first, end)));
+            "%s has no offset %d: %s"
+                .formatted(partition, start.offset(), describeRange(first, end)));
       }
     });
     outside.sort(null);
@@ -121,7 +122,7 @@ public final class ReadPlan {
   }
 
   /** Describes a partition's offset range for use in a message. */
-  public static String held(long start, long end) {
+  public static String describeRange(long start, long end) {
     return start == end
         ? "it is empty and its next offset is " + end
         : "it holds %d to %d".formatted(start, end - 1);

@@ -7,7 +7,7 @@ import io.milena.cli.ExitCode;
 import io.milena.notation.InputException;
 import io.milena.notation.JsonRecord;
 import io.milena.notation.NewRecord;
-import io.milena.notation.SentJson;
+import io.milena.notation.StrictJson;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.HashSet;
@@ -31,7 +31,8 @@ final class RecordJson {
   private static final String POSITION = "position";
 
   /** The fields that describe a record's origin. They are ignored when the record is copied. */
-  private static final Set<String> PLACE = Set.of("topic", "offset", "timestampType", POSITION);
+  private static final Set<String> ORIGIN_FIELDS =
+      Set.of("topic", "offset", "timestampType", POSITION);
 
   /** The field in which the last line of an HTTP stream may report an error. */
   private static final String ERROR = "message";
@@ -40,9 +41,9 @@ final class RecordJson {
 
   static byte[] write(ConsumerRecord<byte[], byte[]> record) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (JsonGenerator json = SentJson.generator(bytes)) {
+    try (JsonGenerator json = StrictJson.generator(bytes)) {
       json.writeStartObject();
-      JsonRecord.writePlace(
+      JsonRecord.writePosition(
           json, record.topic(), record.partition(), record.offset(), record.timestamp());
       json.writeStringField("timestampType", record.timestampType().name);
       JsonRecord.writeData(json, "key", Utils.wrapNullable(record.key()));
@@ -104,7 +105,7 @@ final class RecordJson {
   }
 
   /** Collects the field names of a line and handles the fields that are specific to streams. */
-  private static final class Fields implements JsonRecord.OwnField {
+  private static final class Fields implements JsonRecord.ExtraFieldHandler {
 
     private final Set<String> names = new HashSet<>();
     private @Nullable String error;
@@ -120,7 +121,7 @@ final class RecordJson {
             "the record's transaction is %s, but a copy would be visible to all consumers. Read the stream with isolation=read_committed"
                 .formatted(json.getText()));
       }
-      if (PLACE.contains(name)) {
+      if (ORIGIN_FIELDS.contains(name)) {
         json.skipChildren();
         return true;
       }

@@ -182,7 +182,7 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
       }
       SchemaChoice choice =
           new SchemaChoice(isKey, null, SubjectStrategy.TOPIC_NAME, null, envelope.id(), -1, null);
-      Codec codec = RegistryClient.codec(registry.ask(choice, envelope.guid())).readable();
+      Codec codec = RegistryClient.codec(registry.request(choice, envelope.guid())).readable();
       missed.remove(envelope.schema());
       return codec;
     }

@@ -27,15 +27,15 @@ record RegistryClient(Connection connection, String topic) {
    *
    * @throws CliException if no node responds or the registry rejects the request
    */
-  SchemaApi.Answer ask(SchemaChoice choice, @Nullable UUID guid) {
+  SchemaApi.SchemaResponse request(SchemaChoice choice, @Nullable UUID guid) {
     List<String> reasons = new ArrayList<>();
     for (InetSocketAddress each : connection.addresses()) {
       try {
-        SchemaApi.Answer answer =
-            SchemaApi.ask(
+        SchemaApi.SchemaResponse answer =
+            SchemaApi.call(
                 connection.privateClient(),
                 each,
-                new SchemaApi.Question(topic, choice, guid),
+                new SchemaApi.SchemaRequest(topic, choice, guid),
                 (int) connection.timeout().toMillis());
         if (answer.refusal() != null) {
           throw new CliException(ExitCode.FAILURE, answer.refusal());
@@ -55,7 +55,7 @@ record RegistryClient(Connection connection, String topic) {
    *
    * @throws InvalidPayloadException if the schema cannot be used
    */
-  static Codec codec(SchemaApi.Answer schema) {
+  static Codec codec(SchemaApi.SchemaResponse schema) {
     try {
       return Codec.of(
           ParsedSchema.of(schema.type(), schema.text(), schema.referred(), false), Clock.system());
@@ -69,7 +69,7 @@ record RegistryClient(Connection connection, String topic) {
     SchemaChoice latest =
         new SchemaChoice(false, null, SubjectStrategy.TOPIC_NAME, null, -1, -1, null);
     try {
-      return OptionalInt.of(ask(latest, null).id());
+      return OptionalInt.of(request(latest, null).id());
     } catch (CliException _) {
       return OptionalInt.empty();
     }

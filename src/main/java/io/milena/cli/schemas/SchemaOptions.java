@@ -139,8 +139,8 @@ public final class SchemaOptions {
             : read(
                 Path.of(schema), isKey ? List.of() : registerReferences(registry, Path.of(schema)));
     String chosen = isKey ? null : message;
-    SchemaApi.Answer found =
-        registry.ask(
+    SchemaApi.SchemaResponse found =
+        registry.request(
             new SchemaChoice(
                 isKey,
                 null,
@@ -174,7 +174,7 @@ public final class SchemaOptions {
       SchemaChoice choice =
           new SchemaChoice(
               false, name, strategy, read(schema.resolveSibling(name), registered), -1, -1, null);
-      registered.add(new SchemaReference(name, name, registry.ask(choice, null).version()));
+      registered.add(new SchemaReference(name, name, registry.request(choice, null).version()));
     }
     return registered;
   }

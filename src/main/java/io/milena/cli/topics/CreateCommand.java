@@ -1,12 +1,12 @@
 package io.milena.cli.topics;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.DurationConverter;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +84,7 @@ final class CreateCommand implements Callable<Integer> {
                         Optional.ofNullable(replicationFactor))
                     .configs(DurationConverter.inMilliseconds(configs)))
             .toList();
-    Several several = new Several(output, "topic");
+    BulkOperation several = new BulkOperation(output, "topic");
     try (Admin admin = connection.admin()) {
       CreateTopicsResult result =
           admin.createTopics(requested, new CreateTopicsOptions().validateOnly(isDryRun));
@@ -95,7 +95,7 @@ final class CreateCommand implements Callable<Integer> {
           state = isDryRun ? "could be created" : "created";
         } catch (CliException e) {
           if (e.exitCode() != ExitCode.CONFLICT || !isExistingAccepted) {
-            several.refused(topic, e);
+            several.failed(topic, e);
             continue;
           }
           state = "exists";

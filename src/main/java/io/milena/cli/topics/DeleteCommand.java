@@ -1,11 +1,11 @@
 package io.milena.cli.topics;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
@@ -36,7 +36,7 @@ final class DeleteCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "topic");
+    BulkOperation several = new BulkOperation(output, "topic");
     try (Admin admin = connection.admin()) {
       DeleteTopicsResult result = admin.deleteTopics(topics);
       for (String topic : topics) {
@@ -45,7 +45,7 @@ final class DeleteCommand implements Callable<Integer> {
           Failures.await(result.topicNameValues().get(topic), "delete topic '" + topic + "'");
         } catch (CliException e) {
           if (e.exitCode() != ExitCode.NOT_FOUND || !isMissingAccepted) {
-            several.refused(topic, e);
+            several.failed(topic, e);
             continue;
           }
           state = "did not exist";

@@ -2,12 +2,12 @@ package io.milena.cli.topics;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
-import io.milena.cli.Several;
 import io.milena.cli.Table;
 import io.milena.notation.DurationText;
 import java.util.List;
@@ -55,7 +55,7 @@ final class DescribeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "topic");
+    BulkOperation several = new BulkOperation(output, "topic");
     try (Admin admin = connection.admin()) {
       var described = admin.describeTopics(topics).topicNameValues();
       boolean isFirst = true;
@@ -64,7 +64,7 @@ final class DescribeCommand implements Callable<Integer> {
         try {
           topic = Failures.await(described.get(name), "describe topic '" + name + "'");
         } catch (CliException refusal) {
-          several.refused(name, refusal);
+          several.failed(name, refusal);
           continue;
         }
         if (!isFirst && !output.isJson()) {
@@ -86,9 +86,10 @@ final class DescribeCommand implements Callable<Integer> {
 
     Table table = new Table("PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END");
     ArrayNode partitionNodes = report.putArray("partitions");
-    PartitionOffsets ends = PartitionOffsets.ask(admin, led(topic), OffsetSpec.latest());
+    PartitionOffsets ends =
+        PartitionOffsets.fetch(admin, partitionsWithLeader(topic), OffsetSpec.latest());
     PartitionOffsets starts =
-        PartitionOffsets.ask(admin, ends.known().keySet(), OffsetSpec.earliest());
+        PartitionOffsets.fetch(admin, ends.known().keySet(), OffsetSpec.earliest());
     for (TopicPartitionInfo partition : topic.partitions()) {
       TopicPartition at = new TopicPartition(topic.name(), partition.partition());
       Long start = starts.known().get(at);
@@ -123,8 +124,8 @@ final class DescribeCommand implements Callable<Integer> {
                   + origin(entry)));
       table.lines().forEach(output::line);
     }
-    ends.tellMissing(output);
-    starts.tellMissing(output);
+    ends.warnAboutMissing(output);
+    starts.warnAboutMissing(output);
   }
 
   private Map<String, ConfigEntry> configs(Admin admin, String topic) {
@@ -145,7 +146,7 @@ final class DescribeCommand implements Callable<Integer> {
   }
 
   /** Returns the partitions that have a leader. */
-  private static List<TopicPartition> led(TopicDescription topic) {
+  private static List<TopicPartition> partitionsWithLeader(TopicDescription topic) {
     return topic.partitions().stream()
         .filter(DescribeCommand::hasLeader)
         .map(partition -> new TopicPartition(topic.name(), partition.partition()))

@@ -70,7 +70,7 @@ final class AbortCommand implements Callable<Integer> {
                 + " is not hanging: it will end by its timeout at the latest");
       }
       var producer = open.getFirst().producer();
-      Clients clients = Clients.ask(connection, admin);
+      ProducerClients clients = ProducerClients.fetch(connection, admin);
       Failures.await(
           admin
               .abortTransaction(

@@ -2,12 +2,12 @@ package io.milena.cli.transactions;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
-import io.milena.cli.Several;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -36,10 +36,10 @@ final class DescribeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "transactionalId");
+    BulkOperation several = new BulkOperation(output, "transactionalId");
     try (Admin admin = connection.admin()) {
       var described = admin.describeTransactions(ids);
-      Clients clients = Clients.ask(connection, admin);
+      ProducerClients clients = ProducerClients.fetch(connection, admin);
       for (String id : ids) {
         try {
           describe(
@@ -48,14 +48,15 @@ final class DescribeCommand implements Callable<Integer> {
               clients,
               several.entry(id));
         } catch (CliException refusal) {
-          several.refused(id, refusal);
+          several.failed(id, refusal);
         }
       }
     }
     return several.finish();
   }
 
-  private void describe(String id, TransactionDescription it, Clients clients, ObjectNode report) {
+  private void describe(
+      String id, TransactionDescription it, ProducerClients clients, ObjectNode report) {
     clients
         .put(it.producerId(), report)
         .put("state", it.state().toString())

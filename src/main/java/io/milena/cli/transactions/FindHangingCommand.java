@@ -42,7 +42,7 @@ final class FindHangingCommand implements Callable<Integer> {
   public Integer call() {
     try (Admin admin = connection.admin()) {
       var open = OpenTransactions.in(admin, OpenTransactions.partitions(admin, topics));
-      Clients clients = Clients.ask(connection, admin);
+      ProducerClients clients = ProducerClients.fetch(connection, admin);
       Table table =
           new Table(
               "TOPIC", "PARTITION", "PRODUCER", "EPOCH", "FROM OFFSET", "LAST", "CLIENT", "HOST");

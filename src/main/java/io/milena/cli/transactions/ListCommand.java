@@ -39,7 +39,7 @@ final class ListCommand implements Callable<Integer> {
           Failures.await(admin.listTransactions().all(), "list transactions").stream()
               .sorted(Comparator.comparing(TransactionListing::transactionalId))
               .toList();
-      Clients clients = Clients.ask(connection, admin);
+      ProducerClients clients = ProducerClients.fetch(connection, admin);
       Table table = new Table("TRANSACTIONAL ID", "PRODUCER", "STATE", "CLIENT", "HOST");
       var report = Output.array();
       for (TransactionListing each : all) {

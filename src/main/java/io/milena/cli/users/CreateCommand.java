@@ -1,10 +1,10 @@
 package io.milena.cli.users;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import picocli.CommandLine.Command;
@@ -27,14 +27,14 @@ final class CreateCommand implements Callable<Integer> {
   @Parameters(paramLabel = "USER", description = "The user name.")
   private String user = "";
 
-  @Mixin private NewPassword password = new NewPassword();
+  @Mixin private PasswordInput password = new PasswordInput();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
   @Override
   public Integer call() {
-    Users.requireClear(user);
-    Several several = new Several(output, "user");
+    Users.validateName(user);
+    BulkOperation several = new BulkOperation(output, "user");
     try (Admin admin = connection.admin()) {
       if (Users.all(admin).containsKey(user)) {
         throw new CliException(

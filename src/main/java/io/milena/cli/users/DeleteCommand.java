@@ -1,11 +1,11 @@
 package io.milena.cli.users;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
@@ -39,7 +39,7 @@ final class DeleteCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "user");
+    BulkOperation several = new BulkOperation(output, "user");
     try (Admin admin = connection.admin()) {
       for (String user : users) {
         try {
@@ -55,7 +55,7 @@ final class DeleteCommand implements Callable<Integer> {
           if (refusal.exitCode() == ExitCode.NOT_FOUND && isMissingAccepted) {
             several.done(user, "did not exist");
           } else {
-            several.refused(user, refusal);
+            several.failed(user, refusal);
           }
         }
       }

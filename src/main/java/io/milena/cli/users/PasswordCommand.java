@@ -1,8 +1,8 @@
 package io.milena.cli.users;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.Connection;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import picocli.CommandLine.Command;
@@ -22,13 +22,13 @@ final class PasswordCommand implements Callable<Integer> {
   @Parameters(paramLabel = "USER", description = "The user name.")
   private String user = "";
 
-  @Mixin private NewPassword password = new NewPassword();
+  @Mixin private PasswordInput password = new PasswordInput();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
   @Override
   public Integer call() {
-    Several several = new Several(output, "user");
+    BulkOperation several = new BulkOperation(output, "user");
     try (Admin admin = connection.admin()) {
       Users.require(admin, user);
       password.set(admin, user, output);

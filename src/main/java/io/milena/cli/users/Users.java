@@ -25,7 +25,7 @@ final class Users {
    *
    * @throws CliException if the name is rejected
    */
-  static void requireClear(String name) {
+  static void validateName(String name) {
     if (UNCLEAR.matcher(name).find()) {
       throw CliException.usage(
           "user name '%s' has leading or trailing spaces or invisible characters: remove them"

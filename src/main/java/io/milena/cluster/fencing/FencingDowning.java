@@ -44,7 +44,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
 
   private record Provided(MetadataService metadata) implements Command {}
 
-  private enum Look implements Command {
+  private enum Check implements Command {
     INSTANCE,
     /** A member has joined, left or changed its status. */
     MOVED,
@@ -59,28 +59,28 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
           InternalClusterAction.GossipTick$.MODULE$,
           InternalClusterAction.LeaderActionsTick$.MODULE$);
 
-  private static final Duration HURRY_INTERVAL = Duration.ofMillis(50);
-  private static final int HURRIES = 100;
+  private static final Duration ROUND_INTERVAL = Duration.ofMillis(50);
+  private static final int ROUNDS_MAX = 100;
 
   /**
    * The minimum number of rounds after an event, because the readable cluster state lags the event.
    */
-  private static final int HURRIES_MIN = 5;
+  private static final int ROUNDS_MIN = 5;
 
   private final Cluster cluster;
   private final FencedMembers rules;
 
   /** Ensures that at most one check request is in the mailbox, however fast the image changes. */
-  private final AtomicBoolean lookWaits = new AtomicBoolean();
+  private final AtomicBoolean checkPending = new AtomicBoolean();
 
   private final akka.cluster.Cluster classicCluster;
   private final TimerScheduler<Command> timers;
 
   private @Nullable MetadataService metadata;
-  private int hurriesLeft;
+  private int roundsLeft;
 
   /** The members whose downing has been logged. Removing one may take several checks. */
-  private final Set<MemberIdentity> said = new HashSet<>();
+  private final Set<MemberIdentity> logged = new HashSet<>();
 
   static Behavior<Command> create() {
     return Behaviors.setup(context -> {
@@ -115,13 +115,13 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
         .subscriptions()
         .tell(
             Subscribe.create(
-                context.messageAdapter(ClusterEvent.ReachabilityEvent.class, _ -> Look.INSTANCE),
+                context.messageAdapter(ClusterEvent.ReachabilityEvent.class, _ -> Check.INSTANCE),
                 ClusterEvent.ReachabilityEvent.class));
     cluster
         .subscriptions()
         .tell(
             Subscribe.create(
-                context.messageAdapter(ClusterEvent.MemberEvent.class, _ -> Look.MOVED),
+                context.messageAdapter(ClusterEvent.MemberEvent.class, _ -> Check.MOVED),
                 ClusterEvent.MemberEvent.class));
     var self = context.getSelf();
     var _ =
@@ -134,9 +134,9 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
   public Behavior<Command> onMessage(Command command) {
     switch (command) {
       case Provided(MetadataService service) -> onProvided(service);
-      case Look.INSTANCE -> onLook();
-      case Look.MOVED -> hurry();
-      case Look.HURRY -> onHurry();
+      case Check.INSTANCE -> onCheck();
+      case Check.MOVED -> accelerate();
+      case Check.HURRY -> runAcceleratedRound();
     }
     return this;
   }
@@ -151,15 +151,15 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
           rules.note(node);
         }
       }
-      if (!delta.nodes().isEmpty() && lookWaits.compareAndSet(false, true)) {
-        self.tell(Look.INSTANCE);
+      if (!delta.nodes().isEmpty() && checkPending.compareAndSet(false, true)) {
+        self.tell(Check.INSTANCE);
       }
     });
-    onLook();
+    onCheck();
   }
 
-  private void onLook() {
-    lookWaits.set(false);
+  private void onCheck() {
+    checkPending.set(false);
     if (metadata == null) {
       return;
     }
@@ -171,12 +171,12 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
               seen.add(new FencedMembers.Seen(identity, !state.getUnreachable().contains(member))));
     }
     Set<MemberIdentity> down = rules.toDown(metadata::image, seen);
-    said.retainAll(down);
+    logged.retainAll(down);
     for (Member member : state.getMembers()) {
       MemberIdentity.of(member.getRoles())
           .filter(down::contains)
           .ifPresent(identity -> {
-            if (said.add(identity)) {
+            if (logged.add(identity)) {
               LOG.info(
                   "Node {} at {} was fenced by the metadata quorum: removing it from the cluster",
                   identity.nodeId(),
@@ -187,7 +187,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
           });
     }
     if (!down.isEmpty()) {
-      hurry();
+      accelerate();
     }
   }
 
@@ -205,22 +205,22 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
    * of several seconds. This only triggers the next round of each early, while members join or
    * leave.
    */
-  private void hurry() {
-    hurriesLeft = HURRIES;
-    onHurry();
+  private void accelerate() {
+    roundsLeft = ROUNDS_MAX;
+    runAcceleratedRound();
   }
 
-  private void onHurry() {
-    hurriesLeft--;
-    if (hurriesLeft <= HURRIES - HURRIES_MIN && isSettled(cluster.state())) {
-      hurriesLeft = 0;
+  private void runAcceleratedRound() {
+    roundsLeft--;
+    if (roundsLeft <= ROUNDS_MAX - ROUNDS_MIN && isSettled(cluster.state())) {
+      roundsLeft = 0;
     }
-    if (hurriesLeft > 0) {
+    if (roundsLeft > 0) {
       akka.actor.ActorRef core = classicCluster.clusterCore();
       for (Object round : ROUNDS) {
         core.tell(round, akka.actor.ActorRef.noSender());
       }
-      timers.startSingleTimer(Look.HURRY, HURRY_INTERVAL);
+      timers.startSingleTimer(Check.HURRY, ROUND_INTERVAL);
     }
   }
 }

@@ -34,7 +34,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
   /** The maximum frequency in hertz, which corresponds to an interval of one millisecond. */
   private static final double FREQUENCY_MAX = 1_000;
 
-  private static final long MEETING_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long ALIGNMENT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** How late after the boundary an aligned task may run and still be aligned for its next run. */
   private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -45,7 +45,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
   private final ScheduledThreadPoolExecutor timer;
 
   /** The pending tasks that must run even if the scheduler is closed. */
-  private final Set<Runnable> owed = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> runOnClose = ConcurrentHashMap.newKeySet();
 
   private record Timer(ScheduledFuture<?> future) implements Cancellable {
     @Override
@@ -69,13 +69,13 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
   @Override
   public Cancellable scheduleOnce(FiniteDuration delay, Runnable task, ExecutionContext executor) {
     if (task instanceof TaskRunOnClose) {
-      owed.add(task);
+      runOnClose.add(task);
     }
     return schedule(() ->
         new Timer(
             timer.schedule(
                 () -> {
-                  owed.remove(task);
+                  runOnClose.remove(task);
                   executor.execute(task);
                 },
                 delay.toNanos(),
@@ -104,13 +104,13 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
    * @param delayNanos the requested delay
    */
   static long untilNext(long nowNanos, long delayNanos) {
-    if (delayNanos < MEETING_NANOS) {
+    if (delayNanos < ALIGNMENT_NANOS) {
       return delayNanos;
     }
-    long afterMeeting = Math.floorMod(nowNanos + delayNanos, MEETING_NANOS);
+    long afterMeeting = Math.floorMod(nowNanos + delayNanos, ALIGNMENT_NANOS);
     return afterMeeting <= LATE_NANOS
         ? delayNanos - afterMeeting
-        : delayNanos + Math.min(MEETING_NANOS - afterMeeting, delayNanos / DRIFT_PART);
+        : delayNanos + Math.min(ALIGNMENT_NANOS - afterMeeting, delayNanos / DRIFT_PART);
   }
 
   /** A task that repeats with a fixed delay. */
@@ -223,7 +223,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
   @Override
   public void close() {
     timer.shutdown();
-    owed.forEach(Runnable::run);
-    owed.clear();
+    runOnClose.forEach(Runnable::run);
+    runOnClose.clear();
   }
 }

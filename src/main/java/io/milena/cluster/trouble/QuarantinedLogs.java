@@ -43,7 +43,7 @@ public record QuarantinedLogs(int count, List<String> paths) {
     body.get(bytes);
     BytesReader in = new BytesReader(bytes, "list of quarantined logs");
     try {
-      return in.whole(() -> new QuarantinedLogs(in.int32(), in.list(in::string)));
+      return in.readFully(() -> new QuarantinedLogs(in.int32(), in.list(in::string)));
     } catch (UnreadableBytesException malformed) {
       throw new IOException(malformed);
     }

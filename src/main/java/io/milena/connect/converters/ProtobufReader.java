@@ -17,7 +17,7 @@ import io.milena.connect.converters.Mapping.Member;
 import io.milena.schema.type.InvalidSchemaException;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ProtobufSchema;
-import io.milena.schema.type.Referred;
+import io.milena.schema.type.ReferencedSchema;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Instant;
@@ -61,7 +61,7 @@ final class ProtobufReader {
 
   ProtobufReader(ConverterSettings settings, ProtobufSchema schema) {
     this.settings = settings;
-    List<Referred> referred = schema.referred();
+    List<ReferencedSchema> referred = schema.referred();
     try {
       collectParams(schema);
       for (int i = 0; i < referred.size(); i++) {

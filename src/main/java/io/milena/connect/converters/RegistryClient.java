@@ -9,7 +9,7 @@ import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.type.InvalidSchemaException;
 import io.milena.schema.type.ParsedSchema;
-import io.milena.schema.type.Referred;
+import io.milena.schema.type.ReferencedSchema;
 import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -142,7 +142,7 @@ final class RegistryClient {
           "Schema %d has type %s, but the converter is for %s: use %s"
               .formatted(id, actual, type, RegistryConverter.nameFor(actual)));
     }
-    List<Referred> referred = new ArrayList<>();
+    List<ReferencedSchema> referred = new ArrayList<>();
     addReferences(found, referred, new HashSet<>());
     try {
       ParsedSchema schema = ParsedSchema.of(type, found.path("schema").asText(), referred, false);
@@ -156,7 +156,7 @@ final class RegistryClient {
   }
 
   /** Adds referenced schemas depth first, so that each follows those that it depends on. */
-  private void addReferences(JsonNode schema, List<Referred> referred, Set<String> names) {
+  private void addReferences(JsonNode schema, List<ReferencedSchema> referred, Set<String> names) {
     for (JsonNode reference : schema.path("references")) {
       String name = reference.path("name").asText();
       if (names.add(name)) {
@@ -166,7 +166,7 @@ final class RegistryClient {
         JsonNode found =
             version(reference.path("subject").asText(), reference.path("version").asText());
         addReferences(found, referred, names);
-        referred.add(new Referred(name, found.path("schema").asText()));
+        referred.add(new ReferencedSchema(name, found.path("schema").asText()));
       }
     }
   }

@@ -130,7 +130,7 @@ final class RegistryConnection {
           factory.sslContext().getSocketFactory(),
           !"".equals(parsed.get(SslConfigs.SSL_ENDPOINT_IDENTIFICATION_ALGORITHM_CONFIG)));
     } catch (KafkaException failure) {
-      throw new ConfigException("schema.registry.ssl.*: " + Causes.sentence(failure));
+      throw new ConfigException("schema.registry.ssl.*: " + Causes.summary(failure));
     }
   }
 
@@ -149,7 +149,7 @@ final class RegistryConnection {
         try {
           return send(endpoint, path, body);
         } catch (IOException failure) {
-          failures.add("%s (%s)".formatted(endpoint.url, Causes.sentence(failure)));
+          failures.add("%s (%s)".formatted(endpoint.url, Causes.summary(failure)));
           Collections.rotate(endpoints, -1);
         }
       }

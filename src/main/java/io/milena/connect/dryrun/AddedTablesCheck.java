@@ -26,7 +26,7 @@ final class AddedTablesCheck {
 
   private AddedTablesCheck() {}
 
-  static void run(Trial trial) throws InterruptedException {
+  static void run(PipelineDryRun trial) throws InterruptedException {
     if (!ConnectorSettings.copiesRowsOnce(trial.settings)) {
       return;
     }
@@ -57,7 +57,7 @@ final class AddedTablesCheck {
   }
 
   /** The tables of a removed source are unknown, so the warning cannot name the added ones. */
-  private static void checkEarlierOffsets(Trial trial) throws InterruptedException {
+  private static void checkEarlierOffsets(PipelineDryRun trial) throws InterruptedException {
     String name = trial.pipeline.name();
     Map<String, String> settings = new HashMap<>(trial.settings);
     String finding;
@@ -87,8 +87,8 @@ final class AddedTablesCheck {
             .formatted(finding, name));
   }
 
-  private static List<String> addedWithRows(Trial trial, TableFilter before, TableFilter after)
-      throws SQLException {
+  private static List<String> addedWithRows(
+      PipelineDryRun trial, TableFilter before, TableFilter after) throws SQLException {
     try (Connection connection = Jdbc.connectToSource(trial);
         Statement statement = connection.createStatement()) {
       List<Table> added = new ArrayList<>();

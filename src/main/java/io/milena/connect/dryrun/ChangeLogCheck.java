@@ -65,7 +65,7 @@ final class ChangeLogCheck {
 
   private ChangeLogCheck() {}
 
-  static void run(Trial trial) throws InterruptedException {
+  static void run(PipelineDryRun trial) throws InterruptedException {
     List<Condition> conditions = CONDITIONS.get(Jdbc.scheme(trial));
     if (conditions == null || trial.setting("snapshot.mode").equals("initial_only")) {
       return;
@@ -82,19 +82,19 @@ final class ChangeLogCheck {
             LOGIN,
             "database.hostname",
             "cannot check whether the tables can be published safely (%s): create the publication yourself and set publication.autocreate.mode = disabled"
-                .formatted(Causes.sentence(failure)));
+                .formatted(Causes.summary(failure)));
       } else {
         trial.add(
             LOGIN,
             Severity.NOTE,
             "",
-            "cannot determine whether the database logs its changes: " + Causes.sentence(failure));
+            "cannot determine whether the database logs its changes: " + Causes.summary(failure));
       }
     }
   }
 
-  private static List<Problem> problems(Trial trial, List<Condition> conditions, boolean isPostgres)
-      throws SQLException {
+  private static List<Problem> problems(
+      PipelineDryRun trial, List<Condition> conditions, boolean isPostgres) throws SQLException {
     List<Problem> problems = new ArrayList<>();
     try (Connection connection = Jdbc.connectToSource(trial);
         Statement statement = connection.createStatement()) {

@@ -27,7 +27,7 @@ final class Converters {
    * @param side key or value
    */
   static <T extends @Nullable Object> T with(
-      Trial trial, String side, Function<Converter, T> action)
+      PipelineDryRun trial, String side, Function<Converter, T> action)
       throws ClassNotFoundException, IOException {
     String setting = side + ".converter";
     Map<String, String> source = source(trial, setting);
@@ -44,14 +44,14 @@ final class Converters {
   }
 
   /** A converter that the pipeline names gets none of the worker's settings. */
-  private static Map<String, String> source(Trial trial, String setting) {
+  private static Map<String, String> source(PipelineDryRun trial, String setting) {
     return trial.settings.containsKey(setting)
         ? trial.settings
         : trial.worker.settings().originalsStrings();
   }
 
   /** Checks the settings of registry converters, and their access to the registry. */
-  static void checkRegistry(Trial trial) throws ClassNotFoundException, IOException {
+  static void checkRegistry(PipelineDryRun trial) throws ClassNotFoundException, IOException {
     for (String side : List.of("key", "value")) {
       String setting = side + ".converter";
       if (trial.isFaulty(name -> name.startsWith(setting))
@@ -69,7 +69,7 @@ final class Converters {
                   return true;
                 });
       } catch (ConfigException failure) {
-        trial.fault(Step.SETTINGS, setting, setting + ": " + Causes.sentence(failure));
+        trial.fault(Step.SETTINGS, setting, setting + ": " + Causes.summary(failure));
       } catch (RegistryUnavailableError failure) {
         String url = setting + ".schema.registry.url";
         trial.fault(

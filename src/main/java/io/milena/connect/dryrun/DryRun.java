@@ -5,8 +5,8 @@ import io.milena.pipeline.Causes;
 import io.milena.pipeline.Finding;
 import io.milena.pipeline.Finding.Severity;
 import io.milena.pipeline.Finding.Step;
-import io.milena.pipeline.Need;
 import io.milena.pipeline.Pipeline;
+import io.milena.pipeline.RequiredAcl;
 import io.milena.pipeline.message.Verdict;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -26,10 +26,10 @@ public final class DryRun {
 
   private static final Logger LOG = LoggerFactory.getLogger(DryRun.class);
 
-  private final Workplace worker;
+  private final DryRunContext worker;
   private final boolean withRecords;
   private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten = new ArrayList<>();
-  private final List<Need> needsOfSources = new ArrayList<>();
+  private final List<RequiredAcl> needsOfSources = new ArrayList<>();
 
   /**
    * The result for one pipeline.
@@ -51,7 +51,7 @@ public final class DryRun {
    * Creates a dry run. Without records it runs only the first four steps, as is done before a
    * pipeline is applied.
    */
-  public DryRun(Workplace worker, boolean withRecords) {
+  public DryRun(DryRunContext worker, boolean withRecords) {
     this.worker = worker;
     this.withRecords = withRecords;
   }
@@ -69,13 +69,13 @@ public final class DryRun {
               findings.add(new Finding(step, Severity.SKIPPED, 0, "the file cannot be read")));
       return new Result(findings, List.of(), List.of());
     }
-    Trial trial = new Trial(worker, pipeline, running);
+    PipelineDryRun trial = new PipelineDryRun(worker, pipeline, running);
     TopicsStep topics =
         new TopicsStep(
             trial, needsOfSources, wouldBeWritten, withRecords ? Severity.FAULT : Severity.WARNING);
     run(trial, Step.SETTINGS, new SettingsStep(trial)::run);
     run(trial, Step.VALUES, new ValuesStep(trial)::run);
-    run(trial, Step.LOGIN, new LoginStep(trial)::run);
+    run(trial, Step.LOGIN, new ConnectionStep(trial)::run);
     if (trial.hasConnector()) {
       run(trial, Step.LOGIN, () -> Converters.checkRegistry(trial));
     }
@@ -86,12 +86,12 @@ public final class DryRun {
     run(trial, Step.TOPICS, topics::run);
     run(trial, Step.TOPICS, () -> SchemaHistoryCheck.run(trial));
     if (!trial.isSink()) {
-      needsOfSources.addAll(Need.of(worker.group(), trial.settings, false));
+      needsOfSources.addAll(RequiredAcl.of(worker.group(), trial.settings, false));
     }
     return new Result(trial.findings(), trial.samples, trial.uncopiedTables);
   }
 
-  private void run(Trial trial, Step step, Check check) {
+  private void run(PipelineDryRun trial, Step step, Check check) {
     if (!trial.hasConnector() && step != Step.SETTINGS && step != Step.TOPICS) {
       trial.add(step, Severity.SKIPPED, "", "the connector is not available");
       return;
@@ -103,7 +103,7 @@ public final class DryRun {
       trial.fault(step, "", "the worker is stopping");
     } catch (Exception | LinkageError | RegistryUnavailableError failure) {
       LOG.info("Step {} of the dry run of {} failed", step, trial.pipeline.name(), failure);
-      trial.fault(step, "", Causes.sentence(failure));
+      trial.fault(step, "", Causes.summary(failure));
     }
   }
 }

@@ -23,17 +23,18 @@ final class Jdbc {
    *
    * @param prefix the prefix of the user and password settings
    */
-  static Optional<Connection> connect(Trial trial, String url, String prefix) throws SQLException {
+  static Optional<Connection> connect(PipelineDryRun trial, String url, String prefix)
+      throws SQLException {
     return connect(trial, url, prefix, new Properties());
   }
 
   /** Returns the last part of the package of a Debezium source, which is also its JDBC scheme. */
-  static String scheme(Trial trial) {
+  static String scheme(PipelineDryRun trial) {
     return KnownConnector.simpleName(trial.connector().getClass().getPackageName());
   }
 
   /** Connects to the database of a Debezium source for PostgreSQL, MySQL or MariaDB. */
-  static Connection connectToSource(Trial trial) throws SQLException {
+  static Connection connectToSource(PipelineDryRun trial) throws SQLException {
     Properties options = new Properties();
     if (scheme(trial).equals("postgresql")) {
       // Debezium passes these to the driver unchanged, including the TLS settings.
@@ -60,7 +61,7 @@ final class Jdbc {
   }
 
   private static Optional<Connection> connect(
-      Trial trial, String url, String prefix, Properties login) throws SQLException {
+      PipelineDryRun trial, String url, String prefix, Properties login) throws SQLException {
     Map.of("user", "user", "username", "user", "password", "password")
         .forEach((setting, property) -> {
           if (trial.settings.containsKey(prefix + setting)) {

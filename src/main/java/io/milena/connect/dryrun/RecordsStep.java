@@ -43,7 +43,7 @@ final class RecordsStep {
   private static final int SHOWN_CHARACTERS_MAX = 2_000;
   private static final Duration READ_WAIT = Duration.ofSeconds(10);
 
-  private final Trial trial;
+  private final PipelineDryRun trial;
   private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten;
   private final PlainJson json = new PlainJson();
 
@@ -51,7 +51,7 @@ final class RecordsStep {
    * A source adds its records to {@code wouldBeWritten}. A sink reads from that list if its topics
    * are empty.
    */
-  RecordsStep(Trial trial, List<ConsumerRecord<byte[], byte[]>> wouldBeWritten) {
+  RecordsStep(PipelineDryRun trial, List<ConsumerRecord<byte[], byte[]>> wouldBeWritten) {
     this.trial = trial;
     this.wouldBeWritten = wouldBeWritten;
   }
@@ -129,8 +129,7 @@ final class RecordsStep {
       trial.fault(
           RECORDS,
           setting,
-          "%s cannot write a record for %s: %s"
-              .formatted(setting, topic, Causes.sentence(failure)));
+          "%s cannot write a record for %s: %s".formatted(setting, topic, Causes.summary(failure)));
       return new byte[0];
     }
   }
@@ -265,7 +264,7 @@ final class RecordsStep {
                   record.offset(),
                   record.topic(),
                   record.partition(),
-                  Causes.shortened(Causes.sentence(failure), 200),
+                  Causes.shortened(Causes.summary(failure), 200),
                   ConverterAdvice.of(side, bytes == null ? new byte[0] : bytes)));
       return null;
     }
@@ -292,7 +291,7 @@ final class RecordsStep {
             RECORDS,
             prefix + "type",
             "transform %s fails at record %d: %s"
-                .formatted(alias, trial.samples.size(), Causes.sentence(failure)));
+                .formatted(alias, trial.samples.size(), Causes.summary(failure)));
         return null;
       }
       if (record == null) {

@@ -22,7 +22,7 @@ final class SchemaHistoryCheck {
 
   private SchemaHistoryCheck() {}
 
-  static void run(Trial trial) throws InterruptedException {
+  static void run(PipelineDryRun trial) throws InterruptedException {
     if (!trial.pipeline.settings().containsKey(SERVERS)) {
       return;
     }
@@ -46,7 +46,7 @@ final class SchemaHistoryCheck {
           Finding.Step.TOPICS,
           SERVERS,
           "cannot connect to %s for the schema history (%s): remove this line to use the worker's cluster and credentials"
-              .formatted(trial.setting(SERVERS), Causes.sentence(failure)));
+              .formatted(trial.setting(SERVERS), Causes.summary(failure)));
     }
   }
 }

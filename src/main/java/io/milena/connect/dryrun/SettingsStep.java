@@ -48,7 +48,7 @@ final class SettingsStep {
       List.of("key.converter", "value.converter", "header.converter");
 
   /** The settings that are passed through to clients, drivers and libraries. */
-  private static final Pattern HANDED_ON =
+  private static final Pattern PASSED_THROUGH =
       Pattern.compile(
           "((producer|consumer|admin)\\.override|(key|value|header)\\.converter|topic\\.creation|schema\\.history\\.internal"
               + "|post\\.processors|signal\\.(kafka|consumer)|driver|hibernate|iceberg|(source|target)\\.(cluster|consumer|producer|admin))\\..*"
@@ -57,14 +57,14 @@ final class SettingsStep {
               // Debezium's transform reads it without declaring it.
               + "|.*\\.replace\\.null\\.with\\.default");
 
-  private final Trial trial;
+  private final PipelineDryRun trial;
   private final Map<String, String> written;
   private final Set<String> known = new TreeSet<>(Set.of(UNCHECKED, SourceSamples.ALLOWED));
 
   /** The prefixes of plugins that are not installed, whose settings cannot be checked. */
   private final List<String> unknownPrefixes = new ArrayList<>();
 
-  SettingsStep(Trial trial) {
+  SettingsStep(PipelineDryRun trial) {
     this.trial = trial;
     written = trial.pipeline.settings();
   }
@@ -116,7 +116,7 @@ final class SettingsStep {
           WARNING,
           setting,
           "%s is used literally: write %s".formatted(value, value.replace("{", "{env:")));
-    } else if (UrlPasswords.isWrittenIn(value)
+    } else if (UrlPasswords.hasLiteralPassword(value)
         || (Pipeline.isSecret(setting) && !value.isEmpty() && !value.contains("${"))) {
       trial.add(
           SETTINGS,
@@ -148,7 +148,7 @@ final class SettingsStep {
       trial.fault(
           SETTINGS,
           setting,
-          Causes.sentence(failure)
+          Causes.summary(failure)
               + ": specify the absolute path of a file on the worker's machine");
       return value;
     }
@@ -281,7 +281,7 @@ final class SettingsStep {
           WARNING,
           setting,
           "%s has no effect: add '%s' to %s".formatted(setting, words[1], words[0]));
-    } else if (!HANDED_ON.matcher(setting).matches()) {
+    } else if (!PASSED_THROUGH.matcher(setting).matches()) {
       trial.add(
           SETTINGS,
           WARNING,

@@ -33,16 +33,16 @@ final class SourceSamples
   private static final Duration NEXT_RECORD_WAIT = Duration.ofSeconds(2);
   private static final Duration POLL_PAUSE = Duration.ofMillis(20);
 
-  private final Trial trial;
+  private final PipelineDryRun trial;
   private final Map<String, String> settings;
   private final PluginMetrics metrics =
       new PluginMetricsImpl(new org.apache.kafka.common.metrics.Metrics(), Map.of());
 
-  SourceSamples(Trial trial) {
+  SourceSamples(PipelineDryRun trial) {
     this.trial = trial;
     settings = new HashMap<>(trial.settings);
     if (trial.isDebeziumSource()) {
-      leaveNoTraceOfDebezium();
+      disableDebeziumSideEffects();
     }
   }
 
@@ -50,7 +50,7 @@ final class SourceSamples
    * Returns whether reading is known to have no side effects. Other sources may remove messages
    * from a queue, and MirrorMaker creates topics.
    */
-  static boolean isHarmless(Trial trial) {
+  static boolean isHarmless(PipelineDryRun trial) {
     return trial.settings.containsKey(ALLOWED)
         ? Boolean.parseBoolean(trial.setting(ALLOWED))
         : trial.isDebeziumSource()
@@ -65,7 +65,7 @@ final class SourceSamples
    * Configures a snapshot that uses no locks, history, slot or signals, because the real connector
    * may be running.
    */
-  private void leaveNoTraceOfDebezium() {
+  private void disableDebeziumSideEffects() {
     String unique = "dry_run_" + Long.toHexString(ThreadLocalRandom.current().nextLong());
     settings.keySet().removeIf(setting -> setting.matches("(heartbeat|signal|notification)\\..*"));
     settings.put("snapshot.mode", "initial_only");

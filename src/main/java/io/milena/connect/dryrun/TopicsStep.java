@@ -5,7 +5,7 @@ import static io.milena.pipeline.Finding.Step.TOPICS;
 import io.milena.common.Spelling;
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.Finding.Severity;
-import io.milena.pipeline.Need;
+import io.milena.pipeline.RequiredAcl;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -38,15 +38,15 @@ final class TopicsStep {
   private static final String SOURCE_REPLICAS = "topic.creation.default.replication.factor";
   private static final String LETTER_REPLICAS = "errors.deadletterqueue.topic.replication.factor";
 
-  private final Trial trial;
+  private final PipelineDryRun trial;
   private final Admin admin;
-  private final List<Need> needsOfSources;
+  private final List<RequiredAcl> needsOfSources;
   private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten;
   private final Severity ofMissingTopic;
 
   TopicsStep(
-      Trial trial,
-      List<Need> needsOfSources,
+      PipelineDryRun trial,
+      List<RequiredAcl> needsOfSources,
       List<ConsumerRecord<byte[], byte[]>> wouldBeWritten,
       Severity ofMissingTopic) {
     this.trial = trial;
@@ -74,7 +74,7 @@ final class TopicsStep {
       return;
     }
     Set<String> topics = admin.listTopics().names().get();
-    for (Need need : needs()) {
+    for (RequiredAcl need : needs()) {
       try {
         check(need, topics);
       } catch (ExecutionException failure) {
@@ -82,7 +82,7 @@ final class TopicsStep {
           case AuthorizationException _ -> denied(need);
           case UnknownTopicOrPartitionException _ -> missing(need, topics);
           case TransactionalIdNotFoundException _, TopicExistsException _ -> {}
-          case null, default -> trial.fault(TOPICS, need.setting(), Causes.sentence(failure));
+          case null, default -> trial.fault(TOPICS, need.setting(), Causes.summary(failure));
         }
       }
     }
@@ -99,22 +99,22 @@ final class TopicsStep {
     }
   }
 
-  private Set<Need> needs() {
-    Set<Need> needs =
-        new LinkedHashSet<>(Need.of(trial.worker.group(), trial.settings, trial.isSink()));
+  private Set<RequiredAcl> needs() {
+    Set<RequiredAcl> needs =
+        new LinkedHashSet<>(RequiredAcl.of(trial.worker.group(), trial.settings, trial.isSink()));
     if (!trial.isSink()) {
       trial.samples.stream()
           .map(stages -> stages.getLast().topic())
           .filter(topic -> !topic.isEmpty())
           .forEach(topic ->
               needs.add(
-                  Need.named(
+                  RequiredAcl.named(
                       "", ResourceType.TOPIC, topic, AclOperation.CREATE, AclOperation.WRITE)));
     }
     return needs;
   }
 
-  private void check(Need need, Set<String> topics)
+  private void check(RequiredAcl need, Set<String> topics)
       throws ExecutionException, InterruptedException {
     String name = need.resource().name();
     boolean isPrefix = need.resource().patternType() == PatternType.PREFIXED;
@@ -134,7 +134,7 @@ final class TopicsStep {
     }
   }
 
-  private void checkTopic(Need need, boolean exists)
+  private void checkTopic(RequiredAcl need, boolean exists)
       throws ExecutionException, InterruptedException {
     String name = need.resource().name();
     if (!exists && need.operations().contains(AclOperation.CREATE)) {
@@ -162,7 +162,7 @@ final class TopicsStep {
     }
   }
 
-  private void denied(Need need) {
+  private void denied(RequiredAcl need) {
     trial.add(
         TOPICS,
         Severity.FAULT,
@@ -186,7 +186,7 @@ final class TopicsStep {
     return topics.stream().filter(each -> each.endsWith(table)).findFirst();
   }
 
-  private void missing(Need need, Set<String> existing) {
+  private void missing(RequiredAcl need, Set<String> existing) {
     String topic = need.resource().name();
     Set<String> topics = new TreeSet<>(existing);
     wouldBeWritten.forEach(record -> topics.add(record.topic()));

@@ -37,9 +37,9 @@ final class ValuesStep {
           "primary.key.mode",
               List.of("none", "kafka", "record_key", "record_value", "record_header"));
 
-  private final Trial trial;
+  private final PipelineDryRun trial;
 
-  ValuesStep(Trial trial) {
+  ValuesStep(PipelineDryRun trial) {
     this.trial = trial;
   }
 
@@ -55,8 +55,8 @@ final class ValuesStep {
     Set<String> wrong = new HashSet<>();
     validate(settings)
         .forEach((setting, message) -> {
-          if (LoginStep.isAboutLogin(message)) {
-            LoginStep.refused(trial, setting, message);
+          if (ConnectionStep.isConnectionError(message)) {
+            ConnectionStep.reportFailure(trial, setting, message);
           } else {
             wrong.add(setting);
             trial.fault(VALUES, setting, explained(setting, message));
@@ -64,15 +64,15 @@ final class ValuesStep {
         });
     if (wrong.isEmpty()
         || trial.hasFault(Finding.Step.LOGIN)
-        || trial.isFaulty(LoginStep::isForLogin)) {
+        || trial.isFaulty(ConnectionStep::isConnectionSetting)) {
       return;
     }
     settings.keySet().removeAll(wrong);
     wrong.stream().filter(this::hasNoDefault).forEach(setting -> settings.put(setting, "1"));
     validate(settings)
         .forEach((setting, message) -> {
-          if (LoginStep.isAboutLogin(message)) {
-            LoginStep.refused(trial, setting, message);
+          if (ConnectionStep.isConnectionError(message)) {
+            ConnectionStep.reportFailure(trial, setting, message);
           }
         });
   }
@@ -101,7 +101,7 @@ final class ValuesStep {
               : ". " + key.documentation.split("\\.\\s", 2)[0];
       return setting + " is missing: add it" + meaning;
     }
-    return (message.contains(setting) ? "" : setting + ": ") + Causes.sentence(message);
+    return (message.contains(setting) ? "" : setting + ": ") + Causes.summary(message);
   }
 
   /** Returns the first validation error of each setting. */

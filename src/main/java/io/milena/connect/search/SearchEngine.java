@@ -50,12 +50,12 @@ final class SearchEngine implements AutoCloseable {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BULK_TIMEOUT = Duration.ofSeconds(90);
-  private static final int ANSWER_BYTES_MAX = 16 << 20;
+  private static final int RESPONSE_BYTES_MAX = 16 << 20;
 
   /**
    * Errors that the engine reports with status 400 for every document, regardless of its content.
    */
-  private static final Pattern OF_THE_ENGINE =
+  private static final Pattern ENGINE_ERRORS =
       Pattern.compile(
           "^(Validation Failed: .*this action would add|no write index is defined|pipeline with id"
               + " \\[|only write ops with)");
@@ -87,7 +87,7 @@ final class SearchEngine implements AutoCloseable {
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(CONNECT_TIMEOUT);
-    String authority = settings.getString(SearchSettings.AUTHORITY);
+    String authority = settings.getString(SearchSettings.CA_FILE);
     client = (authority.isEmpty() ? builder : builder.sslContext(trusting(authority))).build();
   }
 
@@ -95,14 +95,14 @@ final class SearchEngine implements AutoCloseable {
    * Checks that the engine is reachable and accepts the credentials. The user does not need
    * permission for the request that is used.
    */
-  void logIn() {
+  void checkConnection() {
     HttpResponse<String> answer = send(request("/").timeout(CONNECT_TIMEOUT));
     // Elasticsearch sends this header to authenticated clients, even if it serves nothing at its
     // root.
     boolean isKnown =
         answer.statusCode() != 401 && answer.headers().firstValue("X-Elastic-Product").isPresent();
     if (!isKnown && answer.statusCode() != 403 && !read(answer).path("version").has("number")) {
-      throw stranger();
+      throw unexpectedServer();
     }
   }
 
@@ -121,13 +121,13 @@ final class SearchEngine implements AutoCloseable {
                                 .getBytes(UTF_8)))))
             .path("items");
     if (items.size() != actions.size()) {
-      throw stranger();
+      throw unexpectedServer();
     }
     return items.valueStream().map(this::outcome).toList();
   }
 
   private Outcome outcome(JsonNode result) {
-    JsonNode item = result.valueStream().findFirst().orElseThrow(this::stranger);
+    JsonNode item = result.valueStream().findFirst().orElseThrow(this::unexpectedServer);
     int status = item.path("status").asInt();
     if (status / 100 == 2 || (result.has("delete") && status == 404)) {
       return new Outcome.Applied();
@@ -138,7 +138,7 @@ final class SearchEngine implements AutoCloseable {
     if (status == 409 && current.find()) {
       return new Outcome.Conflict(Long.parseLong(current.group(1)));
     }
-    if (status != 400 || type.contains("index_") || OF_THE_ENGINE.matcher(reason).find()) {
+    if (status != 400 || type.contains("index_") || ENGINE_ERRORS.matcher(reason).find()) {
       // The index is busy, closed or read-only, so every document would become a dead letter.
       throw new RetriableException(
           "%s is not accepting documents (%d %s): %s".formatted(url, status, type, reason));
@@ -180,7 +180,7 @@ final class SearchEngine implements AutoCloseable {
       return client.send(
           request.build(),
           HttpResponse.BodyHandlers.limiting(
-              HttpResponse.BodyHandlers.ofString(), ANSWER_BYTES_MAX));
+              HttpResponse.BodyHandlers.ofString(), RESPONSE_BYTES_MAX));
     } catch (IOException failure) {
       throw new RetriableException(
           "unable to connect to %s: %s"
@@ -207,11 +207,11 @@ final class SearchEngine implements AutoCloseable {
     try {
       return JSON.readTree(answer.body());
     } catch (JsonProcessingException _) {
-      throw stranger();
+      throw unexpectedServer();
     }
   }
 
-  private RetriableException stranger() {
+  private RetriableException unexpectedServer() {
     return new RetriableException(
         "unable to connect to %s: the server is neither Elasticsearch nor OpenSearch"
             .formatted(url));
@@ -232,7 +232,7 @@ final class SearchEngine implements AutoCloseable {
       return context;
     } catch (IOException | GeneralSecurityException failure) {
       throw new ConnectException(
-          "%s: %s is not a readable PEM certificate file".formatted(SearchSettings.AUTHORITY, file),
+          "%s: %s is not a readable PEM certificate file".formatted(SearchSettings.CA_FILE, file),
           failure);
     }
   }

@@ -13,7 +13,7 @@ final class SearchSettings extends AbstractConfig {
   static final String USER = "connection.username";
   static final String PASSWORD = "connection.password";
   static final String API_KEY = "connection.api.key";
-  static final String AUTHORITY = "connection.ca.file";
+  static final String CA_FILE = "connection.ca.file";
   static final String INDEX = "index";
   static final String KEY_IGNORE = "key.ignore";
   static final String WRITE_METHOD = "write.method";
@@ -51,7 +51,7 @@ final class SearchSettings extends AbstractConfig {
             Importance.MEDIUM,
             "An encoded Elasticsearch API key, used instead of a user name and password.")
         .define(
-            AUTHORITY,
+            CA_FILE,
             ConfigDef.Type.STRING,
             "",
             Importance.MEDIUM,

@@ -35,7 +35,7 @@ public final class SearchSinkConnector extends SinkConnector {
       Map<String, String> login = new HashMap<>(given);
       login.keySet().removeIf(setting -> !setting.startsWith("connection."));
       try (SearchEngine engine = new SearchEngine(new SearchSettings(login))) {
-        engine.logIn();
+        engine.checkConnection();
       } catch (ConnectException | IllegalArgumentException failure) {
         url.addErrorMessage(failure.getMessage());
       }

@@ -1,7 +1,7 @@
 package io.milena.connect.worker;
 
 import io.milena.connect.dryrun.DryRun;
-import io.milena.connect.dryrun.Workplace;
+import io.milena.connect.dryrun.DryRunContext;
 import io.milena.pipeline.Causes;
 import io.milena.pipeline.ConnectorSettings;
 import io.milena.pipeline.Finding;
@@ -11,8 +11,8 @@ import io.milena.pipeline.WorkerDirectory;
 import io.milena.pipeline.cdc.PostgresRules;
 import io.milena.pipeline.message.Verdict;
 import io.milena.pipeline.message.Verdict.Change;
-import io.milena.pipeline.message.WorkerAnswer;
 import io.milena.pipeline.message.WorkerRequest;
+import io.milena.pipeline.message.WorkerResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -31,17 +31,17 @@ final class Operations {
 
   private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
 
-  private final Workplace worker;
+  private final DryRunContext worker;
   private final Herder herder;
-  private final OwnRest rest;
+  private final LocalRestClient rest;
 
-  Operations(Workplace worker, OwnRest rest) {
+  Operations(DryRunContext worker, LocalRestClient rest) {
     this.worker = worker;
     this.herder = worker.herder();
     this.rest = rest;
   }
 
-  WorkerAnswer answer(WorkerRequest request) throws InterruptedException {
+  WorkerResponse handle(WorkerRequest request) throws InterruptedException {
     String name = request.subject();
     try {
       switch (request.action()) {
@@ -49,23 +49,23 @@ final class Operations {
           boolean isDryRun = request.action() == WorkerRequest.Action.DRY_RUN;
           List<Verdict> verdicts = new ArrayList<>(apply(request.files(), isDryRun));
           verdicts.addAll(removeOthers(request.subject(), request.files(), isDryRun));
-          return WorkerAnswer.done(verdicts);
+          return WorkerResponse.success(verdicts);
         }
         case RESTART -> rest.call("POST", existing(name), "/restart?includeTasks=true", null);
         case PAUSE -> herder.pauseConnector(existing(name));
         case RESUME -> herder.resumeConnector(existing(name));
         case RESET -> reset(existing(name));
         case REMOVE -> {
-          return WorkerAnswer.done(List.of(remove(existing(name))));
+          return WorkerResponse.success(List.of(remove(existing(name))));
         }
       }
       log(name, request.action() + " was requested");
-      return WorkerAnswer.done(List.of());
+      return WorkerResponse.success(List.of());
     } catch (ConnectRestException refusal) {
-      return WorkerAnswer.refused(refusal.statusCode(), Causes.sentence(refusal));
+      return WorkerResponse.error(refusal.statusCode(), Causes.summary(refusal));
     } catch (RuntimeException failure) {
       LOG.warn("{} of {} failed", request.action(), name, failure);
-      return WorkerAnswer.refused(500, Causes.sentence(failure));
+      return WorkerResponse.error(500, Causes.summary(failure));
     }
   }
 
@@ -83,7 +83,7 @@ final class Operations {
       verdicts.add(
           isOnly
               ? apply(pipeline, dryRun, isDryRun)
-              : refused(
+              : rejected(
                   pipeline,
                   "another file defines a pipeline with the same name: rename one of them"));
     }
@@ -95,14 +95,14 @@ final class Operations {
     Map<String, String> running = running(pipeline.name());
     String home = running.getOrDefault(ConnectorSettings.DIRECTORY, "");
     if (pipeline.file().directory().isEmpty() && !home.isEmpty()) {
-      return refused(
+      return rejected(
           pipeline,
           "a pipeline with this name is defined by a file in "
               + home
               + ": edit that file, or choose another name");
     }
     if (running.isEmpty() && !running(pipeline.declaredName()).isEmpty()) {
-      return refused(
+      return rejected(
           pipeline,
           "a pipeline named '%s' is running, and this file would start a second one: rename the file, or remove its 'name'"
               .formatted(pipeline.declaredName()));
@@ -121,7 +121,7 @@ final class Operations {
       try {
         rest.call("PUT", pipeline.name(), "/config", wanted);
       } catch (ConnectRestException refusal) {
-        return refused(pipeline, String.valueOf(refusal.getMessage()).replace('\n', ' '));
+        return rejected(pipeline, String.valueOf(refusal.getMessage()).replace('\n', ' '));
       }
       log(pipeline.name(), "Applied " + pipeline.file().fileName());
     }
@@ -152,7 +152,7 @@ final class Operations {
         .toList();
   }
 
-  private static Verdict refused(Pipeline pipeline, String fault) {
+  private static Verdict rejected(Pipeline pipeline, String fault) {
     return new Verdict(
         pipeline.name(),
         pipeline.file().fileName(),

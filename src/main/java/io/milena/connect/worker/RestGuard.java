@@ -64,14 +64,14 @@ public final class RestGuard implements ConnectRestExtension {
           || (site != null && !site.equals("none"))
           || (password.isEmpty() && !isLoopback(String.valueOf(request.getHeaderString("Host"))))) {
         request.abortWith(
-            refusal(
+            errorResponse(
                     403,
                     "requests from web pages are not allowed: use a non-browser client and connect"
                         + " to 127.0.0.1 or localhost")
                 .build());
-      } else if (!password.isEmpty() && !isLetIn(request)) {
+      } else if (!password.isEmpty() && !isAuthenticated(request)) {
         request.abortWith(
-            refusal(
+            errorResponse(
                     401,
                     "authenticate as user 'connect' with the worker's "
                         + WorkerDirectory.REST_PASSWORD)
@@ -80,7 +80,7 @@ public final class RestGuard implements ConnectRestExtension {
       }
     }
 
-    private boolean isLetIn(ContainerRequestContext request) {
+    private boolean isAuthenticated(ContainerRequestContext request) {
       return SIGNED
               .matcher(request.getMethod() + " " + request.getUriInfo().getPath(false))
               .matches()
@@ -89,7 +89,7 @@ public final class RestGuard implements ConnectRestExtension {
               authorization(password).getBytes(UTF_8));
     }
 
-    private static Response.ResponseBuilder refusal(int status, String message) {
+    private static Response.ResponseBuilder errorResponse(int status, String message) {
       return Response.status(status)
           .type(MediaType.APPLICATION_JSON)
           .entity(new ErrorMessage(status, message));

@@ -1,6 +1,6 @@
 package io.milena.connect.worker;
 
-import io.milena.connect.dryrun.Workplace;
+import io.milena.connect.dryrun.DryRunContext;
 import io.milena.connect.worker.WorkerLogs.Origin;
 import io.milena.pipeline.ConnectorSettings;
 import io.milena.pipeline.KnownConnector;
@@ -39,13 +39,13 @@ final class Supervisor {
   private static final int TOPICS_MAX = 20;
   private static final int COUNT_WAIT_MS = 1_000;
 
-  private final Workplace worker;
+  private final DryRunContext worker;
   private final Herder herder;
-  private final Troubles troubles;
+  private final TaskErrorAppender troubles;
   private final SkippedRecords skipped;
-  private final Map<Origin, PartWatch> watches = new HashMap<>();
+  private final Map<Origin, TaskMonitor> watches = new HashMap<>();
 
-  Supervisor(Workplace worker, Troubles troubles, SkippedRecords skipped) {
+  Supervisor(DryRunContext worker, TaskErrorAppender troubles, SkippedRecords skipped) {
     this.skipped = skipped;
     this.worker = worker;
     this.herder = worker.herder();
@@ -163,12 +163,12 @@ final class Supervisor {
   private Part part(Origin origin, AbstractStatus<?> status) {
     if (!status.workerId().equals(worker.id())) {
       watches.remove(origin);
-      return PartWatch.plain(origin, status);
+      return TaskMonitor.plain(origin, status);
     }
     long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     return watches
-        .computeIfAbsent(origin, _ -> new PartWatch(herder, troubles, origin, nowMs))
-        .look(status, nowMs);
+        .computeIfAbsent(origin, _ -> new TaskMonitor(herder, troubles, origin, nowMs))
+        .poll(status, nowMs);
   }
 
   private static String deadLetterTopic(ConnectorInfo connector) {

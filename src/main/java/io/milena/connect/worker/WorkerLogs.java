@@ -84,7 +84,7 @@ final class WorkerLogs {
   private WorkerLogs() {}
 
   /** Configures logging, and attaches {@code troubles} as an additional appender. */
-  static void open(WorkerDirectory directory, Troubles troubles, boolean isDebug) {
+  static void open(WorkerDirectory directory, TaskErrorAppender troubles, boolean isDebug) {
     INHERITED.set("");
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.milena.common.ProcessLocale;
 import io.milena.connect.converters.ClusterRegistry;
-import io.milena.connect.dryrun.Workplace;
+import io.milena.connect.dryrun.DryRunContext;
 import io.milena.files.AtomicFileWriter;
 import io.milena.files.OsError;
 import io.milena.pipeline.Causes;
@@ -64,14 +64,14 @@ public final class WorkerMain {
   public static void main(String[] arguments) {
     ProcessLocale.useEnglish();
     WorkerDirectory directory = new WorkerDirectory(Path.of(arguments[0]));
-    Troubles troubles = new Troubles();
+    TaskErrorAppender troubles = new TaskErrorAppender();
     WorkerLogs.open(directory, troubles, Boolean.getBoolean("milena.debug"));
     try {
-      occupy(directory);
+      lockDirectory(directory);
       run(directory, troubles);
     } catch (IOException | ExecutionException | InterruptedException | RuntimeException failure) {
       LOG.error("The worker cannot start", failure);
-      String cause = Causes.sentence(failure);
+      String cause = Causes.summary(failure);
       System.err.println(
           "milena: the worker cannot start: "
               + cause
@@ -80,7 +80,7 @@ public final class WorkerMain {
     }
   }
 
-  private static void occupy(WorkerDirectory directory) throws IOException {
+  private static void lockDirectory(WorkerDirectory directory) throws IOException {
     pid = FileChannel.open(directory.pid(), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     if (pid.tryLock() == null) {
       throw new IOException("another worker is already running in " + directory.path());
@@ -88,7 +88,7 @@ public final class WorkerMain {
     pid.truncate(0).write(UTF_8.encode(ProcessHandle.current().pid() + "\n"));
   }
 
-  private static void run(WorkerDirectory directory, Troubles troubles)
+  private static void run(WorkerDirectory directory, TaskErrorAppender troubles)
       throws IOException, ExecutionException, InterruptedException {
     Map<String, String> given =
         WorkerSettings.of(WorkerDirectory.read(directory.settings()), directory);
@@ -98,7 +98,7 @@ public final class WorkerMain {
     ClusterRegistry.use(WorkerDirectory.resolved(given));
     Admin admin = Admin.create(client);
     WorkerTopics topics = new WorkerTopics(group, admin, client);
-    refuseMixing(topics.join(), given);
+    rejectMixedModes(topics.join(), given);
 
     Connect<?> connect =
         (isStandalone ? new ConnectStandalone() : new ConnectDistributed()).startConnect(given);
@@ -110,15 +110,20 @@ public final class WorkerMain {
     }
     WorkerConfig settings =
         isStandalone ? new StandaloneConfig(given) : new DistributedConfig(given);
-    Workplace worker =
-        new Workplace(
-            connect.herder(), settings, group, admin, client, WorkerSettings.login(given));
+    DryRunContext worker =
+        new DryRunContext(
+            connect.herder(),
+            settings,
+            group,
+            admin,
+            client,
+            WorkerSettings.authenticationSettings(given));
     URI address = connect.rest().advertisedUrl();
     List<PipelineStatus> pipelines =
-        new Duties(
+        new WorkerBackgroundTasks(
                 worker,
                 topics,
-                new Operations(worker, new OwnRest(settings, address)),
+                new Operations(worker, new LocalRestClient(settings, address)),
                 troubles,
                 new SkippedRecords(worker.id(), directory.skippedRecords()))
             .begin();
@@ -129,7 +134,7 @@ public final class WorkerMain {
     connect.awaitStop();
   }
 
-  private static void refuseMixing(Overview others, Map<String, String> settings) {
+  private static void rejectMixedModes(Overview others, Map<String, String> settings) {
     for (WorkerReport other : others.workers()) {
       boolean isFormerSelf = settings.getOrDefault("listeners", "").endsWith("//" + other.worker());
       if (!isFormerSelf && (other.standalone() || WorkerSettings.isStandalone(settings))) {

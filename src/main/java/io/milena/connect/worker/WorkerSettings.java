@@ -82,7 +82,7 @@ final class WorkerSettings {
     all.put("config.providers.env.class", EnvVarConfigProvider.class.getName());
     all.put("config.providers.file.class", FileConfigProvider.class.getName());
     all.put("config.providers.worker.class", WorkerConfigProvider.class.getName());
-    for (String setting : login(given)) {
+    for (String setting : authenticationSettings(given)) {
       Stream.of("producer.", "consumer.", "admin.")
           .forEach(client -> all.put(client + setting, given.get(setting)));
     }
@@ -124,7 +124,7 @@ final class WorkerSettings {
   }
 
   /** Returns the names of the settings with which clients authenticate. */
-  static Set<String> login(Map<String, String> settings) {
+  static Set<String> authenticationSettings(Map<String, String> settings) {
     return settings.keySet().stream()
         .filter(setting -> setting.matches("(security|sasl|ssl)\\..*"))
         .collect(Collectors.toSet());
@@ -133,7 +133,7 @@ final class WorkerSettings {
   /** Returns the settings that a Kafka client needs. */
   static Map<String, Object> client(Map<String, String> settings) {
     Map<String, Object> client = new HashMap<>(settings);
-    client.keySet().retainAll(login(settings));
+    client.keySet().retainAll(authenticationSettings(settings));
     client.put("bootstrap.servers", settings.getOrDefault("bootstrap.servers", ""));
     return client;
   }

@@ -6,9 +6,9 @@ import io.milena.pipeline.Causes;
 import io.milena.pipeline.WorkerGroup;
 import io.milena.pipeline.message.Messages;
 import io.milena.pipeline.message.Overview;
-import io.milena.pipeline.message.WorkerAnswer;
 import io.milena.pipeline.message.WorkerReport;
 import io.milena.pipeline.message.WorkerRequest;
+import io.milena.pipeline.message.WorkerResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 final class WorkerTopics {
 
   private static final Logger LOG = LoggerFactory.getLogger(WorkerTopics.class);
-  private static final String KEPT_MS = Long.toString(Duration.ofMinutes(10).toMillis());
+  private static final String RETENTION_MS = Long.toString(Duration.ofMinutes(10).toMillis());
   private static final String MESSAGE_BYTES_MAX = Integer.toString(8 << 20);
 
   private final WorkerGroup group;
@@ -53,9 +53,9 @@ final class WorkerTopics {
     Map<String, String> shortLived =
         Map.of(
             "retention.ms",
-            KEPT_MS,
+            RETENTION_MS,
             "segment.ms",
-            KEPT_MS,
+            RETENTION_MS,
             "cleanup.policy",
             "delete",
             "message.timestamp.type",
@@ -107,7 +107,7 @@ final class WorkerTopics {
           Messages.read(record.value(), WorkerReport.class).ifPresent(reports);
         }
       } else if (isOwn
-          && System.currentTimeMillis() - record.timestamp() < WorkerRequest.PATIENCE.toMillis()) {
+          && System.currentTimeMillis() - record.timestamp() < WorkerRequest.TIMEOUT.toMillis()) {
         Messages.read(record.value(), WorkerRequest.class).ifPresent(requests::add);
       }
     }
@@ -118,7 +118,7 @@ final class WorkerTopics {
     send(group.reports(), report.worker(), report);
   }
 
-  void answer(WorkerRequest request, WorkerAnswer answer) {
+  void respond(WorkerRequest request, WorkerResponse answer) {
     send(group.requests(), request.id(), answer);
   }
 
@@ -128,7 +128,7 @@ final class WorkerTopics {
             to.topic(), to.partition(), key.getBytes(UTF_8), Messages.bytes(message)),
         (_, failure) -> {
           if (failure != null) {
-            LOG.warn("Cannot write to {}: {}", to.topic(), Causes.sentence(failure));
+            LOG.warn("Cannot write to {}: {}", to.topic(), Causes.summary(failure));
           }
         });
   }

@@ -31,7 +31,7 @@ public final class Coordinator {
    * minutes. Further requests are rejected with COORDINATOR_LOAD_IN_PROGRESS, which makes clients
    * back off and retry.
    */
-  public static final int UNANSWERED_MAX = 100_000;
+  public static final int PENDING_REQUESTS_MAX = 100_000;
 
   private final int nodeId;
   private final CoordinatorKind kind;
@@ -40,7 +40,7 @@ public final class Coordinator {
   private final Clock clock;
   private final Routes routes = new Routes();
   private final CoordinatorTopic topic;
-  private final AtomicInteger unanswered = new AtomicInteger();
+  private final AtomicInteger pendingRequests = new AtomicInteger();
 
   public Coordinator(
       int nodeId,
@@ -75,16 +75,16 @@ public final class Coordinator {
    * @return the response, which may contain an error code. The stage never completes exceptionally,
    *     and may complete on the thread of the entity's actor.
    */
-  public <A extends Message> CompletionStage<A> ask(CoordinatorRequest<A> request) {
+  public <A extends Message> CompletionStage<A> submit(CoordinatorRequest<A> request) {
     CompletableFuture<A> answer = new CompletableFuture<>();
-    CoordinatedActor.Serve<A> serve = new CoordinatedActor.Serve<>(request, answer);
-    if (unanswered.incrementAndGet() > UNANSWERED_MAX) {
-      unanswered.decrementAndGet();
-      serve.refuse(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+    StateMachineActor.Serve<A> serve = new StateMachineActor.Serve<>(request, answer);
+    if (pendingRequests.incrementAndGet() > PENDING_REQUESTS_MAX) {
+      pendingRequests.decrementAndGet();
+      serve.reject(Errors.COORDINATOR_LOAD_IN_PROGRESS);
       return answer;
     }
-    answer.whenComplete((_, _) -> unanswered.decrementAndGet());
-    ActorRef<CoordinatedActor.Command> actor = routes.actor(request.key());
+    answer.whenComplete((_, _) -> pendingRequests.decrementAndGet());
+    ActorRef<StateMachineActor.Command> actor = routes.actor(request.key());
     if (actor != null) {
       actor.tell(serve);
       return answer;
@@ -94,18 +94,18 @@ public final class Coordinator {
     if (owner != null) {
       owner.tell(new PartitionActor.Route(serve));
     } else {
-      askEarly(partition, serve);
+      submitEarly(partition, serve);
     }
     return answer;
   }
 
-  private void askEarly(int partition, CoordinatedActor.Serve<?> serve) {
+  private void submitEarly(int partition, StateMachineActor.Serve<?> serve) {
     ActorRef<LeadershipActor.Command> leaderships = routes.leaderships();
-    Errors refusal = whyNot(partition);
+    Errors refusal = unavailableError(partition);
     if (refusal == Errors.COORDINATOR_LOAD_IN_PROGRESS && leaderships != null) {
       leaderships.tell(new LeadershipActor.Early(partition, serve));
     } else {
-      serve.refuse(refusal);
+      serve.reject(refusal);
     }
   }
 
@@ -118,14 +118,14 @@ public final class Coordinator {
   public CompletionStage<Errors> endTransaction(int partition, TransactionMarker marker) {
     ActorRef<PartitionActor.Command> owner = routes.partition(partition);
     if (owner == null) {
-      return CompletableFuture.completedFuture(whyNot(partition));
+      return CompletableFuture.completedFuture(unavailableError(partition));
     }
     CompletableFuture<Errors> reply = new CompletableFuture<>();
     owner.tell(new PartitionActor.EndTransaction(marker, reply));
     return reply;
   }
 
-  private Errors whyNot(int partition) {
+  private Errors unavailableError(int partition) {
     return partition >= 0 && topic.leaderOf(partition) == nodeId
         ? Errors.COORDINATOR_LOAD_IN_PROGRESS // This node is about to become the leader.
         : Errors.NOT_COORDINATOR;
@@ -148,7 +148,7 @@ public final class Coordinator {
   public <L> List<L> list(Class<L> type) {
     List<L> lines = new ArrayList<>();
     for (Listing listing : routes.listings()) {
-      listing.lines().forEach(line -> lines.add(type.cast(line)));
+      listing.entries().forEach(line -> lines.add(type.cast(line)));
     }
     return lines;
   }

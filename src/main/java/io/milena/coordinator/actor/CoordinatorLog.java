@@ -1,12 +1,12 @@
 package io.milena.coordinator.actor;
 
 import io.milena.common.Clock;
-import io.milena.coordinator.Coordinated;
+import io.milena.coordinator.CoordinatorEvent;
 import io.milena.coordinator.CoordinatorKind;
 import io.milena.coordinator.CoordinatorRecord;
+import io.milena.coordinator.CoordinatorStateMachine;
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
-import io.milena.coordinator.Notice;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.BatchLayout;
@@ -142,7 +142,7 @@ final class CoordinatorLog {
    * @param wanted selects the keys to load
    * @return the state machines of the existing entities by key, not yet resumed
    */
-  Map<String, Coordinated> load(Predicate<String> wanted) throws IOException {
+  Map<String, CoordinatorStateMachine> load(Predicate<String> wanted) throws IOException {
     LogView log = replica.view().log();
     Replay replay = new Replay(wanted);
     long offset = log.logStartOffset();
@@ -153,7 +153,7 @@ final class CoordinatorLog {
       long nextOffset = offset;
       for (MutableRecordBatch batch : records.batches()) {
         if (!batch.isValid()) {
-          leaveOut(batch);
+          skipCorruptBatch(batch);
         } else {
           replay.take(batch, offset);
         }
@@ -172,7 +172,7 @@ final class CoordinatorLog {
    * Skips a corrupt batch and reports it to the replica. If another replica is in sync, it becomes
    * the leader. Otherwise the coordinator continues with the valid records.
    */
-  private void leaveOut(MutableRecordBatch damaged) {
+  private void skipCorruptBatch(MutableRecordBatch damaged) {
     replica.suspect(damaged.baseOffset());
     LOG.error(
         "Skipping corrupt batch in {} at offsets {} to {}: its records are lost, and the"
@@ -186,7 +186,7 @@ final class CoordinatorLog {
   private final class Replay {
 
     private final Predicate<String> wanted;
-    private final Map<String, Coordinated> found = new HashMap<>();
+    private final Map<String, CoordinatorStateMachine> found = new HashMap<>();
 
     /** The keys that have records in open transactions, by producer ID. */
     private final Map<Long, Set<String>> undecided = new HashMap<>();
@@ -213,10 +213,11 @@ final class CoordinatorLog {
         if (type == ControlRecordType.COMMIT || type == ControlRecordType.ABORT) {
           boolean committed =
               EndTransactionMarker.deserialize(marker).controlType() == ControlRecordType.COMMIT;
-          Notice ended = new Notice.TransactionEnded(control.producerId(), committed);
+          CoordinatorEvent ended =
+              new CoordinatorEvent.TransactionEnded(control.producerId(), committed);
           Set<String> keys = undecided.remove(control.producerId());
           if (keys != null) {
-            keys.forEach(key -> coordinated(key).take(ended, now()));
+            keys.forEach(key -> coordinated(key).onEvent(ended, now()));
           }
         }
       }
@@ -255,11 +256,11 @@ final class CoordinatorLog {
       }
     }
 
-    private Coordinated coordinated(String key) {
+    private CoordinatorStateMachine coordinated(String key) {
       return found.computeIfAbsent(key, kind::create);
     }
 
-    Map<String, Coordinated> found() {
+    Map<String, CoordinatorStateMachine> found() {
       found.values().removeIf(each -> !each.exists());
       return found;
     }

@@ -117,10 +117,10 @@ public final class CoordinatorTopic {
             true);
     return metadata
         .submit(new MetadataCommand.CreateTopics(List.of(topic), false))
-        .thenApply(this::isThere);
+        .thenApply(this::topicExists);
   }
 
-  private boolean isThere(TopicsCreated reply) {
+  private boolean topicExists(TopicsCreated reply) {
     TopicCreated result = reply.topics().getFirst();
     boolean there = result.error() == Errors.NONE || result.error() == Errors.TOPIC_ALREADY_EXISTS;
     if (!there) {

@@ -22,25 +22,25 @@ final class EarlyRequests {
 
   private static final int HELD_MAX = 10_000;
 
-  private List<CoordinatedActor.Serve<?>> held = new ArrayList<>();
+  private List<StateMachineActor.Serve<?>> held = new ArrayList<>();
 
   /** Holds a request, or rejects it immediately if 10,000 are already held. */
-  void hold(CoordinatedActor.Serve<?> serve) {
+  void hold(StateMachineActor.Serve<?> serve) {
     if (held.size() < HELD_MAX) {
       held.add(serve);
     } else {
-      serve.refuse(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+      serve.reject(Errors.COORDINATOR_LOAD_IN_PROGRESS);
     }
   }
 
   /** Releases all requests in arrival order. */
-  void release(Consumer<CoordinatedActor.Serve<?>> to) {
-    List<CoordinatedActor.Serve<?>> released = held;
+  void release(Consumer<StateMachineActor.Serve<?>> to) {
+    List<StateMachineActor.Serve<?>> released = held;
     held = new ArrayList<>();
     released.forEach(to);
   }
 
-  void refuse(Errors error) {
-    release(serve -> serve.refuse(error));
+  void reject(Errors error) {
+    release(serve -> serve.reject(error));
   }
 }

@@ -7,8 +7,8 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
+import io.milena.coordinator.CoordinatorEvent;
 import io.milena.coordinator.CoordinatorKind;
-import io.milena.coordinator.Notice;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
@@ -39,20 +39,20 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
    * whose replica is not the leader yet. Polling is needed because a replica that does not exist
    * yet cannot have a listener.
    */
-  private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
+  private static final Duration RECONCILE_INTERVAL = Duration.ofMillis(10);
 
   sealed interface Command {}
 
   private record ImageChanged(Set<Uuid> topics, MetadataImage image) implements Command {}
 
   /** A request for an entity whose partition this node is about to lead. */
-  record Early(int partition, CoordinatedActor.Serve<?> serve) implements Command {}
+  record Early(int partition, StateMachineActor.Serve<?> serve) implements Command {}
 
   private enum EarlyOver implements Command {
     INSTANCE
   }
 
-  private enum Look implements Command {
+  private enum Reconcile implements Command {
     INSTANCE
   }
 
@@ -114,9 +114,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   public Behavior<Command> onMessage(Command command) {
     return switch (command) {
       case ImageChanged changed -> onImageChanged(changed);
-      case Early(int partition, CoordinatedActor.Serve<?> serve) -> onEarly(partition, serve);
+      case Early(int partition, StateMachineActor.Serve<?> serve) -> onEarly(partition, serve);
       case EarlyOver _ -> onEarlyOver();
-      case Look _ -> look();
+      case Reconcile _ -> reconcile();
       case PartitionEnded ended -> onPartitionEnded(ended);
     };
   }
@@ -138,13 +138,16 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     if (!deleted.isEmpty()) {
       leaderships
           .values()
-          .forEach(
-              it -> it.actor().tell(new PartitionActor.Heed(new Notice.TopicsDeleted(deleted))));
+          .forEach(it ->
+              it.actor()
+                  .tell(
+                      new PartitionActor.DeliverEvent(
+                          new CoordinatorEvent.TopicsDeleted(deleted))));
     }
-    return look();
+    return reconcile();
   }
 
-  private Behavior<Command> onEarly(int partition, CoordinatedActor.Serve<?> serve) {
+  private Behavior<Command> onEarly(int partition, StateMachineActor.Serve<?> serve) {
     Leadership begun = leaderships.get(partition);
     if (begun != null) {
       begun.actor().tell(new PartitionActor.Route(serve));
@@ -158,13 +161,13 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   }
 
   private Behavior<Command> onEarlyOver() {
-    early.values().forEach(requests -> requests.refuse(Errors.COORDINATOR_LOAD_IN_PROGRESS));
+    early.values().forEach(requests -> requests.reject(Errors.COORDINATOR_LOAD_IN_PROGRESS));
     early.clear();
     return this;
   }
 
   /** Starts and stops partition actors to match the partitions that this node leads. */
-  private Behavior<Command> look() {
+  private Behavior<Command> reconcile() {
     TopicImage topic = image.topic(topicName);
     Set<Integer> present = new HashSet<>();
     boolean awaited = false;
@@ -190,7 +193,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
       }
     }
     if (awaited) {
-      timers.startSingleTimer(Look.INSTANCE, Look.INSTANCE, LOOK_AGAIN);
+      timers.startSingleTimer(Reconcile.INSTANCE, Reconcile.INSTANCE, RECONCILE_INTERVAL);
     }
     return this;
   }
@@ -260,7 +263,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     Leadership current = leaderships.get(ended.partition());
     if (current != null && current.actor().equals(ended.actor())) {
       leaderships.remove(ended.partition());
-      timers.startSingleTimer(Look.INSTANCE, Look.INSTANCE, LOOK_AGAIN);
+      timers.startSingleTimer(Reconcile.INSTANCE, Reconcile.INSTANCE, RECONCILE_INTERVAL);
     }
     return this;
   }
@@ -280,7 +283,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
             if (view.role() != role || view.leaderEpoch() != leaderEpoch) {
               role = view.role();
               leaderEpoch = view.leaderEpoch();
-              coordinator.tell(Look.INSTANCE);
+              coordinator.tell(Reconcile.INSTANCE);
             }
           };
       replica.addListener(listener);

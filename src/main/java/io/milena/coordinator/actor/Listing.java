@@ -1,6 +1,6 @@
 package io.milena.coordinator.actor;
 
-import io.milena.coordinator.Coordinated;
+import io.milena.coordinator.CoordinatorStateMachine;
 import java.util.Collection;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -11,25 +11,25 @@ import java.util.concurrent.ConcurrentMap;
  */
 final class Listing {
 
-  private final ConcurrentMap<String, Object> lines = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, Object> entries = new ConcurrentHashMap<>();
 
   /** Updates an entity's entry. Only the actor that owns the entity may call this method. */
-  void update(Coordinated owned) {
-    Object line = owned.listed().orElse(null);
+  void update(CoordinatorStateMachine owned) {
+    Object line = owned.listingEntry().orElse(null);
     if (line == null) {
-      lines.remove(owned.key());
+      entries.remove(owned.key());
     } else {
-      lines.put(owned.key(), line);
+      entries.put(owned.key(), line);
     }
   }
 
   /** Removes the entry of an entity that no actor owns. */
   void remove(String key) {
-    lines.remove(key);
+    entries.remove(key);
   }
 
   /** Returns a view of the entries, which must not be modified. */
-  Collection<Object> lines() {
-    return lines.values();
+  Collection<Object> entries() {
+    return entries.values();
   }
 }

@@ -7,10 +7,10 @@ import akka.actor.typed.javadsl.AbstractOnMessageBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.milena.common.HeapRoom;
-import io.milena.coordinator.Coordinated;
+import io.milena.common.HeapHeadroom;
+import io.milena.coordinator.CoordinatorEvent;
+import io.milena.coordinator.CoordinatorStateMachine;
 import io.milena.coordinator.Moment;
-import io.milena.coordinator.Notice;
 import io.milena.coordinator.WriteErrors;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Manages the entities in one partition of a coordinator's topic during one leader epoch on this
  * node. It is created by {@link LeadershipActor}.
  *
- * <p>It loads the partition and then creates a {@link CoordinatedActor} for each entity that
+ * <p>It loads the partition and then creates a {@link StateMachineActor} for each entity that
  * receives a request. Dormant entities without requests are parked here, without an actor. After a
  * stop command, it terminates once all its children have completed their pending requests and a
  * grace period for rejecting late requests has passed.
@@ -45,15 +45,15 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   /** The delay before a failed load is retried. */
   private static final Duration LOAD_RETRY = Duration.ofSeconds(1);
 
-  private static final Duration FULL_SAID_EVERY = Duration.ofMinutes(1);
+  private static final Duration HEAP_WARNING_INTERVAL = Duration.ofMinutes(1);
 
   sealed interface Command {}
 
   /** A request for an entity that has no entry in {@link Routes}. */
-  record Route(CoordinatedActor.Serve<?> serve) implements Command {}
+  record Route(StateMachineActor.Serve<?> serve) implements Command {}
 
   /** A cluster event that may affect the entities in this partition. */
-  record Heed(Notice notice) implements Command {}
+  record DeliverEvent(CoordinatorEvent notice) implements Command {}
 
   /**
    * Ends a transaction in this partition.
@@ -70,31 +70,31 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   }
 
   /** An entity's actor has been idle and can be retired. */
-  record Idle(String key, ActorRef<CoordinatedActor.Command> actor) implements Command {}
+  record Idle(String key, ActorRef<StateMachineActor.Command> actor) implements Command {}
 
   /** An actor that was instructed to retire is no longer dormant. */
-  record Active(String key, ActorRef<CoordinatedActor.Command> actor) implements Command {}
+  record Active(String key, ActorRef<StateMachineActor.Command> actor) implements Command {}
 
   /** A retired actor returns its state machine. */
-  record Parked(Coordinated owned) implements Command {}
+  record Parked(CoordinatorStateMachine owned) implements Command {}
 
   /** An actor received an event after it had retired or failed, and could not process it. */
-  record Missed(String key, ActorRef<CoordinatedActor.Command> actor, Notice notice)
+  record Missed(String key, ActorRef<StateMachineActor.Command> actor, CoordinatorEvent notice)
       implements Command {}
 
   /** An entity's state machine threw an exception, which indicates a violated invariant. */
-  record Broke(
+  record Failed(
       String key,
-      ActorRef<CoordinatedActor.Command> actor,
+      ActorRef<StateMachineActor.Command> actor,
       List<CompletableFuture<Errors>> appends,
       RuntimeException cause)
       implements Command {}
 
   private record MarkerWritten(EndTransaction end, Errors error) implements Command {}
 
-  private record Ended(String key, ActorRef<CoordinatedActor.Command> actor) implements Command {}
+  private record Ended(String key, ActorRef<StateMachineActor.Command> actor) implements Command {}
 
-  private record Loaded(Map<String, Coordinated> found) implements Command {}
+  private record Loaded(Map<String, CoordinatorStateMachine> found) implements Command {}
 
   private record LoadFailed(Throwable cause) implements Command {}
 
@@ -102,7 +102,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   private record ReloadFailed(String key, Throwable cause) implements Command {}
 
-  private record Reloaded(String key, @Nullable Coordinated owned) implements Command {}
+  private record Reloaded(String key, @Nullable CoordinatorStateMachine owned) implements Command {}
 
   private enum Load implements Command {
     INSTANCE
@@ -116,7 +116,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     INSTANCE
   }
 
-  private enum FullIsKnown implements Command {
+  private enum HeapWarningTimer implements Command {
     INSTANCE
   }
 
@@ -134,17 +134,17 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
    * The parked entities, which have no actor. An existing entity is either here or has an actor in
    * {@link #live}.
    */
-  private final Map<String, Coordinated> resting = new HashMap<>();
+  private final Map<String, CoordinatorStateMachine> dormant = new HashMap<>();
 
-  private final Map<String, ActorRef<CoordinatedActor.Command>> live = new HashMap<>();
+  private final Map<String, ActorRef<StateMachineActor.Command>> live = new HashMap<>();
 
   /**
    * The entities that are being parked or reloaded, each with the events that occurred in the
    * meantime. Those events are delivered once the entity is available again.
    */
-  private final Map<String, Set<Notice>> unavailable = new HashMap<>();
+  private final Map<String, Set<CoordinatorEvent>> unavailable = new HashMap<>();
 
-  private final Set<Notice> happenedWhileLoading = new LinkedHashSet<>();
+  private final Set<CoordinatorEvent> eventsWhileLoading = new LinkedHashSet<>();
   private final EarlyRequests early = new EarlyRequests();
 
   /** Completes when everything that was in the log at the start of loading is replicated. */
@@ -188,27 +188,27 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       case Active active -> onActive(active);
       case Parked parked -> onParked(parked.owned());
       case Missed missed -> onMissed(missed);
-      case Broke broke -> onBroke(broke);
+      case Failed broke -> onFailed(broke);
       case Reload reload -> reload(reload.key(), List.of());
       case ReloadFailed failed -> onReloadFailed(failed);
       case Reloaded reloaded -> onReloaded(reloaded);
       case Ended ended -> onEnded(ended);
       case EarlyOver _ -> {
-        early.refuse(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+        early.reject(Errors.COORDINATOR_LOAD_IN_PROGRESS);
         yield this;
       }
-      case FullIsKnown _ -> this;
+      case HeapWarningTimer _ -> this;
       case ExpiryTick _ -> onExpiryTick();
-      case Heed heed -> onHeed(heed.notice());
+      case DeliverEvent heed -> onEvent(heed.notice());
       case Stop _ -> onStop();
       case GraceOver _ -> onGraceOver();
     };
   }
 
-  private Behavior<Command> onRoute(CoordinatedActor.Serve<?> serve) {
+  private Behavior<Command> onRoute(StateMachineActor.Serve<?> serve) {
     String key = serve.request().key();
     if (stopping) {
-      serve.refuse(Errors.NOT_COORDINATOR);
+      serve.reject(Errors.NOT_COORDINATOR);
     } else if (!loaded) {
       early.hold(serve);
       if (!timers.isTimerActive(EarlyOver.INSTANCE)) {
@@ -216,19 +216,20 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
             EarlyOver.INSTANCE, EarlyOver.INSTANCE, EarlyRequests.HELD_MAX_TIME);
       }
     } else if (unavailable.containsKey(key)) {
-      serve.refuse(Errors.COORDINATOR_LOAD_IN_PROGRESS);
-    } else if (!live.containsKey(key) && !resting.containsKey(key) && HeapRoom.isScarce()) {
-      sayFull();
-      serve.refuse(Errors.COORDINATOR_NOT_AVAILABLE);
+      serve.reject(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+    } else if (!live.containsKey(key) && !dormant.containsKey(key) && HeapHeadroom.isScarce()) {
+      warnHeapFull();
+      serve.reject(Errors.COORDINATOR_NOT_AVAILABLE);
     } else {
       actorOf(key).tell(serve);
     }
     return this;
   }
 
-  private void sayFull() {
-    if (!timers.isTimerActive(FullIsKnown.INSTANCE)) {
-      timers.startSingleTimer(FullIsKnown.INSTANCE, FullIsKnown.INSTANCE, FULL_SAID_EVERY);
+  private void warnHeapFull() {
+    if (!timers.isTimerActive(HeapWarningTimer.INSTANCE)) {
+      timers.startSingleTimer(
+          HeapWarningTimer.INSTANCE, HeapWarningTimer.INSTANCE, HEAP_WARNING_INTERVAL);
       LOG.warn(
           "Rejecting new groups or transactional IDs in {} because the node's heap is nearly full;"
               + " existing ones are not affected. Restart the node with a larger heap, such as"
@@ -237,21 +238,22 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     }
   }
 
-  private ActorRef<CoordinatedActor.Command> actorOf(String key) {
-    ActorRef<CoordinatedActor.Command> actor = live.get(key);
+  private ActorRef<StateMachineActor.Command> actorOf(String key) {
+    ActorRef<StateMachineActor.Command> actor = live.get(key);
     if (actor != null) {
       return actor;
     }
-    Coordinated rester = resting.remove(key);
+    CoordinatorStateMachine rester = dormant.remove(key);
     return spawn(rester == null ? log.kind().create(key) : rester, false);
   }
 
-  private ActorRef<CoordinatedActor.Command> spawn(Coordinated owned, boolean resuming) {
+  private ActorRef<StateMachineActor.Command> spawn(
+      CoordinatorStateMachine owned, boolean resuming) {
     String key = owned.key();
-    ActorRef<CoordinatedActor.Command> actor =
+    ActorRef<StateMachineActor.Command> actor =
         getContext()
             .spawnAnonymous(
-                CoordinatedActor.create(owned, resuming, log, listing, getContext().getSelf()));
+                StateMachineActor.create(owned, resuming, log, listing, getContext().getSelf()));
     getContext().watchWith(actor, new Ended(key, actor));
     live.put(key, actor);
     routes.put(key, actor);
@@ -265,7 +267,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       // Records above the high watermark could still be lost, so wait until they are replicated
       // before serving requests from them.
       replicated = HighWatermark.reaches(log.replica(), log.replica().view().log().logEndOffset());
-      CompletionStage<Map<String, Coordinated>> found =
+      CompletionStage<Map<String, CoordinatorStateMachine>> found =
           replicated.thenApplyAsync(_ -> load(_ -> true), blocking);
       getContext()
           .pipeToSelf(
@@ -275,7 +277,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     return this;
   }
 
-  private Map<String, Coordinated> load(Predicate<String> wanted) {
+  private Map<String, CoordinatorStateMachine> load(Predicate<String> wanted) {
     try {
       return log.load(wanted);
     } catch (IOException failed) {
@@ -283,14 +285,14 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     }
   }
 
-  private Behavior<Command> onLoaded(Map<String, Coordinated> found) {
+  private Behavior<Command> onLoaded(Map<String, CoordinatorStateMachine> found) {
     if (stopping) {
       return this;
     }
     loaded = true;
     found.values().forEach(this::resume);
-    Set.copyOf(happenedWhileLoading).forEach(this::onHeed);
-    happenedWhileLoading.clear();
+    Set.copyOf(eventsWhileLoading).forEach(this::onEvent);
+    eventsWhileLoading.clear();
     routes.publish(log.partition(), listing);
     early.release(this::onRoute);
     Duration interval = Duration.ofMillis(log.kind().settings().expiryIntervalMs());
@@ -301,19 +303,19 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   /**
    * Resumes a loaded entity. It gets an actor if it needs timers or tasks, and is parked otherwise.
    */
-  private void resume(Coordinated owned) {
-    if (owned.isAtWork()) {
+  private void resume(CoordinatorStateMachine owned) {
+    if (owned.needsActorOnResume()) {
       spawn(owned, true);
     } else {
       owned.resume(log.now());
-      rest(owned);
+      park(owned);
     }
   }
 
-  private void rest(Coordinated owned) {
+  private void park(CoordinatorStateMachine owned) {
     listing.update(owned);
     if (owned.exists() && owned.isDormant()) {
-      resting.put(owned.key(), owned);
+      dormant.put(owned.key(), owned);
     }
   }
 
@@ -331,7 +333,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   // ---- entity lifecycle
 
-  private void becomesUnavailable(String key) {
+  private void markUnavailable(String key) {
     unavailable.computeIfAbsent(key, _ -> new LinkedHashSet<>());
   }
 
@@ -339,13 +341,13 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
    * Marks a parked or reloaded entity as available again and, if it still exists, delivers the
    * events that it missed.
    */
-  private void isBack(Coordinated owned) {
+  private void markAvailable(CoordinatorStateMachine owned) {
     String key = owned.key();
-    Set<Notice> missed = unavailable.remove(key);
-    if (missed != null && (live.containsKey(key) || resting.containsKey(key))) {
-      for (Notice notice : missed) {
-        if (owned.isConcernedBy(notice)) {
-          actorOf(key).tell(new CoordinatedActor.Heed(notice));
+    Set<CoordinatorEvent> missed = unavailable.remove(key);
+    if (missed != null && (live.containsKey(key) || dormant.containsKey(key))) {
+      for (CoordinatorEvent notice : missed) {
+        if (owned.isAffectedBy(notice)) {
+          actorOf(key).tell(new StateMachineActor.DeliverEvent(notice));
         }
       }
     }
@@ -354,8 +356,8 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private Behavior<Command> onIdle(Idle idle) {
     if (!stopping && idle.actor().equals(live.get(idle.key()))) {
       routes.remove(idle.key(), idle.actor());
-      becomesUnavailable(idle.key());
-      idle.actor().tell(CoordinatedActor.Retire.INSTANCE);
+      markUnavailable(idle.key());
+      idle.actor().tell(StateMachineActor.Retire.INSTANCE);
     }
     return this;
   }
@@ -368,41 +370,41 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     return this;
   }
 
-  private Behavior<Command> onParked(Coordinated owned) {
+  private Behavior<Command> onParked(CoordinatorStateMachine owned) {
     if (stopping) {
       return this; // The actor is still in its grace period; wait for it to terminate.
     }
     live.remove(owned.key());
-    rest(owned);
-    isBack(owned);
+    park(owned);
+    markAvailable(owned);
     return this;
   }
 
   private Behavior<Command> onMissed(Missed missed) {
     String key = missed.key();
-    Notice notice = missed.notice();
-    Set<Notice> remembered = unavailable.get(key);
+    CoordinatorEvent notice = missed.notice();
+    Set<CoordinatorEvent> remembered = unavailable.get(key);
     if (remembered != null) {
       remembered.add(notice);
       return this;
     }
-    if (notice instanceof Notice.TransactionEnded) {
+    if (notice instanceof CoordinatorEvent.TransactionEnded) {
       // An entity that has become available since then already knows of this event, either from
       // this actor or from the marker that it replayed. The producer may have started another
       // transaction, which this event must not end.
       return this;
     }
-    ActorRef<CoordinatedActor.Command> successor = live.get(key);
-    Coordinated rester = resting.get(key);
+    ActorRef<StateMachineActor.Command> successor = live.get(key);
+    CoordinatorStateMachine rester = dormant.get(key);
     if (!stopping
         && ((successor != null && !successor.equals(missed.actor()))
-            || (rester != null && rester.isConcernedBy(notice)))) {
-      actorOf(key).tell(new CoordinatedActor.Heed(notice));
+            || (rester != null && rester.isAffectedBy(notice)))) {
+      actorOf(key).tell(new StateMachineActor.DeliverEvent(notice));
     }
     return this;
   }
 
-  private Behavior<Command> onBroke(Broke broke) {
+  private Behavior<Command> onFailed(Failed broke) {
     String key = broke.key();
     LOG.error(
         "The coordinator state of {} in {} failed unexpectedly; reloading it from the log",
@@ -414,7 +416,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     }
     live.remove(key, broke.actor());
     routes.remove(key, broke.actor());
-    becomesUnavailable(key);
+    markUnavailable(key);
     return reload(key, broke.appends());
   }
 
@@ -444,13 +446,13 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   }
 
   private Behavior<Command> onReloaded(Reloaded reloaded) {
-    Coordinated owned = reloaded.owned();
+    CoordinatorStateMachine owned = reloaded.owned();
     if (owned == null) {
       unavailable.remove(reloaded.key());
       listing.remove(reloaded.key());
     } else if (!stopping) {
       resume(owned);
-      isBack(owned);
+      markAvailable(owned);
     }
     return this;
   }
@@ -463,7 +465,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     }
     if (unexpected) {
       // The actor died without reporting a failure. Delay the reload to avoid a tight crash loop.
-      becomesUnavailable(ended.key());
+      markUnavailable(ended.key());
       timers.startSingleTimer(ended.key(), new Reload(ended.key()), LOAD_RETRY);
     }
     return this;
@@ -473,28 +475,28 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   private Behavior<Command> onExpiryTick() {
     Moment now = log.now();
-    live.values().forEach(actor -> actor.tell(CoordinatedActor.Expire.INSTANCE));
+    live.values().forEach(actor -> actor.tell(StateMachineActor.Expire.INSTANCE));
     List<String> due =
-        resting.values().stream()
+        dormant.values().stream()
             .filter(each -> each.hasSomethingToExpire(now))
-            .map(Coordinated::key)
+            .map(CoordinatorStateMachine::key)
             .toList();
-    due.forEach(key -> actorOf(key).tell(CoordinatedActor.Expire.INSTANCE));
+    due.forEach(key -> actorOf(key).tell(StateMachineActor.Expire.INSTANCE));
     return this;
   }
 
-  private Behavior<Command> onHeed(Notice notice) {
+  private Behavior<Command> onEvent(CoordinatorEvent notice) {
     if (!loaded) {
-      happenedWhileLoading.add(notice);
+      eventsWhileLoading.add(notice);
       return this;
     }
     unavailable.values().forEach(missed -> missed.add(notice));
-    CoordinatedActor.Heed heed = new CoordinatedActor.Heed(notice);
+    StateMachineActor.DeliverEvent heed = new StateMachineActor.DeliverEvent(notice);
     live.values().forEach(actor -> actor.tell(heed));
     List<String> concerned =
-        resting.values().stream()
-            .filter(each -> each.isConcernedBy(notice))
-            .map(Coordinated::key)
+        dormant.values().stream()
+            .filter(each -> each.isAffectedBy(notice))
+            .map(CoordinatorStateMachine::key)
             .toList();
     concerned.forEach(key -> actorOf(key).tell(heed));
     return this;
@@ -515,7 +517,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
    */
   private Behavior<Command> onMarkerWritten(EndTransaction end, Errors error) {
     if (WriteErrors.isInLog(error)) {
-      onHeed(new Notice.TransactionEnded(end.marker().producerId(), end.marker().committed()));
+      onEvent(
+          new CoordinatorEvent.TransactionEnded(
+              end.marker().producerId(), end.marker().committed()));
     }
     end.reply().complete(error);
     return this;
@@ -524,14 +528,15 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private Behavior<Command> onStop() {
     stopping = true;
     timers.cancelAll();
-    early.refuse(Errors.NOT_COORDINATOR);
+    early.reject(Errors.NOT_COORDINATOR);
     replicated.cancel(false);
     routes.withdraw(log.partition(), listing);
     live.forEach((key, actor) -> {
       routes.remove(key, actor);
-      actor.tell(CoordinatedActor.Stop.INSTANCE);
+      actor.tell(StateMachineActor.Stop.INSTANCE);
     });
-    timers.startSingleTimer(GraceOver.INSTANCE, GraceOver.INSTANCE, CoordinatedActor.RETIRED_GRACE);
+    timers.startSingleTimer(
+        GraceOver.INSTANCE, GraceOver.INSTANCE, StateMachineActor.RETIRED_GRACE);
     return this;
   }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Routes {
 
-  private final ConcurrentMap<String, ActorRef<CoordinatedActor.Command>> actors =
+  private final ConcurrentMap<String, ActorRef<StateMachineActor.Command>> actors =
       new ConcurrentHashMap<>();
   private final ConcurrentMap<Integer, ActorRef<PartitionActor.Command>> partitions =
       new ConcurrentHashMap<>();
@@ -32,15 +32,15 @@ final class Routes {
     leaderships = actor;
   }
 
-  @Nullable ActorRef<CoordinatedActor.Command> actor(String key) {
+  @Nullable ActorRef<StateMachineActor.Command> actor(String key) {
     return actors.get(key);
   }
 
-  void put(String key, ActorRef<CoordinatedActor.Command> actor) {
+  void put(String key, ActorRef<StateMachineActor.Command> actor) {
     actors.put(key, actor);
   }
 
-  void remove(String key, ActorRef<CoordinatedActor.Command> actor) {
+  void remove(String key, ActorRef<StateMachineActor.Command> actor) {
     actors.remove(key, actor);
   }
 

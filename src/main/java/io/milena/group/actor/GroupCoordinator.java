@@ -62,9 +62,9 @@ public final class GroupCoordinator {
     return instanceOrClientId + "-" + UUID.randomUUID();
   }
 
-  /** Sends a request to a group; see {@link Coordinator#ask}. */
-  public <R extends Message> CompletionStage<R> ask(GroupRequest<R> request) {
-    return coordinator.ask(request);
+  /** Sends a request to a group; see {@link Coordinator#submit}. */
+  public <R extends Message> CompletionStage<R> submit(GroupRequest<R> request) {
+    return coordinator.submit(request);
   }
 
   /** Writes a transaction marker; see {@link Coordinator#endTransaction}. */

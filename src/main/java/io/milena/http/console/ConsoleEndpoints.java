@@ -2,12 +2,12 @@ package io.milena.http.console;
 
 import akka.http.javadsl.model.HttpResponse;
 import akka.http.javadsl.model.headers.RawHeader;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
 import io.milena.security.Authorizer;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ public final class ConsoleEndpoints {
             exchange ->
                 exchange.request().getUri().path().endsWith("/")
                     ? file(exchange, "index.html")
-                    : Answers.now(redirect())),
+                    : Responses.now(redirect())),
         new Endpoint("GET", "/console/{file}", exchange -> file(exchange, exchange.path("file"))),
         new Endpoint(
             "GET",
@@ -64,15 +64,15 @@ public final class ConsoleEndpoints {
       throw new HttpFailure(
           404, 404, "the console has no file " + name + ": its start page is /console/");
     }
-    return Answers.now(file.answer(exchange));
+    return Responses.now(file.response(exchange));
   }
 
   private CompletionStage<HttpResponse> session(Exchange exchange) {
     Client client = exchange.client();
-    return Answers.now(
-        Answers.json(
+    return Responses.now(
+        Responses.json(
             200,
-            Answers.object()
+            Responses.object()
                 .put("cluster_id", node.clusterId())
                 .put("node", node.identity().nodeId())
                 .put(

@@ -89,7 +89,7 @@ record ConsoleFile(
   }
 
   /** Returns the response. Browsers must revalidate it, so that an upgrade takes effect at once. */
-  HttpResponse answer(Exchange exchange) {
+  HttpResponse response(Exchange exchange) {
     HttpResponse response =
         HttpResponse.create()
             .addHeaders(

@@ -211,7 +211,7 @@ public final class GroupMember {
           REQUEST_TIMED_OUT,
           REBALANCE_IN_PROGRESS ->
           later(RETRY, again);
-      case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> later(RETRY, this::joinAnew);
+      case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> later(RETRY, this::rejoinAsNewMember);
       default -> {
         closed = true;
         cancelTimer();
@@ -341,7 +341,7 @@ public final class GroupMember {
           switch (error) {
             case NONE -> later(heartbeatInterval, this::heartbeat);
             case REBALANCE_IN_PROGRESS -> rejoin();
-            case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> joinAnew();
+            case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> rejoinAsNewMember();
             default -> retryOrFail(error, this::heartbeat);
           }
         },
@@ -360,7 +360,7 @@ public final class GroupMember {
   }
 
   /** Rejoins as a new member, because the group no longer recognizes this one. */
-  private void joinAnew() {
+  private void rejoinAsNewMember() {
     memberId = "";
     generation = NO_GENERATION;
     joinAfter(listener.lost());

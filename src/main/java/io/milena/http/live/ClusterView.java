@@ -3,16 +3,16 @@ package io.milena.http.live;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cluster.trouble.NodeState;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
+import io.milena.http.Responses;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.Finding;
 import io.milena.monitor.Load;
 import io.milena.monitor.NodeReport;
-import io.milena.monitor.Survey;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -32,16 +32,16 @@ record ClusterView(Client client) implements View {
   }
 
   @Override
-  public ObjectNode of(Observation observation) {
+  public ObjectNode of(ViewContext observation) {
     client.requireOnCluster(AclOperation.DESCRIBE);
-    Survey survey = observation.survey();
+    ClusterSnapshot survey = observation.survey();
     MetadataImage image = survey.image();
     List<Finding> serious =
         observation.findings().stream()
             .takeWhile(each -> each.severity() != Finding.Severity.NOTE)
             .toList();
     ObjectNode view =
-        Answers.object()
+        Responses.object()
             .put("topics", image.topicsByName().size())
             .put("partitions", partitions(image, _ -> true))
             .put(
@@ -66,8 +66,8 @@ record ClusterView(Client client) implements View {
         .sum();
   }
 
-  private static ObjectNode node(Observation observation, NodeImage node) {
-    Survey survey = observation.survey();
+  private static ObjectNode node(ViewContext observation, NodeImage node) {
+    ClusterSnapshot survey = observation.survey();
     int id = node.id();
     NodeReport report = survey.reports().get(id);
     Load load = survey.load(id);
@@ -75,7 +75,7 @@ record ClusterView(Client client) implements View {
     NodeState state =
         node.fenced() ? NodeState.FENCED : report == null ? NodeState.SILENT : NodeState.LIVE;
     ObjectNode json =
-        Answers.object()
+        Responses.object()
             .put("node", id)
             .put("state", state.toString())
             .put("address", endpoint == null ? null : endpoint.host() + ":" + endpoint.port())
@@ -122,10 +122,10 @@ record ClusterView(Client client) implements View {
   }
 
   /** Returns the load history in columns, the format that charts use. */
-  private static ObjectNode history(Survey survey) {
+  private static ObjectNode history(ClusterSnapshot survey) {
     SortedMap<Long, Load> loads =
         Load.overTime(survey.reports().values().stream().map(NodeReport::history).toList());
-    ObjectNode json = Answers.object();
+    ObjectNode json = Responses.object();
     loads.keySet().forEach(json.putArray("at_ms")::add);
     loads.values().stream().mapToDouble(Load::cores).forEach(json.putArray("cores")::add);
     loads.values().stream().mapToDouble(Load::recordsIn).forEach(json.putArray("records_in")::add);

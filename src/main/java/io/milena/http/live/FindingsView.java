@@ -1,9 +1,9 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
+import io.milena.http.Responses;
 import io.milena.monitor.Finding;
 import java.util.Locale;
 import java.util.Map;
@@ -20,13 +20,13 @@ record FindingsView(Client client, Paging<Finding> paging) implements View {
   }
 
   @Override
-  public ObjectNode of(Observation observation) {
+  public ObjectNode of(ViewContext observation) {
     client.requireOnCluster(AclOperation.DESCRIBE);
     Stream<Finding> wanted =
         observation.findings().stream()
             .filter(each ->
                 paging.matches(each.title()) || each.names().stream().anyMatch(paging::matches));
-    return Answers.object().set("findings", paging.page(wanted).json(FindingsView::json));
+    return Responses.object().set("findings", paging.page(wanted).json(FindingsView::json));
   }
 
   /** Adds findings to another view. */
@@ -36,7 +36,7 @@ record FindingsView(Client client, Paging<Finding> paging) implements View {
 
   static ObjectNode json(Finding finding) {
     ObjectNode json =
-        Answers.object()
+        Responses.object()
             .put("severity", finding.severity().name().toLowerCase(Locale.ROOT))
             .put("about", finding.about().name().toLowerCase(Locale.ROOT))
             .put("title", finding.title())

@@ -2,13 +2,13 @@ package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.group.GroupStatus;
-import io.milena.http.Answers;
 import io.milena.http.Client;
+import io.milena.http.Responses;
 import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Backlog.Position;
+import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.GroupDiagnosis;
 import io.milena.monitor.GroupLag;
-import io.milena.monitor.Survey;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -30,12 +30,12 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
 
   private static final int TOPICS_MAX = 3;
 
-  static GroupRow of(Survey survey, GroupStatus group, Predicate<String> topics) {
+  static GroupRow of(ClusterSnapshot survey, GroupStatus group, Predicate<String> topics) {
     return new GroupRow(group.within(topics), topics, survey.lag(group, topics, Map.of()));
   }
 
   /** Returns the row restricted to the topics that the client may describe. */
-  static GroupRow of(Survey survey, GroupStatus group, Client client) {
+  static GroupRow of(ClusterSnapshot survey, GroupStatus group, Client client) {
     return of(
         survey,
         group,
@@ -47,14 +47,14 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
   }
 
   /** Returns a JSON writer for these rows, querying the leaders once for all of them. */
-  static Function<GroupRow, ObjectNode> json(Observation observation, List<GroupRow> rows) {
-    Map<Place, Backlog> backlogs =
+  static Function<GroupRow, ObjectNode> json(ViewContext observation, List<GroupRow> rows) {
+    Map<Position, Backlog> backlogs =
         observation.backlogs(
-            rows.stream().flatMap(row -> GroupDiagnosis.places(row.group)).toList());
+            rows.stream().flatMap(row -> GroupDiagnosis.positions(row.group)).toList());
     return row -> row.json(observation, backlogs);
   }
 
-  private ObjectNode json(Observation observation, Map<Place, Backlog> backlogs) {
+  private ObjectNode json(ViewContext observation, Map<Position, Backlog> backlogs) {
     GroupLag exact = observation.survey().lag(group, topics, backlogs);
     List<String> read =
         Stream.concat(
@@ -65,7 +65,7 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
             .sorted()
             .toList();
     ObjectNode json =
-        Answers.object()
+        Responses.object()
             .put("name", name())
             .put("protocol_type", group.protocolType())
             .put("state", group.state().protocolName())
@@ -73,7 +73,7 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
             .put("lag", exact.total())
             .put("known_lag", exact.known())
             .put("unknown_lag_partitions", exact.unknownPartitions())
-            .put("oldest_ms", oldestMs(GroupDiagnosis.places(group), backlogs))
+            .put("oldest_ms", oldestMs(GroupDiagnosis.positions(group), backlogs))
             .put("topics_count", read.size());
     read.stream().limit(TOPICS_MAX).forEach(json.putArray("topics")::add);
     observation
@@ -85,7 +85,7 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
   /**
    * Returns the time of the oldest unconsumed batch at these positions, or null if there is none.
    */
-  static @Nullable Long oldestMs(Stream<Place> places, Map<Place, Backlog> backlogs) {
+  static @Nullable Long oldestMs(Stream<Position> places, Map<Position, Backlog> backlogs) {
     return places
         .flatMap(place -> Stream.ofNullable(backlogs.get(place)))
         .map(Backlog::oldestMs)

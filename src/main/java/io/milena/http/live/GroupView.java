@@ -2,20 +2,20 @@ package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.cluster.trouble.Trouble;
+import io.milena.cluster.trouble.PartitionHealthIssue;
 import io.milena.group.CommittedOffset;
 import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
 import io.milena.http.group.Groups;
 import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Backlog.Position;
+import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.GroupLag;
 import io.milena.monitor.NodeReport;
-import io.milena.monitor.Survey;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -32,13 +32,13 @@ import org.jspecify.annotations.Nullable;
  * The view of one group: its members and their assignments, its lag per partition, and the causes
  * of its recent rebalances.
  */
-record GroupView(Client client, String name, Paging<Reading> paging) implements View {
+record GroupView(Client client, String name, Paging<PartitionRow> paging) implements View {
 
-  private static final Comparator<Reading> BY_PARTITION =
-      Comparator.comparing(Reading::partition, Groups.ORDER);
+  private static final Comparator<PartitionRow> BY_PARTITION =
+      Comparator.comparing(PartitionRow::partition, Groups.ORDER);
 
   /** A partition that the group reads or has read. */
-  record Reading(
+  record PartitionRow(
       TopicPartition partition,
       @Nullable CommittedOffset committed,
       NodeReport.@Nullable Partition led,
@@ -48,12 +48,12 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
       return committed == null || led == null ? null : led.lag(committed.offset());
     }
 
-    Stream<Place> place() {
-      return Stream.ofNullable(committed).map(each -> new Place(partition, each.offset()));
+    Stream<Position> place() {
+      return Stream.ofNullable(committed).map(each -> new Position(partition, each.offset()));
     }
 
-    ObjectNode json(Survey survey, GroupStatus group, Map<Place, Backlog> backlogs) {
-      return Answers.object()
+    ObjectNode json(ClusterSnapshot survey, GroupStatus group, Map<Position, Backlog> backlogs) {
+      return Responses.object()
           .put("topic", partition.topic())
           .put("partition", partition.partition())
           .put("offset", committed == null ? null : committed.offset())
@@ -70,20 +70,22 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
         exchange.client(),
         exchange.path("group"),
         Paging.of(
-            exchange, BY_PARTITION, Map.of("topic", BY_PARTITION, "lag", Paging.by(Reading::lag))));
+            exchange,
+            BY_PARTITION,
+            Map.of("topic", BY_PARTITION, "lag", Paging.by(PartitionRow::lag))));
   }
 
   @Override
-  public ObjectNode of(Observation observation) {
+  public ObjectNode of(ViewContext observation) {
     client.require(AclOperation.DESCRIBE, ResourceType.GROUP, name);
-    Survey survey = observation.survey();
+    ClusterSnapshot survey = observation.survey();
     GroupRow row = GroupRow.of(survey, find(survey), client);
     GroupStatus group = row.group();
-    List<Reading> readings = readings(survey, group);
-    Paging.Page<Reading> page = paging.page(readings.stream());
-    Map<Place, Backlog> backlogs =
-        observation.backlogs(page.rows().stream().flatMap(Reading::place).toList());
-    ObjectNode view = Answers.object();
+    List<PartitionRow> readings = readings(survey, group);
+    Paging.Page<PartitionRow> page = paging.page(readings.stream());
+    Map<Position, Backlog> backlogs =
+        observation.backlogs(page.rows().stream().flatMap(PartitionRow::place).toList());
+    ObjectNode view = Responses.object();
     view.set("group", GroupRow.json(observation, List.of(row)).apply(row));
     view.set("partitions", page.json(each -> each.json(survey, group, backlogs)));
     view.putArray("members").addAll(members(group, readings));
@@ -95,7 +97,7 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
     return view;
   }
 
-  private GroupStatus find(Survey survey) {
+  private GroupStatus find(ClusterSnapshot survey) {
     return survey
         .groups()
         .filter(each -> each.groupId().equals(name))
@@ -111,13 +113,13 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
                         + " was not found, but some coordinators did not respond: try again"));
   }
 
-  private List<Reading> readings(Survey survey, GroupStatus group) {
+  private List<PartitionRow> readings(ClusterSnapshot survey, GroupStatus group) {
     Map<TopicPartition, MemberStatus> readers = group.readers();
     return GroupLag.partitions(group, survey.image()).stream()
         .filter(each -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, each.topic()))
         .sorted(Groups.ORDER)
         .map(each ->
-            new Reading(
+            new PartitionRow(
                 each,
                 group.committed(each),
                 survey.partition(each.topic(), each.partition()),
@@ -125,9 +127,9 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
         .toList();
   }
 
-  private static List<ObjectNode> members(GroupStatus group, List<Reading> readings) {
+  private static List<ObjectNode> members(GroupStatus group, List<PartitionRow> readings) {
     Map<String, Map<String, List<Integer>>> byMember = new HashMap<>();
-    for (Reading reading : readings) {
+    for (PartitionRow reading : readings) {
       MemberStatus member = reading.member();
       if (member != null) {
         byMember
@@ -141,7 +143,7 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
         .limit(LISTED_MAX)
         .map(member -> {
           ObjectNode json =
-              Answers.object()
+              Responses.object()
                   .put("member_id", member.memberId())
                   .put("client_id", member.clientId())
                   .put("host", member.clientHost().replace("/", ""))
@@ -153,7 +155,7 @@ record GroupView(Client client, String name, Paging<Reading> paging) implements 
                   reads
                       .addObject()
                       .put("topic", topic.getKey())
-                      .put("partitions", Trouble.ranges(topic.getValue())));
+                      .put("partitions", PartitionHealthIssue.ranges(topic.getValue())));
           return json;
         })
         .toList();

@@ -1,10 +1,10 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
-import io.milena.monitor.Survey;
+import io.milena.http.Responses;
+import io.milena.monitor.ClusterSnapshot;
 import java.util.Comparator;
 import java.util.Map;
 import org.apache.kafka.common.acl.AclOperation;
@@ -28,8 +28,8 @@ record GroupsView(Client client, Paging<GroupRow> paging) implements View {
   }
 
   @Override
-  public ObjectNode of(Observation observation) {
-    Survey survey = observation.survey();
+  public ObjectNode of(ViewContext observation) {
+    ClusterSnapshot survey = observation.survey();
     Paging.Page<GroupRow> page =
         paging.page(
             survey
@@ -38,6 +38,6 @@ record GroupsView(Client client, Paging<GroupRow> paging) implements View {
                 .filter(group ->
                     client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
                 .map(group -> GroupRow.of(survey, group, client)));
-    return Answers.object().set("groups", page.json(GroupRow.json(observation, page.rows())));
+    return Responses.object().set("groups", page.json(GroupRow.json(observation, page.rows())));
   }
 }

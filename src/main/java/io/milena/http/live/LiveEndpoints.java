@@ -10,15 +10,15 @@ import akka.japi.Pair;
 import akka.stream.javadsl.Source;
 import akka.util.ByteString;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
-import io.milena.http.EndlessAnswer;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
+import io.milena.http.StreamingResponse;
 import io.milena.metadata.config.SchemaValidation;
+import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.NodeReport;
-import io.milena.monitor.Survey;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,11 +38,11 @@ public final class LiveEndpoints {
   private static final ContentType NDJSON = ContentTypes.parse("application/x-ndjson");
   private static final int OPEN_MAX = 100;
 
-  private final Surveyor surveyor;
+  private final ClusterSnapshotCollector surveyor;
   private final AtomicInteger open = new AtomicInteger();
 
   public LiveEndpoints(HttpNode node) {
-    this.surveyor = new Surveyor(node);
+    this.surveyor = new ClusterSnapshotCollector(node);
   }
 
   /** Returns the endpoints. */
@@ -58,9 +58,9 @@ public final class LiveEndpoints {
   }
 
   /** Returns change indicators that tell pages when to reload data from other endpoints. */
-  private static ObjectNode changes(Observation observation) {
+  private static ObjectNode changes(ViewContext observation) {
     NodeReport.Partition schemas = observation.survey().partition(SchemaValidation.TOPIC, 0);
-    return Answers.object().put("schemas_offset", schemas == null ? 0 : schemas.highWatermark());
+    return Responses.object().put("schemas_offset", schemas == null ? 0 : schemas.highWatermark());
   }
 
   private Endpoint endpoint(String pattern, Function<Exchange, View> viewOf) {
@@ -83,14 +83,14 @@ public final class LiveEndpoints {
           return surveyor
               .now(observation -> whole(view, observation))
               .thenApply(
-                  first -> follows ? following(exchange, view, first) : Answers.json(200, first))
+                  first -> follows ? following(exchange, view, first) : Responses.json(200, first))
               .thenApply(
                   response -> response.addHeader(RawHeader.create("Cache-Control", "no-store")));
         });
   }
 
-  private static ObjectNode whole(View view, Observation observation) {
-    Survey survey = observation.survey();
+  private static ObjectNode whole(View view, ViewContext observation) {
+    ClusterSnapshot survey = observation.survey();
     return view.of(observation)
         .put("at_ms", survey.atMs())
         .put("metadata_index", survey.image().appliedIndex())
@@ -107,7 +107,7 @@ public final class LiveEndpoints {
                   return Optional.of(Pair.create(next, line(changed(sent, next))));
                 }));
     exchange.socket().endless();
-    return EndlessAnswer.response(
+    return StreamingResponse.response(
             NDJSON,
             Source.single(line(first))
                 .concat(changes)
@@ -125,7 +125,7 @@ public final class LiveEndpoints {
   }
 
   private static ObjectNode changed(ObjectNode sent, ObjectNode next) {
-    ObjectNode changed = Answers.object();
+    ObjectNode changed = Responses.object();
     next.forEachEntry((name, value) -> {
       if (!value.equals(sent.get(name))) {
         changed.set(name, value);
@@ -135,6 +135,6 @@ public final class LiveEndpoints {
   }
 
   private static ByteString line(ObjectNode json) {
-    return ByteString.fromArrayUnsafe(Answers.bytes(json)).concat(ByteString.fromString("\n"));
+    return ByteString.fromArrayUnsafe(Responses.bytes(json)).concat(ByteString.fromString("\n"));
   }
 }

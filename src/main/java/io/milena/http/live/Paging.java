@@ -1,9 +1,9 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -28,7 +28,7 @@ record Paging<R>(String filter, Comparator<R> order, int offset, int limit) {
   record Page<R>(int total, int offset, List<R> rows) {
 
     ObjectNode json(Function<R, ObjectNode> row) {
-      ObjectNode json = Answers.object().put("total", total).put("offset", offset);
+      ObjectNode json = Responses.object().put("total", total).put("offset", offset);
       json.putArray("rows").addAll(rows.stream().map(row).toList());
       return json;
     }

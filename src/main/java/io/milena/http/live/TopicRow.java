@@ -1,11 +1,11 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
+import io.milena.http.Responses;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.NodeReport;
-import io.milena.monitor.Survey;
 import io.milena.monitor.Traffic;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ record TopicRow(
     @Nullable Double bytesIn,
     @Nullable Double bytesOut) {
 
-  static TopicRow of(Survey survey, TopicImage topic, List<Traffic.Use> uses) {
+  static TopicRow of(ClusterSnapshot survey, TopicImage topic, List<Traffic.Use> uses) {
     List<NodeReport.Partition> told = new ArrayList<>(topic.partitions().size());
     long records = 0;
     long written = 0;
@@ -64,7 +64,7 @@ record TopicRow(
   }
 
   ObjectNode json(MetadataImage image) {
-    return Answers.object()
+    return Responses.object()
         .put("name", name())
         .put("id", topic.id().toString())
         .put("partitions", partitions())

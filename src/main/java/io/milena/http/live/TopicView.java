@@ -2,16 +2,16 @@ package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.group.GroupStatus;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.NodeReport;
-import io.milena.monitor.Survey;
 import io.milena.monitor.Traffic;
 import java.util.Comparator;
 import java.util.List;
@@ -34,9 +34,9 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
   }
 
   @Override
-  public ObjectNode of(Observation observation) {
+  public ObjectNode of(ViewContext observation) {
     client.require(AclOperation.DESCRIBE, ResourceType.TOPIC, name);
-    Survey survey = observation.survey();
+    ClusterSnapshot survey = observation.survey();
     TopicImage topic = survey.image().topic(name);
     if (topic == null) {
       throw HttpFailure.of(Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic " + name);
@@ -44,7 +44,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
     boolean seesOthers = client.allowsOnCluster(AclOperation.DESCRIBE);
     List<Traffic.Use> uses =
         survey.uses().stream().filter(use -> use.user().topic().equals(name)).toList();
-    ObjectNode view = Answers.object();
+    ObjectNode view = Responses.object();
     view.set("topic", TopicRow.of(survey, topic, uses).json(survey.image()));
     view.set(
         "partitions",
@@ -59,7 +59,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
   static ObjectNode placement(MetadataImage image, PartitionImage partition) {
     ReplicaSetImage set = image.replicaSetOf(partition);
     ObjectNode json =
-        Answers.object().put("partition", partition.partition()).put("leader", set.leader());
+        Responses.object().put("partition", partition.partition()).put("leader", set.leader());
     set.replicas().forEach(json.putArray("replicas")::add);
     set.isr().forEach(json.putArray("in_sync")::add);
     set.addingReplicas().forEach(json.putArray("adding")::add);
@@ -67,7 +67,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
     return json;
   }
 
-  private ObjectNode partition(Survey survey, PartitionImage partition) {
+  private ObjectNode partition(ClusterSnapshot survey, PartitionImage partition) {
     ObjectNode json = placement(survey.image(), partition);
     NodeReport.Partition led = survey.partition(name, partition.partition());
     return led == null
@@ -78,7 +78,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
             .put("records_in", survey.recordsIn(List.of(led)));
   }
 
-  private List<ObjectNode> groups(Observation observation) {
+  private List<ObjectNode> groups(ViewContext observation) {
     List<GroupRow> rows =
         observation
             .survey()
@@ -96,7 +96,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
   }
 
   /** Returns the most recently seen clients, in an order that is stable between their requests. */
-  private static List<ObjectNode> clients(Survey survey, List<Traffic.Use> uses) {
+  private static List<ObjectNode> clients(ClusterSnapshot survey, List<Traffic.Use> uses) {
     return uses.stream()
         .sorted(Comparator.comparingLong(Traffic.Use::lastMs).reversed())
         .limit(LISTED_MAX)
@@ -104,7 +104,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
             Comparator.comparing((Traffic.Use use) -> use.user().clientId())
                 .thenComparing(use -> use.user().host().getHostAddress()))
         .map(use ->
-            Answers.object()
+            Responses.object()
                 .put("client_id", use.user().clientId())
                 .put("user", use.user().principal())
                 .put("host", use.user().host().getHostAddress())

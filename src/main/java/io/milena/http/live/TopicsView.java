@@ -1,10 +1,10 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
-import io.milena.monitor.Survey;
+import io.milena.http.Responses;
+import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.Traffic;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -40,8 +40,8 @@ record TopicsView(Client client, boolean withInternal, Paging<TopicRow> paging) 
   }
 
   @Override
-  public ObjectNode of(Observation observation) {
-    Survey survey = observation.survey();
+  public ObjectNode of(ViewContext observation) {
+    ClusterSnapshot survey = observation.survey();
     Map<String, List<Traffic.Use>> uses =
         survey.uses().stream().collect(Collectors.groupingBy(use -> use.user().topic()));
     Paging.Page<TopicRow> page =
@@ -53,9 +53,9 @@ record TopicsView(Client client, boolean withInternal, Paging<TopicRow> paging) 
     Map<String, String> worst = new HashMap<>();
     observation
         .partitions()
-        .troubles(page.rows().stream().map(TopicRow::topic).toList())
+        .issues(page.rows().stream().map(TopicRow::topic).toList())
         .forEach(trouble -> worst.putIfAbsent(trouble.topic(), trouble.kind().toString()));
-    return Answers.object()
+    return Responses.object()
         .set(
             "topics",
             page.json(row -> row.json(survey.image()).put("trouble", worst.get(row.name()))));

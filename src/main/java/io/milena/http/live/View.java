@@ -17,5 +17,5 @@ interface View {
    * @throws HttpFailure if the resource does not exist or was deleted
    * @throws org.apache.kafka.common.errors.AuthorizationException if the client may not see it
    */
-  ObjectNode of(Observation observation);
+  ObjectNode of(ViewContext observation);
 }

@@ -3,12 +3,12 @@ package io.milena.http.login;
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
 import io.milena.notation.Utf8;
 import io.milena.security.ScramPasswords;
 import java.util.List;
@@ -54,7 +54,7 @@ public final class UserEndpoints {
             DescribeUserScramCredentialsResponseData.class)
         .thenApply(response -> {
           HttpFailure.check(response.errorCode(), response.errorMessage());
-          ObjectNode answer = Answers.object();
+          ObjectNode answer = Responses.object();
           ArrayNode users = answer.putArray("users");
           for (var user : response.results()) {
             ArrayNode mechanisms =
@@ -63,7 +63,7 @@ public final class UserEndpoints {
               mechanisms.add(ScramMechanism.fromType(credential.mechanism()).mechanismName());
             }
           }
-          return Answers.json(200, answer);
+          return Responses.json(200, answer);
         });
   }
 
@@ -73,7 +73,7 @@ public final class UserEndpoints {
     return bodies
         .json(exchange)
         .thenCompose(body -> {
-          String password = Utf8.whole(body.path("password").asText());
+          String password = Utf8.requireWellFormed(body.path("password").asText());
           if (password.isEmpty()) {
             throw HttpFailure.badRequest("the password is empty: send {\"password\": \"...\"}");
           }

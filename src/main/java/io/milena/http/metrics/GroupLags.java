@@ -4,7 +4,7 @@ import io.milena.group.GroupStatus;
 import io.milena.http.HttpNode;
 import io.milena.http.group.Groups;
 import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.GroupLag;
 import io.milena.wire.report.ReportClient;
 import io.prometheus.metrics.model.registry.MultiCollector;
@@ -30,37 +30,37 @@ import org.slf4j.LoggerFactory;
 /**
  * Collects the lag of the groups that this node coordinates, wherever their partitions are led. Lag
  * is reported in records and as the age in seconds of the oldest unconsumed batch. If a value
- * cannot be refreshed, the previous one is reported for up to {@value #KEPT_SECONDS} s.
+ * cannot be refreshed, the previous one is reported for up to {@value #RETAINED_SECONDS} s.
  */
 final class GroupLags implements MultiCollector {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupLags.class);
   private static final Duration FRESH = Duration.ofSeconds(5);
-  private static final int KEPT_SECONDS = 60;
+  private static final int RETAINED_SECONDS = 60;
   private static final int GROUPS_MAX = 1_000;
 
   /** How long a scrape waits for a refresh before it reports the cached values. */
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(1);
 
   private final HttpNode node;
   private final Groups groups;
 
   private final AtomicBoolean refreshing = new AtomicBoolean();
   private volatile Map<String, Integer> groupsByState = Map.of();
-  private volatile Map<Reading, Lag> lags = Map.of();
+  private volatile Map<GroupPartition, Lag> lags = Map.of();
 
   /** The partitions that count toward the lag of each group. */
   private volatile Map<String, Set<TopicPartition>> partitionsByGroup = Map.of();
 
   private volatile long refreshedNanos;
 
-  private record Reading(String group, TopicPartition partition) {}
+  private record GroupPartition(String group, TopicPartition partition) {}
 
   /** A backlog and the monotonic time at which it was measured. */
   private record Lag(Backlog backlog, long atNanos) {
 
-    boolean isKept(long nowNanos) {
-      return nowNanos - atNanos < TimeUnit.SECONDS.toNanos(KEPT_SECONDS);
+    boolean isRetained(long nowNanos) {
+      return nowNanos - atNanos < TimeUnit.SECONDS.toNanos(RETAINED_SECONDS);
     }
   }
 
@@ -96,7 +96,7 @@ final class GroupLags implements MultiCollector {
         })
         .toCompletableFuture()
         .copy() // Time out a copy, so that the handler above still runs.
-        .completeOnTimeout(null, PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+        .completeOnTimeout(null, REFRESH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private CompletionStage<Void> measure(List<ListedGroup> listed) {
@@ -111,16 +111,17 @@ final class GroupLags implements MultiCollector {
         .thenAcceptAsync(
             places -> {
               try (ReportClient leaders = node.reporter().client(node.nodes())) {
-                Set<Reading> uncommitted = addUncommitted(measured, places);
-                Map<Place, Backlog> backlogs = leaders.backlogs(new HashSet<>(places.values()));
+                Set<GroupPartition> uncommitted = addUncommitted(measured, places);
+                Map<Position, Backlog> backlogs = leaders.backlogs(new HashSet<>(places.values()));
                 learn(measured, places, uncommitted, backlogs);
               }
             },
             task -> Thread.ofVirtual().name("milena-http-lags").start(task));
   }
 
-  private CompletionStage<Map<Reading, Place>> committed(List<String> measured) {
-    CompletionStage<Map<Reading, Place>> all = CompletableFuture.completedFuture(new HashMap<>());
+  private CompletionStage<Map<GroupPartition, Position>> committed(List<String> measured) {
+    CompletionStage<Map<GroupPartition, Position>> all =
+        CompletableFuture.completedFuture(new HashMap<>());
     for (String group : measured) {
       // Query sequentially, to limit the load on the coordinator.
       all = all.thenCompose(places -> add(group, places));
@@ -128,14 +129,16 @@ final class GroupLags implements MultiCollector {
     return all;
   }
 
-  private CompletionStage<Map<Reading, Place>> add(String group, Map<Reading, Place> places) {
+  private CompletionStage<Map<GroupPartition, Position>> add(
+      String group, Map<GroupPartition, Position> places) {
     return groups
         .committedHere(group)
         .handle((offsets, failure) -> {
           if (failure == null) {
             offsets.forEach((partition, committed) ->
                 places.put(
-                    new Reading(group, partition), new Place(partition, committed.offset())));
+                    new GroupPartition(group, partition),
+                    new Position(partition, committed.offset())));
           } else {
             LOG.debug("Failed to fetch the offsets of group {}: {}", group, failure.toString());
           }
@@ -144,18 +147,19 @@ final class GroupLags implements MultiCollector {
   }
 
   /** Adds the partitions without a committed offset, at offset 0, and returns them. */
-  private Set<Reading> addUncommitted(List<String> measured, Map<Reading, Place> places) {
+  private Set<GroupPartition> addUncommitted(
+      List<String> measured, Map<GroupPartition, Position> places) {
     Set<String> wanted = new HashSet<>(measured);
     Map<String, Set<TopicPartition>> partitions = new HashMap<>();
-    Set<Reading> uncommitted = new HashSet<>();
+    Set<GroupPartition> uncommitted = new HashSet<>();
     for (GroupStatus group : node.reporter().groups()) {
       if (wanted.contains(group.groupId())) {
         Set<TopicPartition> counted = GroupLag.partitions(group, node.metadata().image());
         partitions.put(group.groupId(), counted);
         for (TopicPartition partition : counted) {
-          Reading reading = new Reading(group.groupId(), partition);
+          GroupPartition reading = new GroupPartition(group.groupId(), partition);
           if (group.committed(partition) == null
-              && places.putIfAbsent(reading, new Place(partition, 0)) == null) {
+              && places.putIfAbsent(reading, new Position(partition, 0)) == null) {
             uncommitted.add(reading);
           }
         }
@@ -167,14 +171,14 @@ final class GroupLags implements MultiCollector {
 
   private void learn(
       List<String> measured,
-      Map<Reading, Place> places,
-      Set<Reading> uncommitted,
-      Map<Place, Backlog> backlogs) {
+      Map<GroupPartition, Position> places,
+      Set<GroupPartition> uncommitted,
+      Map<Position, Backlog> backlogs) {
     long now = node.clock().monotonicNanos();
     HashSet<String> present = new HashSet<>(measured);
-    Map<Reading, Lag> learnt = new HashMap<>();
+    Map<GroupPartition, Lag> learnt = new HashMap<>();
     lags.forEach((reading, lag) -> {
-      if (lag.isKept(now) && present.contains(reading.group())) {
+      if (lag.isRetained(now) && present.contains(reading.group())) {
         learnt.put(reading, lag);
       }
     });
@@ -202,7 +206,7 @@ final class GroupLags implements MultiCollector {
     long nowMs = node.clock().wallClockMs();
     long nowNanos = node.clock().monotonicNanos();
     lags.forEach((reading, lag) -> {
-      if (lag.isKept(nowNanos)) {
+      if (lag.isRetained(nowNanos)) {
         Labels labels =
             Labels.of(
                 "group",
@@ -225,8 +229,8 @@ final class GroupLags implements MultiCollector {
     partitionsByGroup.forEach((group, partitions) ->
         unknown.add(
             partitions.stream()
-                .map(partition -> lags.get(new Reading(group, partition)))
-                .filter(lag -> lag == null || !lag.isKept(nowNanos))
+                .map(partition -> lags.get(new GroupPartition(group, partition)))
+                .filter(lag -> lag == null || !lag.isRetained(nowNanos))
                 .count(),
             Labels.of("group", group)));
     return MetricSnapshots.of(states.gauge(), records.gauge(), seconds.gauge(), unknown.gauge());

@@ -46,7 +46,7 @@ public final class NodeMetrics implements RequestMeter {
           .toArray(Duration[]::new);
 
   /** Strong references to the measured objects, which Micrometer only references weakly. */
-  private final List<Object> kept = new CopyOnWriteArrayList<>();
+  private final List<Object> retained = new CopyOnWriteArrayList<>();
 
   private final GroupLags lags;
   private final QuorumCollector quorum;
@@ -104,8 +104,8 @@ public final class NodeMetrics implements RequestMeter {
 
   /** Registers the metrics for open connections and their traffic. */
   public void connections(IntSupplier open, HttpTraffic traffic) {
-    kept.add(open);
-    kept.add(traffic);
+    retained.add(open);
+    retained.add(traffic);
     Gauge.builder("milena.http.connections", open, IntSupplier::getAsInt)
         .description("HTTP connections that are open")
         .register(registry);
@@ -119,8 +119,8 @@ public final class NodeMetrics implements RequestMeter {
 
   /** Registers the metrics for open streams and the records that they send. */
   public void streams(IntSupplier open, LongSupplier records) {
-    kept.add(open);
-    kept.add(records);
+    retained.add(open);
+    retained.add(records);
     Gauge.builder("milena.http.streams", open, IntSupplier::getAsInt)
         .description("Streams that are open")
         .register(registry);
@@ -130,7 +130,7 @@ public final class NodeMetrics implements RequestMeter {
   }
 
   @Override
-  public void answered(String method, String pattern, int status, long startNanos) {
+  public void recordResponse(String method, String pattern, int status, long startNanos) {
     Timer.builder("milena.http.requests")
         .description("Time from an HTTP request to the start of its response")
         .tag("method", method)

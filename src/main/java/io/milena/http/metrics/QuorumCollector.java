@@ -25,7 +25,7 @@ final class QuorumCollector implements MultiCollector {
   private static final Duration FRESH = Duration.ofSeconds(5);
 
   /** How long a scrape waits for a refresh before it reports the cached values. */
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(1);
 
   private final HttpNode node;
   private final KafkaApis apis;
@@ -52,7 +52,7 @@ final class QuorumCollector implements MultiCollector {
       return CompletableFuture.completedFuture(null);
     }
     refreshedNanos = now;
-    return apis.metadataGroup()
+    return apis.describeQuorum()
         .<Void>handle((group, failure) -> {
           if (failure == null) {
             newest = group;
@@ -64,7 +64,7 @@ final class QuorumCollector implements MultiCollector {
         })
         .toCompletableFuture()
         .copy() // Time out a copy, so that the handler above still runs.
-        .completeOnTimeout(null, PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+        .completeOnTimeout(null, REFRESH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.milena.http.metrics;
 
 import io.milena.http.HttpNode;
-import io.milena.quota.QuotaUse;
+import io.milena.quota.QuotaUtilization;
 import io.milena.wire.WireMetrics;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
@@ -35,7 +35,7 @@ final class WireCollector implements MultiCollector {
         new Samples(
             "milena_quota_usage_ratio",
             "Fraction of a client quota in use, for the heaviest users; 1 is the limit");
-    for (QuotaUse use : now.quotas()) {
+    for (QuotaUtilization use : now.quotas()) {
       quotas.add(
           use.ratio(),
           Labels.of(

@@ -2,8 +2,8 @@ package io.milena.http.peer;
 
 import io.milena.wire.PrivateClient;
 import io.milena.wire.handler.ConnectionContext;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -39,7 +39,7 @@ public final class HttpAddressApi implements PrivateApi {
   public static Optional<String> request(
       PrivateClient client, InetSocketAddress node, int timeoutMs) throws IOException {
     ByteBuffer response =
-        client.ask(node, HTTP_ADDRESS, (short) 0, ByteBuffer.allocate(0), timeoutMs);
+        client.call(node, HTTP_ADDRESS, (short) 0, ByteBuffer.allocate(0), timeoutMs);
     return Optional.of(StandardCharsets.UTF_8.decode(response).toString())
         .filter(address -> !address.isEmpty())
         .map(address -> address.contains("://") ? address : "http://" + address);
@@ -56,8 +56,8 @@ public final class HttpAddressApi implements PrivateApi {
   }
 
   @Override
-  public Asker askedBy() {
-    return Asker.USER;
+  public AccessLevel accessLevel() {
+    return AccessLevel.USER;
   }
 
   @Override
@@ -71,9 +71,9 @@ public final class HttpAddressApi implements PrivateApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateAnswer> handle(
+  public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) {
     return CompletableFuture.completedStage(
-        PrivateAnswer.of(address.get().getBytes(StandardCharsets.UTF_8)));
+        PrivateResponse.of(address.get().getBytes(StandardCharsets.UTF_8)));
   }
 }

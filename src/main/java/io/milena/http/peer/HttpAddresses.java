@@ -37,11 +37,12 @@ public final class HttpAddresses {
     Thread.ofVirtual()
         .name("milena-http-addresses")
         .start(() ->
-            found.complete(nodeIds.stream().map(this::ask).flatMap(Optional::stream).findFirst()));
+            found.complete(
+                nodeIds.stream().map(this::lookUp).flatMap(Optional::stream).findFirst()));
     return found;
   }
 
-  private Optional<String> ask(int nodeId) {
+  private Optional<String> lookUp(int nodeId) {
     NodeImage node = metadata.image().nodes().get(nodeId);
     if (node == null || node.fenced()) {
       return Optional.empty();

@@ -4,12 +4,12 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.records.Tails;
 import io.milena.pipeline.KnownConnector;
@@ -55,14 +55,14 @@ public final class PipelineEndpoints {
   }
 
   private CompletionStage<HttpResponse> list(Exchange exchange) {
-    return workers.overview(exchange).thenApply(overview -> Answers.json(200, overview.json()));
+    return workers.overview(exchange).thenApply(overview -> Responses.json(200, overview.json()));
   }
 
   private CompletionStage<HttpResponse> examples(Exchange exchange) {
     return workers
         .overview(exchange)
         .thenApply(overview -> {
-          ObjectNode answer = Answers.object();
+          ObjectNode answer = Responses.object();
           ArrayNode examples = answer.putArray("examples");
           for (KnownConnector known : KnownConnector.ALL) {
             examples
@@ -76,7 +76,7 @@ public final class PipelineEndpoints {
                             worker -> worker.connectors().contains(known.classes().getFirst())))
                 .put("text", known.example());
           }
-          return Answers.json(200, answer);
+          return Responses.json(200, answer);
         });
   }
 
@@ -85,14 +85,14 @@ public final class PipelineEndpoints {
     return bodies
         .object(exchange)
         .thenCompose(body ->
-            workers.ask(
+            workers.call(
                 exchange, WorkerRequest.of(action, "", List.of(file(exchange.path("name"), body)))))
         .thenApply(verdicts -> {
           Verdict verdict = verdicts.getFirst();
           if (action == Action.APPLY && !verdict.faults().isEmpty()) {
             throw new HttpFailure(422, 422, verdict.faultsInALine());
           }
-          return Answers.json(200, Messages.tree(verdict));
+          return Responses.json(200, Messages.tree(verdict));
         });
   }
 
@@ -121,10 +121,10 @@ public final class PipelineEndpoints {
 
   private CompletionStage<HttpResponse> done(Exchange exchange, Action action) {
     return workers
-        .ask(exchange, WorkerRequest.of(action, exchange.path("name"), List.of()))
+        .call(exchange, WorkerRequest.of(action, exchange.path("name"), List.of()))
         .thenApply(verdicts ->
             verdicts.isEmpty() || verdicts.getFirst().findings().isEmpty()
                 ? HttpResponse.create().withStatus(204)
-                : Answers.json(200, Messages.tree(verdicts.getFirst())));
+                : Responses.json(200, Messages.tree(verdicts.getFirst())));
   }
 }

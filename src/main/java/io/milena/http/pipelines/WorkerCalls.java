@@ -6,7 +6,7 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
-import io.milena.http.produce.Produced;
+import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.records.Tails;
 import io.milena.metadata.image.TopicImage;
@@ -16,9 +16,9 @@ import io.milena.pipeline.WorkerGroup;
 import io.milena.pipeline.message.Messages;
 import io.milena.pipeline.message.Overview;
 import io.milena.pipeline.message.Verdict;
-import io.milena.pipeline.message.WorkerAnswer;
 import io.milena.pipeline.message.WorkerReport;
 import io.milena.pipeline.message.WorkerRequest;
+import io.milena.pipeline.message.WorkerResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +38,7 @@ import org.apache.kafka.common.utils.Utils;
 final class WorkerCalls {
 
   /** The response timeout, which is shorter than the default idle timeout of a connection. */
-  private static final Duration PATIENCE = Duration.ofSeconds(70);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(70);
 
   private static final Duration POLL_PAUSE = Duration.ofMillis(200);
   private static final int WAITING_MAX = 16;
@@ -82,7 +82,7 @@ final class WorkerCalls {
   /**
    * Sends a request. Fails with the worker's error, 409 if there is no worker, or 504 on timeout.
    */
-  CompletionStage<List<Verdict>> ask(Exchange exchange, WorkerRequest request) {
+  CompletionStage<List<Verdict>> call(Exchange exchange, WorkerRequest request) {
     String requests = group(exchange).requests().topic();
     exchange.client().require(AclOperation.WRITE, ResourceType.TOPIC, requests);
     exchange.client().require(AclOperation.READ, ResourceType.TOPIC, requests);
@@ -96,10 +96,10 @@ final class WorkerCalls {
     return overview
         .thenCompose(workers -> {
           TopicImage topic = node.metadata().image().topic(requests);
-          if (topic == null || workers.workerToAsk().isEmpty()) {
-            throw new HttpFailure(409, 409, group(exchange).absence());
+          if (topic == null || workers.workerForRequests().isEmpty()) {
+            throw new HttpFailure(409, 409, group(exchange).noWorkerMessage());
           }
-          return new Call(exchange, topic, request).send(workers.workerToAsk().orElseThrow());
+          return new Call(exchange, topic, request).send(workers.workerForRequests().orElseThrow());
         })
         .whenComplete((_, _) -> waiting.release());
   }
@@ -110,7 +110,7 @@ final class WorkerCalls {
     private final TopicImage topic;
     private final WorkerRequest request;
     private final int partition;
-    private final long deadlineNanos = node.clock().monotonicNanos() + PATIENCE.toNanos();
+    private final long deadlineNanos = node.clock().monotonicNanos() + RESPONSE_TIMEOUT.toNanos();
 
     Call(Exchange exchange, TopicImage topic, WorkerRequest request) {
       this.exchange = exchange;
@@ -131,7 +131,7 @@ final class WorkerCalls {
           .of(exchange)
           .produce(topic, List.of(record))
           .thenCompose(outcomes -> {
-            Produced sent = outcomes.getFirst();
+            ProduceResult sent = outcomes.getFirst();
             if (sent.error() != Errors.NONE) {
               throw HttpFailure.of(sent.error(), sent.message());
             }
@@ -145,7 +145,7 @@ final class WorkerCalls {
             504,
             504,
             "the worker did not respond within %d s, but may still process the request"
-                .formatted(PATIENCE.toSeconds()));
+                .formatted(RESPONSE_TIMEOUT.toSeconds()));
       }
       CompletableFuture<Boolean> paused = new CompletableFuture<>();
       exchange.apis().after(POLL_PAUSE, () -> paused.complete(true));
@@ -157,7 +157,7 @@ final class WorkerCalls {
                   partition,
                   from,
                   record ->
-                      request.answerIn(
+                      request.responseIn(
                           Utils.toNullableArray(record.key()),
                           Utils.toNullableArray(record.value()))))
           .thenCompose(tail ->
@@ -167,7 +167,7 @@ final class WorkerCalls {
     }
   }
 
-  private static List<Verdict> verdicts(WorkerAnswer answer) {
+  private static List<Verdict> verdicts(WorkerResponse answer) {
     return switch (answer.status()) {
       case 200 -> answer.pipelines();
       case 400, 404, 409, 503 ->

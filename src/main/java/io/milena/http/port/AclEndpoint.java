@@ -2,11 +2,11 @@ package io.milena.http.port;
 
 import akka.http.javadsl.model.HttpResponse;
 import io.milena.common.IpAddresses;
-import io.milena.http.Answers;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
 import io.milena.security.Explanation;
 import java.net.InetAddress;
 import java.util.List;
@@ -69,9 +69,9 @@ final class AclEndpoint {
                 explanation.forUnknownHost(
                     principal, DescribeAclsResponse.aclBindings(rules.resources()));
           }
-          return Answers.json(
+          return Responses.json(
               200,
-              Answers.object()
+              Responses.object()
                   .put("allowed", explanation.isAllowed())
                   .put("reason", explanation.reason())
                   .put("remedy", explanation.remedy().orElse(null)));

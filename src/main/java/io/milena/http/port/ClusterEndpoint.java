@@ -4,19 +4,19 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cluster.LoadInfo;
+import io.milena.cluster.trouble.PartitionHealthIssue;
 import io.milena.cluster.trouble.PartitionState;
-import io.milena.cluster.trouble.Trouble;
-import io.milena.http.Answers;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
+import io.milena.http.Responses;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.monitor.PartitionDiagnosis;
 import io.milena.transaction.LongTransaction;
 import io.milena.transaction.ProducerReport;
-import io.milena.wire.HindrancesClient;
+import io.milena.wire.NodeDiagnosticsClient;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
@@ -50,8 +50,9 @@ final class ClusterEndpoint {
   private CompletionStage<HttpResponse> show(Exchange exchange) {
     exchange.client().requireOnCluster(AclOperation.DESCRIBE);
     KafkaApis apis = exchange.apis();
-    return apis.metadataGroup()
-        .thenCombine(HindrancesClient.askAll(node.nodes(), node.metadata().image()), this::report)
+    return apis.describeQuorum()
+        .thenCombine(
+            NodeDiagnosticsClient.queryAll(node.nodes(), node.metadata().image()), this::report)
         .thenCompose(report -> {
           // Like the CLI, query the log directories only if there are problems.
           return (report.path("troubles").isEmpty()
@@ -62,17 +63,17 @@ final class ClusterEndpoint {
                 dead.forEach((id, paths) ->
                     paths.forEach(
                         path -> directories.addObject().put("node", id).put("path", path)));
-                return Answers.json(200, report);
+                return Responses.json(200, report);
               });
         });
   }
 
   private ObjectNode report(
-      DescribeQuorumResponseData.PartitionData group, HindrancesClient.Told told) {
+      DescribeQuorumResponseData.PartitionData group, NodeDiagnosticsClient.Diagnostics told) {
     MetadataImage image = node.metadata().image();
     LoadInfo load = node.load().get();
     List<PartitionState> partitions = partitions(image);
-    ObjectNode report = Answers.object().put("cluster_id", node.clusterId());
+    ObjectNode report = Responses.object().put("cluster_id", node.clusterId());
     ObjectNode metadata =
         report
             .putObject("metadata")
@@ -87,15 +88,15 @@ final class ClusterEndpoint {
         .forEach(each ->
             nodes.add(
                 node(each, node.listener(), partitions, load)
-                    .put("silent", told.silent().contains(each.id()))));
+                    .put("silent", told.unresponsive().contains(each.id()))));
     report
         .put("topics", image.topicsById().size())
         .put("partitions", partitions.size())
         .put("partitions_without_leader", count(partitions, each -> !each.hasLeader()))
         .put("partitions_under_replicated", count(partitions, PartitionState::isUnderReplicated));
     ArrayNode troubles = report.putArray("troubles");
-    new PartitionDiagnosis(image, node.identity().staticConfig(), told.hindrances())
-        .troubles(image.topicsByName().values())
+    new PartitionDiagnosis(image, node.identity().staticConfig(), told.stallReasons())
+        .issues(image.topicsByName().values())
         .forEach(trouble -> troubles.add(trouble(trouble)));
     report.put("long_transactions_count", told.transactions().size());
     ArrayNode transactions = report.putArray("long_transactions");
@@ -118,7 +119,7 @@ final class ClusterEndpoint {
   private static ObjectNode node(
       NodeImage node, String listener, List<PartitionState> partitions, LoadInfo load) {
     int id = node.id();
-    ObjectNode answer = Answers.object().put("node", id);
+    ObjectNode answer = Responses.object().put("node", id);
     NodeImage.Endpoint endpoint = node.endpoint(listener);
     if (endpoint != null) {
       answer.put("address", endpoint.host() + ":" + endpoint.port());
@@ -150,9 +151,9 @@ final class ClusterEndpoint {
         .toList();
   }
 
-  private static ObjectNode trouble(Trouble trouble) {
+  private static ObjectNode trouble(PartitionHealthIssue trouble) {
     ObjectNode answer =
-        Answers.object().put("kind", trouble.kind().toString()).put("topic", trouble.topic());
+        Responses.object().put("kind", trouble.kind().toString()).put("topic", trouble.topic());
     trouble.partitions().forEach(answer.putArray("partitions")::add);
     trouble.state().replicas().forEach(answer.putArray("replicas")::add);
     trouble.state().inSync().forEach(answer.putArray("in_sync")::add);
@@ -163,7 +164,7 @@ final class ClusterEndpoint {
   private static ObjectNode transaction(LongTransaction transaction) {
     ProducerReport.Client client = transaction.client();
     ObjectNode answer =
-        Answers.object()
+        Responses.object()
             .put("transactional_id", transaction.transactionalId())
             .put("hanging", transaction.isHanging())
             .put("producer_id", transaction.producerId())
@@ -177,7 +178,7 @@ final class ClusterEndpoint {
   }
 
   private static ObjectNode placed(LoadInfo.PlacedSet set) {
-    return Answers.object()
+    return Responses.object()
         .put("partitions", set.partitions())
         .put("preferred_leader", set.preferredLeader())
         .put("placed_leader", set.placedLeader())

@@ -54,7 +54,7 @@ final class Cors {
           default -> false;
         };
     if (!origin.isEmpty() && !isHarmless && !isOwn(origin, request) && !isNamed(origin, hasLogin)) {
-      throw refused(origin);
+      throw denied(origin);
     }
     // A top-level navigation is safe, because it leaves the page that contains the link.
     if (hasLogin && !(origin.isEmpty() && header(request, "Sec-Fetch-Dest").equals("document"))) {
@@ -85,7 +85,7 @@ final class Cors {
     boolean isElsewhere = origin.isEmpty() ? isFromAnotherPage(request) : !isOwn(origin, request);
     String page = origin.isEmpty() ? referrer(request) : origin;
     if (isElsewhere && !isNamed(page, hasLogin)) {
-      throw refused(page.isEmpty() ? "other origins" : page);
+      throw denied(page.isEmpty() ? "other origins" : page);
     }
   }
 
@@ -100,7 +100,7 @@ final class Cors {
     return origin.lookingAt() ? origin.group() : "";
   }
 
-  private static HttpFailure refused(String origin) {
+  private static HttpFailure denied(String origin) {
     return new HttpFailure(
         403,
         403,
@@ -139,7 +139,7 @@ final class Cors {
             .addHeader(
                 RawHeader.create(
                     "Access-Control-Allow-Headers",
-                    mayLogIn(originOf(request)) ? HEADERS + ", Authorization" : HEADERS))
+                    allowsCredentials(originOf(request)) ? HEADERS + ", Authorization" : HEADERS))
             .addHeader(RawHeader.create("Access-Control-Max-Age", "600"));
     return allow(request, response, false);
   }
@@ -165,12 +165,12 @@ final class Cors {
                 RawHeader.create(
                     "Access-Control-Allow-Origin", origins.contains(origin) ? origin : "*"))
             .addHeader(RawHeader.create("Access-Control-Expose-Headers", EXPOSED));
-    return mayLogIn(origin)
+    return allowsCredentials(origin)
         ? readable.addHeader(RawHeader.create("Access-Control-Allow-Credentials", "true"))
         : readable;
   }
 
-  private boolean mayLogIn(String origin) {
+  private boolean allowsCredentials(String origin) {
     return hasLogins && origins.contains(origin);
   }
 }

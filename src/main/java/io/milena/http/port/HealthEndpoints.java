@@ -1,10 +1,10 @@
 package io.milena.http.port;
 
 import akka.http.javadsl.model.HttpResponse;
-import io.milena.http.Answers;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
 import io.milena.http.console.ConsoleEndpoints;
 import java.util.List;
 
@@ -31,20 +31,20 @@ final class HealthEndpoints {
             "GET",
             "/",
             exchange ->
-                Answers.now(
+                Responses.now(
                     isBrowser(exchange)
                         ? ConsoleEndpoints.redirect()
-                        : Answers.json(200, Answers.object()))),
-        new Endpoint("GET", "/health/live", _ -> Answers.now(Answers.text(200, "live"))),
-        new Endpoint("GET", "/health/ready", _ -> Answers.now(readiness(node))),
-        new Endpoint("GET", "/health", _ -> Answers.now(readiness(node))));
+                        : Responses.json(200, Responses.object()))),
+        new Endpoint("GET", "/health/live", _ -> Responses.now(Responses.text(200, "live"))),
+        new Endpoint("GET", "/health/ready", _ -> Responses.now(readiness(node))),
+        new Endpoint("GET", "/health", _ -> Responses.now(readiness(node))));
   }
 
   private static HttpResponse readiness(HttpNode node) {
     HttpNode.Readiness state = node.readiness().get();
     return state.ready()
-        ? Answers.text(200, "ready")
-        : Answers.text(
+        ? Responses.text(200, "ready")
+        : Responses.text(
             503,
             "starting: %d of %d partition logs are open"
                 .formatted(state.openedLogs(), state.allLogs()));

@@ -28,7 +28,7 @@ import io.milena.http.group.GroupMembers;
 import io.milena.http.group.Groups;
 import io.milena.http.live.LiveEndpoints;
 import io.milena.http.login.HostNames;
-import io.milena.http.login.HttpLogins;
+import io.milena.http.login.HttpAuthenticator;
 import io.milena.http.login.UserEndpoints;
 import io.milena.http.metrics.NodeMetrics;
 import io.milena.http.peer.HttpAddresses;
@@ -91,7 +91,7 @@ public final class HttpPort {
               (BidiFlow<SslTlsOutbound, ByteString, ByteString, ?, NotUsed>)
                   TLSPlacebo.getInstance();
 
-  private static final CompletableFuture<KafkaPrincipal> NOBODY =
+  private static final CompletableFuture<KafkaPrincipal> ANONYMOUS =
       CompletableFuture.completedFuture(KafkaPrincipal.ANONYMOUS);
 
   private final HttpLoop loop;
@@ -172,13 +172,14 @@ public final class HttpPort {
     whenReady.forEach(endpoint -> endpoints.add(onceReady(endpoint, ready)));
     PeerLog log =
         new PeerLog(node.clock(), tell -> apis.after(Duration.ofMillis(PeerLog.INTERVAL_MS), tell));
-    HttpLogins logins = new HttpLogins(node.logins(), node.isLoginRequired(), node.clock(), log);
+    HttpAuthenticator logins =
+        new HttpAuthenticator(node.logins(), node.isLoginRequired(), node.clock(), log);
     Router router =
         new Router(
             endpoints,
             metrics,
             HostNames.of(settings, listening.address(), node.isLoginRequired()),
-            new Cors(settings.corsOrigins(), logins.areOn()),
+            new Cors(settings.corsOrigins(), logins.isEnabled()),
             logins,
             node.authorizer(),
             apis,
@@ -232,15 +233,17 @@ public final class HttpPort {
 
   private static void serve(
       HttpSocket socket,
-      HttpLogins logins,
+      HttpAuthenticator logins,
       Router router,
       BidiFlow<HttpResponse, ByteString, ByteString, HttpRequest, NotUsed> layer,
       Materializer materializer) {
-    HttpLogins.OfConnection login = logins.begin(socket);
+    HttpAuthenticator.ConnectionState login = logins.begin(socket);
     Flow.fromGraph(
             new RequestStage(
                 request ->
-                    Router.isOpen(request) || socket.isBeyondQuota() ? NOBODY : login.of(request),
+                    Router.isOpen(request) || socket.isBeyondQuota()
+                        ? ANONYMOUS
+                        : login.of(request),
                 (request, principal, connection) ->
                     router.handle(request, socket, principal, connection),
                 (endless, response) ->

@@ -1,10 +1,10 @@
 package io.milena.http.port;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.http.Answers;
 import io.milena.http.Endpoint;
 import io.milena.http.HttpFailure;
 import io.milena.http.OpenApi;
+import io.milena.http.Responses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
@@ -27,7 +27,7 @@ final class QueryParameters {
     private static Map<String, Set<String>> read() {
       Map<String, Set<String>> known = new HashMap<>();
       try {
-        JsonNode document = Answers.JSON.readTree(OpenApi.read());
+        JsonNode document = Responses.JSON.readTree(OpenApi.read());
         OpenApi.operations(document)
             .forEach((resource, operation) -> {
               Set<String> names = new TreeSet<>();

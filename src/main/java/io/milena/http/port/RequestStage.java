@@ -12,7 +12,7 @@ import akka.stream.stage.AbstractOutHandler;
 import akka.stream.stage.AsyncCallback;
 import akka.stream.stage.GraphStage;
 import akka.stream.stage.GraphStageLogic;
-import io.milena.http.EndlessAnswer;
+import io.milena.http.StreamingResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -31,7 +31,7 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
 
   /** Authenticates a request before it is handled. */
   @FunctionalInterface
-  interface Identifying {
+  interface Authenticator {
     CompletableFuture<KafkaPrincipal> identify(HttpRequest request);
   }
 
@@ -52,17 +52,17 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
 
   /** Takes over the connection for a streaming response. */
   @FunctionalInterface
-  interface TakingOver {
-    void takeOver(EndlessAnswer endless, HttpResponse response);
+  interface TakeoverHandler {
+    void takeOver(StreamingResponse endless, HttpResponse response);
   }
 
-  private final Identifying identifying;
+  private final Authenticator identifying;
   private final Handler handler;
-  private final TakingOver takingOver;
+  private final TakeoverHandler takingOver;
   private final Inlet<HttpRequest> in = Inlet.create("Requests.in");
   private final Outlet<HttpResponse> out = Outlet.create("Requests.out");
 
-  RequestStage(Identifying identifying, Handler handler, TakingOver takingOver) {
+  RequestStage(Authenticator identifying, Handler handler, TakeoverHandler takingOver) {
     this.identifying = identifying;
     this.handler = handler;
     this.takingOver = takingOver;
@@ -85,9 +85,9 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
 
   private final class Logic extends GraphStageLogic {
 
-    private @Nullable AsyncCallback<HttpResponse> answers;
+    private @Nullable AsyncCallback<HttpResponse> responses;
     private @Nullable AsyncCallback<Runnable> tasks;
-    private boolean answering;
+    private boolean handling;
     private boolean takenOver;
 
     Logic() {
@@ -104,7 +104,7 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
             public void onUpstreamFinish() {
               // After a takeover, cancellation of the response ends the stage. The HTTP layer would
               // treat completion without a response as an error.
-              if (!answering && !takenOver) {
+              if (!handling && !takenOver) {
                 completeStage();
               }
             }
@@ -123,12 +123,12 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
 
     @Override
     public void preStart() {
-      answers = createAsyncCallback(this::answer);
+      responses = createAsyncCallback(this::respond);
       tasks = createAsyncCallback(Runnable::run);
     }
 
     private void identify(HttpRequest request) {
-      answering = true;
+      handling = true;
       CompletableFuture<KafkaPrincipal> principal = identifying.identify(request);
       AsyncCallback<Runnable> later = tasks;
       if (principal.isDone()) {
@@ -144,17 +144,17 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
               .handle(request, principal, subFusingMaterializer())
               .exceptionally(RequestStage::broken)
               .toCompletableFuture();
-      AsyncCallback<HttpResponse> later = answers;
+      AsyncCallback<HttpResponse> later = responses;
       if (answer.isDone()) {
-        answer(answer.join());
+        respond(answer.join());
       } else if (later != null) {
         answer.thenAccept(later::invoke);
       }
     }
 
-    private void answer(HttpResponse response) {
-      answering = false;
-      EndlessAnswer endless = EndlessAnswer.of(response).orElse(null);
+    private void respond(HttpResponse response) {
+      handling = false;
+      StreamingResponse endless = StreamingResponse.of(response).orElse(null);
       if (endless == null) {
         push(out, response);
         if (isClosed(in)) {

@@ -7,15 +7,15 @@ import akka.http.javadsl.model.HttpRequest;
 import akka.http.javadsl.model.HttpResponse;
 import akka.http.javadsl.model.headers.RawHeader;
 import akka.stream.Materializer;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
 import io.milena.http.RequestMeter;
+import io.milena.http.Responses;
 import io.milena.http.login.HostNames;
-import io.milena.http.login.HttpLogins;
+import io.milena.http.login.HttpAuthenticator;
 import io.milena.http.schema.SchemaRequest;
 import io.milena.http.transport.HttpSocket;
 import io.milena.notation.InputException;
@@ -59,7 +59,7 @@ final class Router {
   private final RequestMeter meter;
   private final HostNames hosts;
   private final Cors cors;
-  private final HttpLogins logins;
+  private final HttpAuthenticator logins;
   private final Authorizer authorizer;
   private final KafkaApis apis;
   private final Materializer materializer;
@@ -90,7 +90,7 @@ final class Router {
       RequestMeter meter,
       HostNames hosts,
       Cors cors,
-      HttpLogins logins,
+      HttpAuthenticator logins,
       Authorizer authorizer,
       KafkaApis apis,
       Materializer materializer) {
@@ -138,7 +138,7 @@ final class Router {
     String method = request.method().value();
     HttpResponse preflight = cors.preflight(request);
     if (preflight != null) {
-      return Answers.now(preflight);
+      return Responses.now(preflight);
     }
     boolean hasLogin = logins.isUsed(request, socket);
     @Nullable Exchange exchange = null;
@@ -149,7 +149,7 @@ final class Router {
       cors.check(request, hasLogin);
       checkEncoding(request);
       if (method.equals("OPTIONS")) {
-        answer = Answers.now(options(request));
+        answer = Responses.now(options(request));
       } else {
         Client client = new Client(principal.join(), socket.peer(), authorizer);
         exchange = find(request, method, socket, apis.as(client), connection);
@@ -157,23 +157,24 @@ final class Router {
         answer = exchange.endpoint().handler().handle(exchange);
       }
     } catch (Exception failure) {
-      answer = Answers.now(failed(request, principal, failure));
+      answer = Responses.now(failed(request, principal, failure));
     }
     Exchange found = exchange;
     String pattern = found == null ? UNMATCHED : found.endpoint().pattern();
     return answer
         .exceptionally(failure -> failed(request, principal, failure))
-        .thenApply(response -> socket.isLastAnswer() ? Answers.last(response) : response)
+        .thenApply(response -> socket.isLastResponse() ? Responses.closing(response) : response)
         .thenApply(response -> {
           if (found != null) {
-            found.answered().complete(null);
+            found.responded().complete(null);
           }
-          meter.answered(exchangeMethod(method), pattern, response.status().intValue(), start);
+          meter.recordResponse(
+              exchangeMethod(method), pattern, response.status().intValue(), start);
           if (response.status().intValue() == SWITCHING_PROTOCOLS) {
             socket.upgraded();
           }
           return cors.allow(
-              request, method.equals("HEAD") ? HeadAnswer.of(response) : response, hasLogin);
+              request, method.equals("HEAD") ? HeadResponse.of(response) : response, hasLogin);
         });
   }
 
@@ -220,7 +221,7 @@ final class Router {
     List<String> path = segments(request);
     Set<String> methods = methods(path);
     if (methods.isEmpty() && !path.isEmpty()) {
-      throw nothingAt(request);
+      throw notFound(request);
     }
     return HttpResponse.create().withStatus(204).addHeader(allow(methods));
   }
@@ -244,7 +245,7 @@ final class Router {
         "Allow", String.join(", ", methods) + (methods.isEmpty() ? "" : ", ") + "OPTIONS");
   }
 
-  private static HttpFailure nothingAt(HttpRequest request) {
+  private static HttpFailure notFound(HttpRequest request) {
     return new HttpFailure(
         404, 404, "there is no endpoint at " + request.getUri().path() + "; see GET /openapi.json");
   }
@@ -267,7 +268,7 @@ final class Router {
     }
     Set<String> methods = methods(path);
     if (methods.isEmpty()) {
-      throw nothingAt(request);
+      throw notFound(request);
     }
     throw new HttpFailure(
         METHOD_NOT_ALLOWED,
@@ -280,11 +281,12 @@ final class Router {
   }
 
   /** Turns an anonymous client's authorization failure into 401, since authenticating may help. */
-  private HttpFailure orLogin(HttpFailure failure, CompletableFuture<KafkaPrincipal> principal) {
-    return failure.code() == HttpFailure.WITHOUT_RIGHT
-            && logins.areOn()
+  private HttpFailure challengeIfAnonymous(
+      HttpFailure failure, CompletableFuture<KafkaPrincipal> principal) {
+    return failure.code() == HttpFailure.NOT_AUTHORIZED
+            && logins.isEnabled()
             && principal.join().equals(KafkaPrincipal.ANONYMOUS)
-        ? logins.loginFirst(String.valueOf(failure.getMessage()))
+        ? logins.unauthorized(String.valueOf(failure.getMessage()))
         : failure;
   }
 
@@ -305,8 +307,8 @@ final class Router {
                 500, 500, "internal server error: see the node's log (" + failure + ")");
           }
         };
-    HttpFailure answer = orLogin(why, principal);
-    HttpResponse response = Answers.error(answer, errorType(request));
+    HttpFailure answer = challengeIfAnonymous(why, principal);
+    HttpResponse response = Responses.error(answer, errorType(request));
     // A page with its own login form sets this header to suppress the browser's login dialog.
     if (answer.status() == UNAUTHORIZED && request.getHeader("X-Requested-With").isEmpty()) {
       for (String challenge : logins.challenges().reversed()) {
@@ -319,7 +321,7 @@ final class Router {
     if (!request.entity().isStrict()) {
       // Discard the rest of the body and close the connection after the response.
       request.entity().getDataBytes().runWith(akka.stream.javadsl.Sink.cancelled(), materializer);
-      response = Answers.last(response);
+      response = Responses.closing(response);
     }
     return response;
   }

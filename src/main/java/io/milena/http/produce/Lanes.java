@@ -12,17 +12,17 @@ import org.jspecify.annotations.Nullable;
 interface Lanes {
 
   /** A partition, identified by topic ID because a topic may be deleted and recreated. */
-  record Place(Uuid topicId, int partition) {}
+  record PartitionKey(Uuid topicId, int partition) {}
 
   /** One producer id in one partition. */
   final class Lane {
-    final Place place;
+    final PartitionKey partitionKey;
     final long producerId;
     final short producerEpoch;
     int sequence;
 
-    Lane(Place place, long producerId, short producerEpoch) {
-      this.place = place;
+    Lane(PartitionKey partitionKey, long producerId, short producerEpoch) {
+      this.partitionKey = partitionKey;
       this.producerId = producerId;
       this.producerEpoch = producerEpoch;
     }
@@ -32,8 +32,8 @@ interface Lanes {
   @Nullable String transactionalId();
 
   /** Acquires a lane for one batch. Release it afterward, unless the batch's outcome is unknown. */
-  CompletionStage<Lane> take(Place place);
+  CompletionStage<Lane> take(PartitionKey place);
 
   /** Releases a lane for use by the next batch. */
-  void giveBack(Lane lane);
+  void release(Lane lane);
 }

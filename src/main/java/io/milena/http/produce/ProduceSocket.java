@@ -11,10 +11,10 @@ import akka.stream.StreamLimitReachedException;
 import akka.stream.javadsl.Flow;
 import akka.util.ByteString;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
 import io.milena.http.transport.ClosingFrame;
 import io.milena.http.transport.HttpSocket;
 import io.milena.metadata.image.TopicImage;
@@ -28,9 +28,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Serves {@code GET /produce?topic=NAME} as a WebSocket. Each message is a record ({@link
- * SentMessage}). Once it is acknowledged, the client receives a reply, in order, with the partition
- * and offset or an error, and with the message's {@code id} if it had one. Messages that arrive
- * while a batch is in flight form the next batch.
+ * ProduceMessage}). Once it is acknowledged, the client receives a reply, in order, with the
+ * partition and offset or an error, and with the message's {@code id} if it had one. Messages that
+ * arrive while a batch is in flight form the next batch.
  */
 public final class ProduceSocket {
 
@@ -75,8 +75,8 @@ public final class ProduceSocket {
     RecordProducer own = producer.of(exchange);
     return Flow.of(Message.class)
         .mapAsync(1, message -> bytes(exchange.socket(), message))
-        .map(SentMessage::parse)
-        .via(Waiting.together(SentMessage::sizeBytes))
+        .map(ProduceMessage::parse)
+        .via(PendingRecords.batching(ProduceMessage::sizeBytes))
         .mapAsync(1, batch -> write(own, topic, batch))
         .mapConcat(each -> each);
   }
@@ -116,9 +116,9 @@ public final class ProduceSocket {
   }
 
   private static CompletionStage<List<Message>> write(
-      RecordProducer producer, TopicImage topic, List<SentMessage> batch) {
+      RecordProducer producer, TopicImage topic, List<ProduceMessage> batch) {
     List<NewRecord> records = new ArrayList<>(batch.size());
-    for (SentMessage sent : batch) {
+    for (ProduceMessage sent : batch) {
       if (sent.record() != null) {
         records.add(sent.record());
       }
@@ -128,14 +128,14 @@ public final class ProduceSocket {
         .thenApply(outcomes -> {
           List<Message> receipts = new ArrayList<>(batch.size());
           int next = 0;
-          for (SentMessage sent : batch) {
-            ObjectNode receipt = Answers.object();
+          for (ProduceMessage sent : batch) {
+            ObjectNode receipt = Responses.object();
             if (sent.id() != null) {
               receipt.set("id", sent.id());
             }
-            HttpFailure failure = sent.refused();
+            HttpFailure failure = sent.rejection();
             if (failure == null) {
-              Produced outcome = outcomes.get(next++);
+              ProduceResult outcome = outcomes.get(next++);
               if (outcome.error() == Errors.NONE) {
                 receipt.put("partition", outcome.partition()).put("offset", outcome.offset());
               } else {

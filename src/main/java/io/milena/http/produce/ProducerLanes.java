@@ -26,7 +26,7 @@ final class ProducerLanes implements Lanes {
   private static final int PARTITIONS_MAX = 10_000;
 
   private final KafkaApis apis;
-  private final Map<Place, ArrayDeque<Lane>> free = new HashMap<>();
+  private final Map<PartitionKey, ArrayDeque<Lane>> free = new HashMap<>();
 
   ProducerLanes(KafkaApis apis) {
     this.apis = apis;
@@ -38,7 +38,7 @@ final class ProducerLanes implements Lanes {
   }
 
   @Override
-  public CompletionStage<Lane> take(Place place) {
+  public CompletionStage<Lane> take(PartitionKey place) {
     synchronized (free) {
       ArrayDeque<Lane> waiting = free.get(place);
       if (waiting != null && !waiting.isEmpty()) {
@@ -49,7 +49,7 @@ final class ProducerLanes implements Lanes {
     return apis.retrying(() -> begin(place));
   }
 
-  private CompletionStage<Lane> begin(Place place) {
+  private CompletionStage<Lane> begin(PartitionKey place) {
     InitProducerIdRequestData request =
         new InitProducerIdRequestData()
             .setTransactionalId(null)
@@ -65,12 +65,12 @@ final class ProducerLanes implements Lanes {
   }
 
   @Override
-  public void giveBack(Lane lane) {
+  public void release(Lane lane) {
     synchronized (free) {
       if (free.size() >= PARTITIONS_MAX) {
         free.keySet().removeIf(place -> !apis.isTopic(place.topicId()));
       }
-      free.computeIfAbsent(lane.place, _ -> new ArrayDeque<>(1)).addLast(lane);
+      free.computeIfAbsent(lane.partitionKey, _ -> new ArrayDeque<>(1)).addLast(lane);
     }
   }
 }

@@ -87,7 +87,7 @@ public final class RecordProducer {
   }
 
   /** The batches of one partition, each a list of record indexes. */
-  private static final class Lot {
+  private static final class PartitionBatches {
     final List<List<Integer>> batches = new ArrayList<>();
     int bytes = BATCH_BYTES;
 
@@ -106,24 +106,24 @@ public final class RecordProducer {
    *
    * @return the result of each record, in input order; the stage never fails
    */
-  public CompletionStage<List<Produced>> produce(TopicImage topic, List<NewRecord> records) {
-    Produced[] outcomes = new Produced[records.size()];
+  public CompletionStage<List<ProduceResult>> produce(TopicImage topic, List<NewRecord> records) {
+    ProduceResult[] outcomes = new ProduceResult[records.size()];
     int partitions = topic.partitions().size();
     int any = Math.floorMod(nextPartition.getAndIncrement(), partitions);
-    Map<Integer, Lot> lots = new TreeMap<>();
+    Map<Integer, PartitionBatches> lots = new TreeMap<>();
     long allBytes = 0;
     for (int i = 0; i < records.size(); i++) {
       NewRecord record = records.get(i);
       int partition = partition(record, partitions, any);
       if (partition < 0 || partition >= partitions) {
         outcomes[i] =
-            Produced.refused(
+            ProduceResult.rejected(
                 partition,
                 Errors.UNKNOWN_TOPIC_OR_PARTITION,
                 "Partition not found: there are partitions 0 to " + (partitions - 1));
       } else {
         int sizeBytes = record.sizeBytes();
-        lots.computeIfAbsent(partition, _ -> new Lot()).add(i, sizeBytes);
+        lots.computeIfAbsent(partition, _ -> new PartitionBatches()).add(i, sizeBytes);
         allBytes += sizeBytes;
       }
     }
@@ -136,8 +136,8 @@ public final class RecordProducer {
       int round,
       TopicImage topic,
       List<NewRecord> records,
-      Map<Integer, Lot> lots,
-      Produced[] outcomes) {
+      Map<Integer, PartitionBatches> lots,
+      ProduceResult[] outcomes) {
     return lots.values().stream().noneMatch(lot -> round < lot.batches.size())
         ? CompletableFuture.completedFuture(null)
         : send(topic, records, lots, round, outcomes)
@@ -154,21 +154,21 @@ public final class RecordProducer {
   }
 
   /** An in-flight batch for one partition. */
-  private static final class Sending {
+  private static final class InFlightBatch {
     final List<Integer> indexes;
     final Lanes.Lane lane;
     final MemoryRecords batch;
-    PartitionProduceResponse answer;
+    PartitionProduceResponse response;
 
-    Sending(
+    InFlightBatch(
         List<Integer> indexes,
         Lanes.Lane lane,
         MemoryRecords batch,
-        PartitionProduceResponse answer) {
+        PartitionProduceResponse response) {
       this.indexes = indexes;
       this.lane = lane;
       this.batch = batch;
-      this.answer = answer;
+      this.response = response;
     }
   }
 
@@ -176,19 +176,19 @@ public final class RecordProducer {
   private CompletionStage<Void> send(
       TopicImage topic,
       List<NewRecord> records,
-      Map<Integer, Lot> lots,
+      Map<Integer, PartitionBatches> lots,
       int round,
-      Produced[] outcomes) {
+      ProduceResult[] outcomes) {
     long now = clock.wallClockMs();
-    Map<Integer, Sending> sendings = new TreeMap<>();
+    Map<Integer, InFlightBatch> sendings = new TreeMap<>();
     CompletionStage<?> prepared = CompletableFuture.completedFuture(null);
-    for (Map.Entry<Integer, Lot> each : lots.entrySet()) {
+    for (Map.Entry<Integer, PartitionBatches> each : lots.entrySet()) {
       if (round < each.getValue().batches.size()) {
         int partition = each.getKey();
         List<Integer> indexes = each.getValue().batches.get(round);
         prepared =
             prepared.thenCombine(
-                lanes.take(new Lanes.Place(topic.id(), partition)),
+                lanes.take(new Lanes.PartitionKey(topic.id(), partition)),
                 (_, lane) ->
                     sendings.put(partition, sending(partition, indexes, lane, records, now)));
       }
@@ -199,12 +199,12 @@ public final class RecordProducer {
         .handle((_, failure) -> {
           lots.forEach((partition, lot) -> {
             if (round < lot.batches.size()) {
-              Sending sent = sendings.get(partition);
+              InFlightBatch sent = sendings.get(partition);
               PartitionProduceResponse answer =
-                  sent == null || failure != null ? failed(partition, failure) : sent.answer;
+                  sent == null || failure != null ? failed(partition, failure) : sent.response;
               List<Integer> batch = lot.batches.get(round);
               fill(batch, records, now, answer, outcomes);
-              lot.batches.addAll(round + 1, RefusedBatch.others(batch, answer));
+              lot.batches.addAll(round + 1, RejectedBatch.others(batch, answer));
               if (sent != null) {
                 settle(sent);
               }
@@ -214,11 +214,11 @@ public final class RecordProducer {
         });
   }
 
-  private Sending sending(
+  private InFlightBatch sending(
       int partition, List<Integer> indexes, Lanes.Lane lane, List<NewRecord> records, long now) {
     SimpleRecord[] batch =
         indexes.stream().map(index -> simple(records.get(index), now)).toArray(SimpleRecord[]::new);
-    return new Sending(
+    return new InFlightBatch(
         indexes,
         lane,
         lanes.transactionalId() == null
@@ -230,23 +230,23 @@ public final class RecordProducer {
   }
 
   /** Releases the lane if its next sequence number is certain, and otherwise discards it. */
-  private void settle(Sending sent) {
-    switch (Errors.forCode(sent.answer.errorCode())) {
+  private void settle(InFlightBatch sent) {
+    switch (Errors.forCode(sent.response.errorCode())) {
       case NONE -> {
         sent.lane.sequence =
             DefaultRecordBatch.incrementSequence(sent.lane.sequence, sent.indexes.size());
-        lanes.giveBack(sent.lane);
+        lanes.release(sent.lane);
       }
       // These batches were rejected for their content, before anything was appended.
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_RECORD, INVALID_TIMESTAMP ->
-          lanes.giveBack(sent.lane);
+          lanes.release(sent.lane);
       default -> {}
     }
   }
 
   /** Sends each batch to its partition's leader, and retries during leader changes. */
   private CompletionStage<Void> send(
-      String topic, Map<Integer, Sending> sendings, long deadlineNanos) {
+      String topic, Map<Integer, InFlightBatch> sendings, long deadlineNanos) {
     Map<Integer, ProduceRequestData> requests = new HashMap<>();
     sendings.forEach((partition, sending) ->
         apis.leader(new TopicPartition(topic, partition))
@@ -260,13 +260,13 @@ public final class RecordProducer {
                         new PartitionProduceData().setIndex(partition).setRecords(sending.batch))));
     CompletionStage<?> all = CompletableFuture.completedFuture(null);
     for (Map.Entry<Integer, ProduceRequestData> each : requests.entrySet()) {
-      all = all.thenCombine(ask(each.getKey(), each.getValue(), sendings), (_, _) -> "");
+      all = all.thenCombine(sendToLeader(each.getKey(), each.getValue(), sendings), (_, _) -> "");
     }
     return all.thenCompose(_ -> {
-      Map<Integer, Sending> again = new TreeMap<>();
+      Map<Integer, InFlightBatch> again = new TreeMap<>();
       sendings.forEach((partition, sending) -> {
-        if (mayPass(Errors.forCode(sending.answer.errorCode()))
-            && apis.isTopic(sending.lane.place.topicId())) {
+        if (isRetriable(Errors.forCode(sending.response.errorCode()))
+            && apis.isTopic(sending.lane.partitionKey.topicId())) {
           // A former leader in this JVM may already have assigned an offset in this buffer.
           sending.batch.buffer().putLong(BatchLayout.BASE_OFFSET, 0);
           again.put(partition, sending);
@@ -302,8 +302,8 @@ public final class RecordProducer {
     return request;
   }
 
-  private CompletionStage<?> ask(
-      int leader, ProduceRequestData request, Map<Integer, Sending> sendings) {
+  private CompletionStage<?> sendToLeader(
+      int leader, ProduceRequestData request, Map<Integer, InFlightBatch> sendings) {
     return apis.callAt(leader, ApiKeys.PRODUCE, VERSION, request, ProduceResponseData.class)
         .handle((response, failure) -> {
           if (failure == null) {
@@ -327,15 +327,15 @@ public final class RecordProducer {
   }
 
   private static void take(
-      Map<Integer, Sending> sendings, int partition, PartitionProduceResponse answer) {
-    Sending sending = sendings.get(partition);
+      Map<Integer, InFlightBatch> sendings, int partition, PartitionProduceResponse answer) {
+    InFlightBatch sending = sendings.get(partition);
     if (sending != null) {
-      sending.answer = answer;
+      sending.response = answer;
     }
   }
 
   /** Returns whether the error is retriable, for example once a new leader is elected. */
-  private boolean mayPass(Errors error) {
+  private boolean isRetriable(Errors error) {
     return switch (error) {
       case NOT_LEADER_OR_FOLLOWER,
           LEADER_NOT_AVAILABLE,
@@ -373,19 +373,20 @@ public final class RecordProducer {
       List<NewRecord> records,
       long now,
       PartitionProduceResponse answer,
-      Produced[] outcomes) {
+      ProduceResult[] outcomes) {
     Errors error = Errors.forCode(answer.errorCode());
     for (int i = 0; i < indexes.size(); i++) {
       int index = indexes.get(i);
       if (error != Errors.NONE) {
-        outcomes[index] = Produced.refused(answer.index(), error, RefusedBatch.reason(i, answer));
+        outcomes[index] =
+            ProduceResult.rejected(answer.index(), error, RejectedBatch.reason(i, answer));
         continue;
       }
       Long own = records.get(index).timestampMs();
       long timestamp =
           answer.logAppendTimeMs() >= 0 ? answer.logAppendTimeMs() : own == null ? now : own;
       outcomes[index] =
-          new Produced(answer.index(), answer.baseOffset() + i, timestamp, Errors.NONE, "");
+          new ProduceResult(answer.index(), answer.baseOffset() + i, timestamp, Errors.NONE, "");
     }
   }
 }

@@ -86,14 +86,15 @@ public final class Topics {
               Errors error = Errors.forCode(answer.topics().iterator().next().errorCode());
               return error == Errors.NONE || node.metadata().image().topic(name) != null
                   ? CompletableFuture.completedFuture(present(name, code))
-                  : refused(apis, name, error);
+                  : creationFailure(apis, name, error);
             }));
   }
 
   /**
    * Gets the failure reason from CreateTopics, because a Metadata response has no error message.
    */
-  private static CompletionStage<TopicImage> refused(KafkaApis apis, String name, Errors error) {
+  private static CompletionStage<TopicImage> creationFailure(
+      KafkaApis apis, String name, Errors error) {
     CreateTopicsRequestData question = new CreateTopicsRequestData().setValidateOnly(true);
     question
         .topics()

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class TransactionLanes implements Lanes {
 
   private final Producer producer;
-  private final Map<Place, Lane> lanes = new ConcurrentHashMap<>();
+  private final Map<PartitionKey, Lane> lanes = new ConcurrentHashMap<>();
 
   TransactionLanes(Producer producer) {
     this.producer = producer;
@@ -26,13 +26,13 @@ final class TransactionLanes implements Lanes {
   }
 
   @Override
-  public CompletionStage<Lane> take(Place place) {
+  public CompletionStage<Lane> take(PartitionKey place) {
     return CompletableFuture.completedFuture(
         lanes.computeIfAbsent(place, _ -> new Lane(place, producer.id(), producer.epoch())));
   }
 
   @Override
-  public void giveBack(Lane lane) {
+  public void release(Lane lane) {
     // The lane remains in the map for the next batch.
   }
 }

@@ -97,11 +97,11 @@ final class TransactionalProducers {
   }
 
   /** Releases a producer whose transaction has been committed. */
-  void giveBack(String transactionalId, long id, short epoch) {
-    giveBack(new Producer(transactionalId, id, epoch, clock.monotonicNanos()));
+  void release(String transactionalId, long id, short epoch) {
+    release(new Producer(transactionalId, id, epoch, clock.monotonicNanos()));
   }
 
-  private synchronized void giveBack(Producer producer) {
+  private synchronized void release(Producer producer) {
     ready.addLast(producer);
   }
 
@@ -111,7 +111,7 @@ final class TransactionalProducers {
         begin(producer.transactionalId())
             .whenComplete((anew, failure) -> {
               if (failure == null) {
-                giveBack(anew);
+                release(anew);
               } else {
                 lapse(producer.transactionalId());
               }

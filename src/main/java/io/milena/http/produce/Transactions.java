@@ -4,7 +4,6 @@ import akka.http.javadsl.model.ContentTypes;
 import akka.http.javadsl.model.HttpEntities;
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Client;
 import io.milena.http.Endpoint;
@@ -12,8 +11,9 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
-import io.milena.http.produce.SentTransaction.Offsets;
-import io.milena.http.produce.SentTransaction.TopicRecord;
+import io.milena.http.Responses;
+import io.milena.http.produce.TransactionBody.Offsets;
+import io.milena.http.produce.TransactionBody.TopicRecord;
 import io.milena.http.produce.TransactionalProducers.Producer;
 import io.milena.http.stream.Positions;
 import io.milena.metadata.image.TopicImage;
@@ -47,7 +47,7 @@ import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * Serves {@code POST /transactions}, which atomically writes records to several topics and commits
- * a group's offsets ({@link SentTransaction}). The response is sent once the outcome is decided.
+ * a group's offsets ({@link TransactionBody}). The response is sent once the outcome is decided.
  * The outcome is final even if the client has disconnected.
  */
 public final class Transactions {
@@ -58,7 +58,7 @@ public final class Transactions {
   private static final short OFFSETS_VERSION = 5;
 
   /** The approximate size of one record's result in the response. */
-  private static final int PLACE_BYTES = 100;
+  private static final int RESULT_BYTES = 100;
 
   private final HttpNode node;
   private final KafkaApis apis;
@@ -87,7 +87,7 @@ public final class Transactions {
     return bodies
         .read(exchange)
         .thenCompose(body -> {
-          SentTransaction sent = SentTransaction.parse(body.bytes(), body::addRecord);
+          TransactionBody sent = TransactionBody.parse(body.bytes(), body::addRecord);
           Offsets offsets = sent.offsets();
           Map<TopicPartition, Long> next =
               offsets == null ? Map.of() : toCommit(exchange.client(), offsets);
@@ -95,8 +95,8 @@ public final class Transactions {
               .thenCompose(there ->
                   producers
                       .take()
-                      .thenCompose(producer -> new Writing(producer, sent, next).write(there)))
-              .thenApply(outcomes -> answer(sent.records(), outcomes));
+                      .thenCompose(producer -> new Transaction(producer, sent, next).write(there)))
+              .thenApply(outcomes -> response(sent.records(), outcomes));
         });
   }
 
@@ -143,12 +143,12 @@ public final class Transactions {
   }
 
   /** A transaction in progress. */
-  private final class Writing {
+  private final class Transaction {
     private final Producer producer;
-    private final SentTransaction sent;
+    private final TransactionBody sent;
     private final Map<TopicPartition, Long> next;
 
-    Writing(Producer producer, SentTransaction sent, Map<TopicPartition, Long> next) {
+    Transaction(Producer producer, TransactionBody sent, Map<TopicPartition, Long> next) {
       this.producer = producer;
       this.sent = sent;
       this.next = next;
@@ -157,7 +157,7 @@ public final class Transactions {
     /**
      * Returns each record's result after the commit, or fails if the transaction does not commit.
      */
-    CompletionStage<List<Produced>> write(Map<TopicImage, List<NewRecord>> there) {
+    CompletionStage<List<ProduceResult>> write(Map<TopicImage, List<NewRecord>> there) {
       return CompletableFuture.completedFuture(there)
           .thenCompose(this::send)
           .handle((outcomes, failure) -> {
@@ -165,14 +165,14 @@ public final class Transactions {
               return commit().thenApply(_ -> outcomes);
             }
             producers.abort(producer);
-            return CompletableFuture.<List<Produced>>failedFuture(aborted(failure));
+            return CompletableFuture.<List<ProduceResult>>failedFuture(aborted(failure));
           })
           .thenCompose(ended -> ended);
     }
 
-    private CompletionStage<List<Produced>> send(Map<TopicImage, List<NewRecord>> there) {
+    private CompletionStage<List<ProduceResult>> send(Map<TopicImage, List<NewRecord>> there) {
       RecordProducer within = records.within(new TransactionLanes(producer));
-      Map<String, Iterator<Produced>> outcomes = new HashMap<>();
+      Map<String, Iterator<ProduceResult>> outcomes = new HashMap<>();
       Offsets offsets = sent.offsets();
       CompletionStage<?> all =
           offsets == null
@@ -191,10 +191,10 @@ public final class Transactions {
     }
 
     /** Returns the results in request order, or throws for the first rejected record. */
-    private List<Produced> inOrder(Map<String, Iterator<Produced>> outcomes) {
-      List<Produced> all = new ArrayList<>(sent.records().size());
+    private List<ProduceResult> inOrder(Map<String, Iterator<ProduceResult>> outcomes) {
+      List<ProduceResult> all = new ArrayList<>(sent.records().size());
       for (TopicRecord each : sent.records()) {
-        Produced outcome = Objects.requireNonNull(outcomes.get(each.topic())).next();
+        ProduceResult outcome = Objects.requireNonNull(outcomes.get(each.topic())).next();
         if (outcome.error() != Errors.NONE) {
           throw outcome
               .error()
@@ -277,7 +277,7 @@ public final class Transactions {
               producers.abort(producer);
               throw isEnded(failure) ? aborted(failure) : undecided(failure);
             }
-            producers.giveBack(
+            producers.release(
                 producer.transactionalId(), answer.producerId(), answer.producerEpoch());
             return null;
           });
@@ -326,15 +326,15 @@ public final class Transactions {
             + ")");
   }
 
-  private static HttpResponse answer(List<TopicRecord> records, List<Produced> outcomes) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + PLACE_BYTES * outcomes.size());
-    try (JsonGenerator json = Answers.JSON.createGenerator((OutputStream) bytes)) {
+  private static HttpResponse response(List<TopicRecord> records, List<ProduceResult> outcomes) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + RESULT_BYTES * outcomes.size());
+    try (JsonGenerator json = Responses.JSON.createGenerator((OutputStream) bytes)) {
       json.writeStartObject();
       json.writeArrayFieldStart("records");
       for (int i = 0; i < outcomes.size(); i++) {
-        Produced outcome = outcomes.get(i);
+        ProduceResult outcome = outcomes.get(i);
         json.writeStartObject();
-        JsonRecord.writePlace(
+        JsonRecord.writePosition(
             json,
             records.get(i).topic(),
             outcome.partition(),

@@ -5,13 +5,13 @@ import akka.http.javadsl.model.headers.RawHeader;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
+import io.milena.http.Responses;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feeds;
@@ -51,7 +51,7 @@ public final class RecordEndpoints {
   private final Bodies bodies;
   private final RecordProducer producer;
   private final RecordDecoder decoder;
-  private final Searchers searchers = new Searchers();
+  private final SearchExecutor searchers = new SearchExecutor();
 
   public RecordEndpoints(
       HttpNode node, Feeds feeds, Bodies bodies, RecordProducer producer, RecordDecoder decoder) {
@@ -124,7 +124,7 @@ public final class RecordEndpoints {
             RecordJson.of(exchange, false));
     List<TopicPartition> partitions =
         asked.stream().filter(each -> exchange.apis().leader(each).isPresent()).toList();
-    return beginnings(exchange, query, partitions, isBackward)
+    return startPositions(exchange, query, partitions, isBackward)
         .thenCompose(from ->
             FeedLog.of(exchange.apis(), feeds, topic, partitions, query.committedOnly())
                 .thenCompose(logs ->
@@ -141,7 +141,7 @@ public final class RecordEndpoints {
   }
 
   /** Returns the unclamped start positions. A partition without one begins at its log start. */
-  private CompletionStage<Map<TopicPartition, Long>> beginnings(
+  private CompletionStage<Map<TopicPartition, Long>> startPositions(
       Exchange exchange, ReadQuery query, List<TopicPartition> partitions, boolean isBackward) {
     if (!query.position().isEmpty()) {
       return CompletableFuture.completedFuture(
@@ -158,15 +158,15 @@ public final class RecordEndpoints {
           partitions.stream().collect(Collectors.toMap(each -> each, _ -> Long.MAX_VALUE)));
     }
     return new PartitionOffsets(exchange.apis())
-        .at(partitions, isBackward ? behind(from) : from, query.committedOnly())
+        .at(partitions, isBackward ? after(from) : from, query.committedOnly())
         .thenApply(places -> {
-          from.refuseBeyond(places.values(), StartOffset.TIME_LEAST_MS);
+          from.rejectBeyondEnd(places.values(), StartOffset.TIMESTAMP_MIN_MS);
           return places;
         });
   }
 
   /** Moves a position forward by one, so that a backward search includes the record at it. */
-  private static StartOffset behind(StartOffset place) {
+  private static StartOffset after(StartOffset place) {
     return switch (place) {
       case StartOffset.At(long offset) when offset < Long.MAX_VALUE ->
           new StartOffset.At(offset + 1);
@@ -178,7 +178,7 @@ public final class RecordEndpoints {
   /** A requested page. */
   private record Page(
       TopicImage topic,
-      List<TopicPartition> asked,
+      List<TopicPartition> requested,
       boolean isBackward,
       int limit,
       RecordFilter filter,
@@ -200,7 +200,7 @@ public final class RecordEndpoints {
         ends.put(partition, log.end());
       }
       long all = scans.stream().mapToLong(Scan::remaining).sum();
-      ObjectNode answer = Answers.object();
+      ObjectNode answer = Responses.object();
       ArrayNode records = answer.putArray("records");
       new Search(scans, record -> filter.accepts(decoding.show(record)), System::nanoTime)
           .page(
@@ -217,7 +217,7 @@ public final class RecordEndpoints {
           scans.stream().collect(Collectors.toMap(Scan::partition, Scan::position));
       Positions.Text next = new Positions.Text();
       Positions.Text end = new Positions.Text();
-      for (TopicPartition each : asked) {
+      for (TopicPartition each : requested) {
         long kept = from.getOrDefault(each, 0L);
         next.add(each, topic.id(), reached.getOrDefault(each, kept));
         end.add(each, topic.id(), ends.getOrDefault(each, kept));
@@ -228,10 +228,10 @@ public final class RecordEndpoints {
           .put("searched", all - remaining)
           .put("remaining", remaining);
       ArrayNode leftOut = answer.putArray("left_out");
-      asked.stream()
+      requested.stream()
           .filter(each -> !ends.containsKey(each))
           .forEach(each -> leftOut.add(each.partition()));
-      return Answers.json(200, answer).addHeader(RawHeader.create("Cache-Control", "no-store"));
+      return Responses.json(200, answer).addHeader(RawHeader.create("Cache-Control", "no-store"));
     }
   }
 
@@ -244,7 +244,7 @@ public final class RecordEndpoints {
               new Resend(
                   topic, body, exchange.client(), node.metadata().image(), producer.of(exchange));
           return FeedLog.of(exchange.apis(), feeds, topic, partitions(topic, resend::reads), false)
-              .thenCompose(logs -> searchers.run(() -> Answers.json(200, resend.run(logs))));
+              .thenCompose(logs -> searchers.run(() -> Responses.json(200, resend.run(logs))));
         });
   }
 }

@@ -3,10 +3,10 @@ package io.milena.http.records;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.HttpFailure;
-import io.milena.http.produce.Produced;
+import io.milena.http.Responses;
+import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
@@ -46,7 +46,7 @@ final class Resend {
   private final RecordProducer producer;
   private final boolean isToOrigin;
   private final boolean isDryRun;
-  private final ObjectNode answer = Answers.object();
+  private final ObjectNode response = Responses.object();
 
   /** The response entries of records that have not been read yet, by partition and offset. */
   private final Map<Integer, NavigableMap<Long, ObjectNode>> unread = new HashMap<>();
@@ -95,7 +95,7 @@ final class Resend {
           "the body names more than %d records: send several requests"
               .formatted(RecordEndpoints.RECORDS_MAX));
     }
-    ArrayNode outcomes = answer.putArray("records");
+    ArrayNode outcomes = response.putArray("records");
     body.path("records").forEach(named -> outcomes.add(outcomeOf(named)));
   }
 
@@ -109,7 +109,7 @@ final class Resend {
     return unread
         .computeIfAbsent(partition, _ -> new TreeMap<>())
         .computeIfAbsent(
-            offset, _ -> Answers.object().put("partition", partition).put("offset", offset));
+            offset, _ -> Responses.object().put("partition", partition).put("offset", offset));
   }
 
   /** Returns whether the request lists a record of this partition. */
@@ -147,7 +147,7 @@ final class Resend {
             outcome.put(
                 "error",
                 "%s-%d has no record at offset %d".formatted(topic.name(), partition, offset))));
-    return answer;
+    return response;
   }
 
   private void take(TopicPartition from, Record record, ObjectNode outcome) {
@@ -203,13 +203,13 @@ final class Resend {
 
   private void send() {
     portion.forEach((name, copies) -> {
-      List<Produced> receipts =
+      List<ProduceResult> receipts =
           producer
               .produce(copies.getFirst().to(), copies.stream().map(Copy::record).toList())
               .toCompletableFuture()
               .join();
       for (int i = 0; i < copies.size(); i++) {
-        Produced receipt = receipts.get(i);
+        ProduceResult receipt = receipts.get(i);
         ObjectNode outcome = copies.get(i).outcome();
         if (receipt.error() == Errors.NONE) {
           outcome

@@ -35,7 +35,7 @@ final class Search {
    * The time limit for the first steps, which establish the merge order. Partitions that are not
    * reached in time are left for later pages.
    */
-  private static final Duration FIRST_LOOK_TIME = Duration.ofSeconds(3);
+  private static final Duration FIRST_STEP_TIME = Duration.ofSeconds(3);
 
   /** The size at which a page ends early. It always includes one record, however large. */
   static final int PAGE_BYTES_MAX = 2 * 1024 * 1024;
@@ -81,7 +81,7 @@ final class Search {
         new PriorityQueue<>(
             Comparator.comparingLong(Scan::rank)
                 .thenComparingInt(scan -> scan.partition().partition()));
-    BooleanSupplier isLate = after(FIRST_LOOK_TIME);
+    BooleanSupplier isLate = after(FIRST_STEP_TIME);
     for (Scan scan : scans) {
       scan.step(wanted, hitsMax);
       turns.add(scan);

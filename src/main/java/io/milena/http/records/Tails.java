@@ -19,7 +19,7 @@ public final class Tails {
   private static final long BYTES_MAX = 8 << 20;
 
   private final Feeds feeds;
-  private final Searchers searchers;
+  private final SearchExecutor searchers;
 
   /**
    * The result of a read.
@@ -28,7 +28,7 @@ public final class Tails {
    */
   public record Tail<T>(List<T> found, long next) {}
 
-  Tails(Feeds feeds, Searchers searchers) {
+  Tails(Feeds feeds, SearchExecutor searchers) {
     this.feeds = feeds;
     this.searchers = searchers;
   }

@@ -4,12 +4,12 @@ import akka.http.javadsl.model.HttpResponse;
 import akka.http.javadsl.model.headers.RawHeader;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -81,7 +81,8 @@ public final class AclsV3 {
           return resources.list(
               "KafkaAclList",
               "/acls",
-              shown(resources, DescribeAclsResponse.aclBindings(response.resources()).stream()));
+              toResources(
+                  resources, DescribeAclsResponse.aclBindings(response.resources()).stream()));
         });
   }
 
@@ -130,14 +131,14 @@ public final class AclsV3 {
           result
               .matchingAcls()
               .forEach(acl -> HttpFailure.check(acl.errorCode(), acl.errorMessage()));
-          ObjectNode answer = Answers.object();
+          ObjectNode answer = Responses.object();
           answer
               .putArray("data")
               .addAll(
-                  shown(
+                  toResources(
                       resources,
                       result.matchingAcls().stream().map(DeleteAclsResponse::aclBinding)));
-          return Answers.json(200, answer);
+          return Responses.json(200, answer);
         });
   }
 
@@ -189,10 +190,10 @@ public final class AclsV3 {
             entry.principal(), entry.host(), entry.operation(), entry.permissionType()));
   }
 
-  private static List<ObjectNode> shown(ResourcesV3 resources, Stream<AclBinding> acls) {
+  private static List<ObjectNode> toResources(ResourcesV3 resources, Stream<AclBinding> acls) {
     return acls.map(AclsV3::fields)
         .map(fields -> {
-          ObjectNode acl = Answers.object().put("kind", "KafkaAcl");
+          ObjectNode acl = Responses.object().put("kind", "KafkaAcl");
           acl.putObject("metadata").put("self", url(resources, fields));
           return acl.put("cluster_id", resources.clusterId()).<ObjectNode>setAll(fields);
         })
@@ -201,7 +202,7 @@ public final class AclsV3 {
   }
 
   private static ObjectNode fields(AclBinding acl) {
-    return Answers.object()
+    return Responses.object()
         .put("resource_type", acl.pattern().resourceType().name())
         .put("resource_name", acl.pattern().name())
         .put("pattern_type", acl.pattern().patternType().name())

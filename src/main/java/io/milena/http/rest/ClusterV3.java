@@ -3,13 +3,13 @@ package io.milena.http.rest;
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
+import io.milena.http.Responses;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.TopicImage;
@@ -49,18 +49,18 @@ public final class ClusterV3 {
   /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
-        new Endpoint("GET", "/v3/clusters", exchange -> Answers.now(clusters(exchange))),
+        new Endpoint("GET", "/v3/clusters", exchange -> Responses.now(clusters(exchange))),
         new Endpoint(
-            "GET", CLUSTER, exchange -> Answers.now(Answers.json(200, cluster(in(exchange))))),
-        new Endpoint("GET", CLUSTER + "/brokers", exchange -> Answers.now(brokers(exchange))),
+            "GET", CLUSTER, exchange -> Responses.now(Responses.json(200, cluster(in(exchange))))),
+        new Endpoint("GET", CLUSTER + "/brokers", exchange -> Responses.now(brokers(exchange))),
         new Endpoint(
-            "GET", CLUSTER + "/brokers/{broker_id}", exchange -> Answers.now(broker(exchange))),
-        new Endpoint("GET", CLUSTER + "/topics", exchange -> Answers.now(topics(exchange))),
+            "GET", CLUSTER + "/brokers/{broker_id}", exchange -> Responses.now(broker(exchange))),
+        new Endpoint("GET", CLUSTER + "/topics", exchange -> Responses.now(topics(exchange))),
         new Endpoint("POST", CLUSTER + "/topics", this::create),
         new Endpoint(
             "GET",
             TOPIC,
-            exchange -> Answers.now(Answers.json(200, topic(in(exchange), named(exchange))))),
+            exchange -> Responses.now(Responses.json(200, topic(in(exchange), named(exchange))))),
         new Endpoint("PATCH", TOPIC, this::grow),
         new Endpoint("DELETE", TOPIC, this::delete));
   }
@@ -90,12 +90,12 @@ public final class ClusterV3 {
 
   private HttpResponse clusters(Exchange exchange) {
     ResourcesV3 resources = ResourcesV3.of(exchange, node.clusterId());
-    ObjectNode list = Answers.object().put("kind", "KafkaClusterList");
+    ObjectNode list = Responses.object().put("kind", "KafkaClusterList");
     list.putObject("metadata")
         .put("self", resources.base().substring(0, resources.base().lastIndexOf('/')))
         .putNull("next");
     list.putArray("data").add(cluster(resources));
-    return Answers.json(200, list);
+    return Responses.json(200, list);
   }
 
   private ObjectNode cluster(ResourcesV3 resources) {
@@ -126,7 +126,7 @@ public final class ClusterV3 {
     if (broker == null) {
       throw new HttpFailure(404, 404, "there is no broker " + exchange.path("broker_id"));
     }
-    return Answers.json(200, broker(resources, broker));
+    return Responses.json(200, broker(resources, broker));
   }
 
   private ObjectNode broker(ResourcesV3 resources, NodeImage broker) {
@@ -224,10 +224,10 @@ public final class ClusterV3 {
           CreateTopicsResponseData.CreatableTopicResult result = response.topics().find(name);
           check(result.errorCode(), result.errorMessage());
           return validateOnly
-              ? Answers.json(
+              ? Responses.json(
                   200,
                   topic(resources, name, false, result.replicationFactor(), result.numPartitions()))
-              : Answers.json(201, topic(resources, topicNamed(name)));
+              : Responses.json(201, topic(resources, topicNamed(name)));
         });
   }
 
@@ -279,7 +279,7 @@ public final class ClusterV3 {
         .thenApply(response -> {
           var result = response.results().getFirst();
           check(result.errorCode(), result.errorMessage());
-          return Answers.json(200, topic(resources, topicNamed(name)));
+          return Responses.json(200, topic(resources, topicNamed(name)));
         });
   }
 

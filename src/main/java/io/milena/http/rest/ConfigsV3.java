@@ -4,13 +4,13 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
+import io.milena.http.Responses;
 import io.milena.notation.DurationText;
 import java.util.ArrayList;
 import java.util.List;
@@ -245,7 +245,7 @@ public final class ConfigsV3 {
             result.configs().stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
-                .map(each -> Answers.json(200, config(resources, owner, each)))
+                .map(each -> Responses.json(200, config(resources, owner, each)))
                 .orElseThrow(() -> new HttpFailure(404, 404, "there is no config " + name)));
   }
 

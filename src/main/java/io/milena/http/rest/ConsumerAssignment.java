@@ -25,7 +25,7 @@ final class ConsumerAssignment {
 
   /** Looks up the start offsets of partitions. */
   @FunctionalInterface
-  interface Beginnings {
+  interface StartOffsetLookup {
 
     /**
      * Makes one lookup attempt.
@@ -42,7 +42,7 @@ final class ConsumerAssignment {
   private static final long UNKNOWN = -1;
 
   private final Function<String, @Nullable Uuid> topicIds;
-  private final Beginnings beginnings;
+  private final StartOffsetLookup beginnings;
   private final Executor later;
   private final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
 
@@ -67,7 +67,7 @@ final class ConsumerAssignment {
    * @param later runs a task after a backoff
    */
   ConsumerAssignment(
-      Function<String, @Nullable Uuid> topicIds, Beginnings beginnings, Executor later) {
+      Function<String, @Nullable Uuid> topicIds, StartOffsetLookup beginnings, Executor later) {
     this.topicIds = topicIds;
     this.beginnings = beginnings;
     this.later = later;
@@ -112,7 +112,7 @@ final class ConsumerAssignment {
       positions.keySet().retainAll(partitions);
       topics.keySet().retainAll(partitions);
       partitions.forEach(partition -> positions.putIfAbsent(partition, UNKNOWN));
-      renew();
+      resetRecreatedTopics();
     }
     return begin(present).whenComplete((_, _) -> settle(present));
   }
@@ -217,7 +217,7 @@ final class ConsumerAssignment {
   }
 
   /** Resets to offset 0 the partitions whose topic has been recreated. */
-  private void renew() {
+  private void resetRecreatedTopics() {
     positions.replaceAll((partition, next) -> {
       Uuid present = topicIds.apply(partition.topic());
       Uuid before = present == null ? null : topics.put(partition, present);
@@ -227,7 +227,7 @@ final class ConsumerAssignment {
 
   /** Returns the next offset to read in each partition whose position is known. */
   synchronized Map<TopicPartition, Long> positions() {
-    renew();
+    resetRecreatedTopics();
     Map<TopicPartition, Long> begun = new LinkedHashMap<>(positions);
     begun.values().removeIf(next -> next == UNKNOWN);
     return begun;
@@ -274,7 +274,7 @@ final class ConsumerAssignment {
   void seek(Map<TopicPartition, Long> offsets) {
     synchronized (this) {
       check(offsets.keySet());
-      renew();
+      resetRecreatedTopics();
       positions.putAll(offsets);
     }
     wake();

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class ConsumerInstance implements GroupMember.Listener {
 
   /** The node services that an instance uses. */
-  interface Surroundings {
+  interface Context {
     /** Returns the current ID of a topic, or null if the topic does not exist. */
     @Nullable Uuid topicId(String topic);
 
@@ -75,7 +75,7 @@ final class ConsumerInstance implements GroupMember.Listener {
 
   private final boolean autoCommit;
   private final int minBytes;
-  private final Surroundings surroundings;
+  private final Context surroundings;
   private final ConsumerAssignment assignment;
 
   private Supplier<List<String>> subscription = List::of;
@@ -95,9 +95,9 @@ final class ConsumerInstance implements GroupMember.Listener {
       String group,
       String name,
       ConsumerSettings settings,
-      ConsumerAssignment.Beginnings beginnings,
+      ConsumerAssignment.StartOffsetLookup beginnings,
       long nowNanos,
-      Surroundings surroundings) {
+      Context surroundings) {
     this.group = group;
     this.name = name;
     this.format = settings.format();

@@ -104,7 +104,7 @@ final class ConsumerPoll<T> {
         // The positions changed during the read: start again from the new ones.
         waker.run();
       } else {
-        ask();
+        fetchRemote();
       }
     } catch (IOException | RuntimeException failure) {
       release();
@@ -153,7 +153,7 @@ final class ConsumerPoll<T> {
     for (Collected each : partitions.values()) {
       Cursor cursor = each.cursor;
       try {
-        while (bytes < maxBytes && !cursor.mustAsk() && cursor.fill()) {
+        while (bytes < maxBytes && !cursor.needsFetch() && cursor.fill()) {
           for (Record record = cursor.poll();
               record != null;
               record = bytes < maxBytes ? cursor.poll() : null) {
@@ -194,14 +194,14 @@ final class ConsumerPoll<T> {
    * Fetches from another node, one partition at a time, because the response is held in memory
    * until it is read. That partition then comes last, so that one without a leader delays no other.
    */
-  private void ask() throws IOException {
-    boolean isAsking = partitions.values().stream().anyMatch(each -> each.cursor.isAsking());
+  private void fetchRemote() throws IOException {
+    boolean isAsking = partitions.values().stream().anyMatch(each -> each.cursor.isFetching());
     for (Collected each : partitions.values()) {
       if (isAsking) {
         return;
       }
       Cursor cursor = each.cursor;
-      isAsking = cursor.mustAsk() && !cursor.fill() && cursor.isAsking();
+      isAsking = cursor.needsFetch() && !cursor.fill() && cursor.isFetching();
       if (isAsking) {
         assignment.putLast(cursor.partition());
       }

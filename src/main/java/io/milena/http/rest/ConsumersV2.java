@@ -6,7 +6,6 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Client;
 import io.milena.http.Endpoint;
@@ -15,6 +14,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
 import io.milena.http.PartitionOffsets;
+import io.milena.http.Responses;
 import io.milena.http.group.GroupMember;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.group.Groups;
@@ -60,7 +60,7 @@ public final class ConsumersV2 {
   private static final String INSTANCES = "/consumers/{group}/instances/{instance}";
   private static final int INSTANCES_MAX = 1_000;
   private static final Duration UNUSED_MAX = Duration.ofMinutes(5);
-  private static final Duration LOOK_INTERVAL = Duration.ofSeconds(30);
+  private static final Duration EXPIRY_CHECK_INTERVAL = Duration.ofSeconds(30);
 
   private static final int RECORDS_BYTES = 1024 * 1024;
   private static final int RECORDS_BYTES_MAX = 16 * 1024 * 1024;
@@ -115,12 +115,12 @@ public final class ConsumersV2 {
   }
 
   /** The node services of an instance, used with the permissions of the client that created it. */
-  private final class Surroundings implements ConsumerInstance.Surroundings {
+  private final class InstanceContext implements ConsumerInstance.Context {
     private final KafkaApis apis;
     private final Groups groups;
     private final PartitionOffsets offsets;
 
-    Surroundings(KafkaApis apis) {
+    InstanceContext(KafkaApis apis) {
       this.apis = apis;
       this.groups = new Groups(apis);
       this.offsets = new PartitionOffsets(apis);
@@ -193,13 +193,13 @@ public final class ConsumersV2 {
     String group = exchange.path("group");
     ConsumerSettings settings = ConsumerSettings.of(body);
     String name = settings.name().isEmpty() ? "milena-" + UUID.randomUUID() : settings.name();
-    Surroundings surroundings = new Surroundings(exchange.apis());
+    InstanceContext surroundings = new InstanceContext(exchange.apis());
     ConsumerInstance instance =
         new ConsumerInstance(
             group,
             name,
             settings,
-            new GroupBeginnings(
+            new GroupStartOffsets(
                 group,
                 settings.fromEarliest(),
                 surroundings.groups,
@@ -215,16 +215,16 @@ public final class ConsumersV2 {
       throw new HttpFailure(
           409, 40902, "Consumer with specified consumer ID already exists in the group: " + name);
     }
-    lookLater();
+    scheduleExpiry();
     // Prefer the node's address: a load balancer could route to a node without the instance.
     String origin =
         node.advertised()
             .map(address -> exchange.socket().scheme() + "://" + address)
             .orElseGet(exchange::origin);
-    return Answers.json(
+    return Responses.json(
         200,
         TopicsV2.TYPE,
-        Answers.object()
+        Responses.object()
             .put("instance_id", name)
             .put(
                 "base_uri",
@@ -245,13 +245,13 @@ public final class ConsumersV2 {
   }
 
   /** Schedules the check for idle instances, which repeats while any instances exist. */
-  private void lookLater() {
+  private void scheduleExpiry() {
     if (isIdleCheckScheduled.compareAndSet(false, true)) {
-      scheduler.scheduleOnce(LOOK_INTERVAL, this::look, executor);
+      scheduler.scheduleOnce(EXPIRY_CHECK_INTERVAL, this::expireIdleInstances, executor);
     }
   }
 
-  private void look() {
+  private void expireIdleInstances() {
     isIdleCheckScheduled.set(false);
     long now = node.clock().monotonicNanos();
     instances
@@ -264,7 +264,7 @@ public final class ConsumersV2 {
           return unused;
         });
     if (!instances.isEmpty()) {
-      lookLater();
+      scheduleExpiry();
     }
   }
 
@@ -314,15 +314,15 @@ public final class ConsumersV2 {
   }
 
   private CompletionStage<HttpResponse> subscription(Exchange exchange) {
-    ObjectNode answer = Answers.object();
+    ObjectNode answer = Responses.object();
     ArrayNode topics = answer.putArray("topics");
     instance(exchange).subscription().forEach(topics::add);
-    return Answers.now(Answers.json(200, TopicsV2.TYPE, answer));
+    return Responses.now(Responses.json(200, TopicsV2.TYPE, answer));
   }
 
   private CompletionStage<HttpResponse> unsubscribe(Exchange exchange) {
     instance(exchange).unsubscribe();
-    return Answers.now(done());
+    return Responses.now(done());
   }
 
   private CompletionStage<HttpResponse> assign(Exchange exchange) {
@@ -356,12 +356,12 @@ public final class ConsumersV2 {
   }
 
   private CompletionStage<HttpResponse> assignments(Exchange exchange) {
-    ObjectNode answer = Answers.object();
+    ObjectNode answer = Responses.object();
     ArrayNode partitions = answer.putArray("partitions");
     for (TopicPartition each : instance(exchange).assignment()) {
       partitions.addObject().put("topic", each.topic()).put("partition", each.partition());
     }
-    return Answers.now(Answers.json(200, TopicsV2.TYPE, answer));
+    return Responses.now(Responses.json(200, TopicsV2.TYPE, answer));
   }
 
   private CompletionStage<HttpResponse> seek(Exchange exchange) {
@@ -438,7 +438,7 @@ public final class ConsumersV2 {
           }
           return instance.commit(offsets);
         })
-        .thenApply(_ -> Answers.json(200, TopicsV2.TYPE, Answers.JSON.createArrayNode()));
+        .thenApply(_ -> Responses.json(200, TopicsV2.TYPE, Responses.JSON.createArrayNode()));
   }
 
   private CompletionStage<HttpResponse> committed(Exchange exchange) {
@@ -449,7 +449,7 @@ public final class ConsumersV2 {
             new Groups(exchange.apis())
                 .committed(instance.group, partitions(exchange.client(), body)))
         .thenApply(committed -> {
-          ObjectNode answer = Answers.object();
+          ObjectNode answer = Responses.object();
           ArrayNode offsets = answer.putArray("offsets");
           committed.forEach((partition, offset) ->
               offsets
@@ -458,7 +458,7 @@ public final class ConsumersV2 {
                   .put("partition", partition.partition())
                   .put("offset", offset.offset())
                   .put("metadata", offset.metadata()));
-          return Answers.json(200, TopicsV2.TYPE, answer);
+          return Responses.json(200, TopicsV2.TYPE, answer);
         });
   }
 
@@ -480,7 +480,7 @@ public final class ConsumersV2 {
               + " other topics: "
               + subscription);
     }
-    return records(exchange, instance, instance.format.firstMediaType());
+    return records(exchange, instance, instance.format.v1MediaType());
   }
 
   private CompletionStage<HttpResponse> records(Exchange exchange) {
@@ -516,9 +516,9 @@ public final class ConsumersV2 {
                 exchange.socket().gone(),
                 polled::element))
         .thenApply(records -> {
-          ArrayNode all = Answers.JSON.createArrayNode();
+          ArrayNode all = Responses.JSON.createArrayNode();
           all.addAll(records);
-          return Answers.json(200, ContentTypes.parse(type), all);
+          return Responses.json(200, ContentTypes.parse(type), all);
         });
   }
 }

@@ -52,7 +52,7 @@ enum EmbeddedFormat {
   }
 
   /** Returns the v1 media type. */
-  String firstMediaType() {
+  String v1MediaType() {
     return mediaType.replace("v2", "v1");
   }
 
@@ -79,7 +79,7 @@ enum EmbeddedFormat {
     MediaType type = exchange.request().entity().getContentType().mediaType();
     String name = type.mainType() + "/" + type.subType();
     for (EmbeddedFormat each : values()) {
-      if (name.equals(each.mediaType) || name.equals(each.firstMediaType())) {
+      if (name.equals(each.mediaType) || name.equals(each.v1MediaType())) {
         return each;
       }
     }

@@ -4,7 +4,6 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Client;
 import io.milena.http.Endpoint;
@@ -12,6 +11,7 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
+import io.milena.http.Responses;
 import io.milena.http.group.Groups;
 import io.milena.http.group.Groups.Committed;
 import io.milena.metadata.image.TopicImage;
@@ -99,7 +99,7 @@ public final class GroupAdminV3 {
                         return (dryRun
                                 ? CompletableFuture.<Void>completedFuture(null)
                                 : groups.commit(group, after))
-                            .thenApply(_ -> answer(group, before, after));
+                            .thenApply(_ -> response(group, before, after));
                       }));
         });
   }
@@ -141,9 +141,9 @@ public final class GroupAdminV3 {
     return topic;
   }
 
-  private static HttpResponse answer(
+  private static HttpResponse response(
       String group, Map<TopicPartition, Committed> before, Map<TopicPartition, Committed> after) {
-    ObjectNode answer = Answers.object().put("consumer_group_id", group);
+    ObjectNode answer = Responses.object().put("consumer_group_id", group);
     ArrayNode moved = answer.putArray("offsets");
     after.forEach((partition, committed) -> {
       Committed former = before.get(partition);
@@ -154,6 +154,6 @@ public final class GroupAdminV3 {
           .put("offset_before", former == null ? null : former.offset())
           .put("offset", committed.offset());
     });
-    return Answers.json(200, answer);
+    return Responses.json(200, answer);
   }
 }

@@ -4,16 +4,16 @@ import static io.milena.http.rest.ResourcesV3.segment;
 
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
+import io.milena.http.Responses;
 import io.milena.http.group.Groups;
 import io.milena.metadata.image.TopicImage;
 import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.GroupLag;
 import io.milena.wire.report.ReportClient;
 import java.nio.ByteBuffer;
@@ -109,7 +109,7 @@ public final class GroupsV3 {
     return described(exchange)
         .thenCombine(
             new Groups(exchange.apis()).coordinator(groupOf(exchange)),
-            (group, coordinator) -> Answers.json(200, group(resources, group, coordinator)));
+            (group, coordinator) -> Responses.json(200, group(resources, group, coordinator)));
   }
 
   private static ObjectNode group(ResourcesV3 resources, DescribedGroup group, int coordinator) {
@@ -150,7 +150,7 @@ public final class GroupsV3 {
     String group = groupOf(exchange);
     return described(exchange)
         .thenApply(described ->
-            Answers.json(200, consumer(resources, group, member(exchange, described))));
+            Responses.json(200, consumer(resources, group, member(exchange, described))));
   }
 
   private static DescribedGroupMember member(Exchange exchange, DescribedGroup group) {
@@ -207,7 +207,7 @@ public final class GroupsV3 {
             throw new HttpFailure(
                 404, 404, "member " + member.memberId() + " is not assigned " + partition);
           }
-          return Answers.json(200, assignment(resources, group, member.memberId(), partition));
+          return Responses.json(200, assignment(resources, group, member.memberId(), partition));
         });
   }
 
@@ -264,7 +264,7 @@ public final class GroupsV3 {
     group
         .members()
         .forEach(member -> assigned(group, member).forEach(each -> readers.put(each, member)));
-    List<Place> places =
+    List<Position> places =
         GroupLag.partitions(
                 group.protocolType(),
                 readers.keySet(),
@@ -272,24 +272,25 @@ public final class GroupsV3 {
                 topic -> GroupLag.partitionCount(node.metadata().image(), topic))
             .stream()
             .filter(each ->
-                isThere(each)
+                exists(each)
                     && exchange
                         .client()
                         .allows(AclOperation.DESCRIBE, ResourceType.TOPIC, each.topic()))
             .sorted(Groups.ORDER)
             .map(each ->
-                new Place(each, offsets.getOrDefault(each, new Groups.Committed(0, "")).offset()))
+                new Position(
+                    each, offsets.getOrDefault(each, new Groups.Committed(0, "")).offset()))
             .toList();
     return new PartitionOffsets(exchange.apis())
-        .at(places.stream().map(Place::partition).toList(), PartitionOffsets.LATEST, false)
+        .at(places.stream().map(Position::partition).toList(), PartitionOffsets.LATEST, false)
         .thenApplyAsync(
             ends -> {
-              Map<Place, Backlog> backlogs;
+              Map<Position, Backlog> backlogs;
               try (ReportClient leaders = node.reporter().client(node.nodes())) {
                 backlogs = leaders.backlogs(places);
               }
               List<Lag> lags = new ArrayList<>();
-              for (Place place : places) {
+              for (Position place : places) {
                 TopicPartition partition = place.partition();
                 long end = ends.getOrDefault(partition, 0L);
                 Backlog backlog = backlogs.get(place);
@@ -307,7 +308,7 @@ public final class GroupsV3 {
             task -> Thread.ofVirtual().name("milena-http-lags").start(task));
   }
 
-  private boolean isThere(TopicPartition partition) {
+  private boolean exists(TopicPartition partition) {
     TopicImage topic = node.metadata().image().topic(partition.topic());
     return topic != null && partition.partition() < topic.partitions().size();
   }
@@ -333,7 +334,7 @@ public final class GroupsV3 {
             lags.stream()
                 .filter(each -> each.partition().equals(wanted))
                 .findFirst()
-                .map(each -> Answers.json(200, lag(resources, group, each)))
+                .map(each -> Responses.json(200, lag(resources, group, each)))
                 .orElseThrow(() ->
                     new HttpFailure(
                         404, 404, "group " + group + " has no committed offset for " + wanted)));
@@ -405,7 +406,7 @@ public final class GroupsV3 {
               "max_lag_partition",
               "/topics/%s/partitions/%d"
                   .formatted(most.partition().topic(), most.partition().partition()));
-          return Answers.json(200, answer);
+          return Responses.json(200, answer);
         });
   }
 }

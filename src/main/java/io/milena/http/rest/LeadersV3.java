@@ -1,10 +1,10 @@
 package io.milena.http.rest;
 
 import akka.http.javadsl.model.HttpResponse;
-import io.milena.http.Answers;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.ElectionType;
@@ -58,10 +58,10 @@ public final class LeadersV3 {
     return exchange
         .apis()
         .call(ApiKeys.ELECT_LEADERS, request, ElectLeadersResponseData.class)
-        .thenApply(LeadersV3::answer);
+        .thenApply(LeadersV3::response);
   }
 
-  private static HttpResponse answer(ElectLeadersResponseData response) {
+  private static HttpResponse response(ElectLeadersResponseData response) {
     Errors.forCode(response.errorCode()).maybeThrow();
     int elected = 0;
     int unavailable = 0;
@@ -75,7 +75,7 @@ public final class LeadersV3 {
         }
       }
     }
-    return Answers.json(
-        200, Answers.object().put("elected", elected).put("not_in_sync", unavailable));
+    return Responses.json(
+        200, Responses.object().put("elected", elected).put("not_in_sync", unavailable));
   }
 }

@@ -2,12 +2,12 @@ package io.milena.http.rest;
 
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
+import io.milena.http.Responses;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -36,21 +36,23 @@ public final class PartitionsV3 {
   /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
-        new Endpoint("GET", PARTITIONS, exchange -> Answers.now(partitions(exchange))),
+        new Endpoint("GET", PARTITIONS, exchange -> Responses.now(partitions(exchange))),
         new Endpoint(
             "GET",
             PARTITION,
             exchange ->
-                Answers.now(
-                    Answers.json(200, partition(in(exchange), Partition.of(this, exchange))))),
+                Responses.now(
+                    Responses.json(200, partition(in(exchange), Partition.of(this, exchange))))),
         new Endpoint("GET", PARTITION + "/offset", this::offsets),
-        new Endpoint("GET", PARTITION + "/replicas", exchange -> Answers.now(replicas(exchange))),
+        new Endpoint("GET", PARTITION + "/replicas", exchange -> Responses.now(replicas(exchange))),
         new Endpoint(
-            "GET", PARTITION + "/replicas/{broker_id}", exchange -> Answers.now(replica(exchange))),
+            "GET",
+            PARTITION + "/replicas/{broker_id}",
+            exchange -> Responses.now(replica(exchange))),
         new Endpoint(
             "GET",
             ClusterV3.CLUSTER + "/brokers/{broker_id}/partition-replicas",
-            exchange -> Answers.now(replicasOfBroker(exchange))));
+            exchange -> Responses.now(replicasOfBroker(exchange))));
   }
 
   /** A partition in the latest metadata image. */
@@ -133,7 +135,7 @@ public final class PartitionsV3 {
     return new PartitionOffsets(exchange.apis())
         .ends(asked)
         .thenApply(ends ->
-            Answers.json(
+            Responses.json(
                 200,
                 partition
                     .resource(resources, "KafkaPartitionWithOffsets", "/offset", "/offset")
@@ -158,7 +160,7 @@ public final class PartitionsV3 {
     if (!partition.set().replicas().contains(broker)) {
       throw new HttpFailure(404, 404, "broker " + broker + " has no replica of this partition");
     }
-    return Answers.json(200, replica(in(exchange), partition, broker));
+    return Responses.json(200, replica(in(exchange), partition, broker));
   }
 
   private HttpResponse replicasOfBroker(Exchange exchange) {

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.util.RawValue;
-import io.milena.http.Answers;
 import io.milena.http.Client;
 import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
 import io.milena.http.schema.RecordDecoder;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -47,9 +47,9 @@ final class PolledRecords {
     if (decodedCharacters > DECODED_CHARACTERS_MAX) {
       throw new HttpFailure(503, 503, "the response is full: poll again");
     }
-    ObjectNode element = Answers.object().put("topic", partition.topic());
+    ObjectNode element = Responses.object().put("topic", partition.topic());
     for (String part : List.of("key", "value")) {
-      JsonNode shown = shown(record, part.equals("key"));
+      JsonNode shown = toJson(record, part.equals("key"));
       if (shown == null) {
         throw unreadable(part, partition, record.offset());
       }
@@ -58,7 +58,7 @@ final class PolledRecords {
     return element.put("partition", partition.partition()).put("offset", record.offset());
   }
 
-  private @Nullable JsonNode shown(Record record, boolean isKey) {
+  private @Nullable JsonNode toJson(Record record, boolean isKey) {
     ByteBuffer bytes = isKey ? record.key() : record.value();
     if (bytes == null || format.schemaType() == null) {
       return format.encode(Utils.toNullableArray(bytes));

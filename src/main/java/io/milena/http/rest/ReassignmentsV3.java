@@ -3,12 +3,12 @@ package io.milena.http.rest;
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -54,15 +54,16 @@ public final class ReassignmentsV3 {
             "GET",
             ClusterV3.CLUSTER + "/topics/-/partitions/-/reassignment",
             exchange ->
-                Answers.now(list(exchange, "-", node.metadata().image().topicsByName().values()))),
+                Responses.now(
+                    list(exchange, "-", node.metadata().image().topicsByName().values()))),
         new Endpoint(
             "GET",
             TOPIC + "/-/reassignment",
             exchange -> {
               TopicImage topic = topic(exchange);
-              return Answers.now(list(exchange, topic.name(), List.of(topic)));
+              return Responses.now(list(exchange, topic.name(), List.of(topic)));
             }),
-        new Endpoint("GET", ONE, exchange -> Answers.now(get(exchange))),
+        new Endpoint("GET", ONE, exchange -> Responses.now(get(exchange))),
         new Endpoint("PUT", ONE, this::begin),
         new Endpoint("DELETE", ONE, exchange -> alter(exchange, null)));
   }
@@ -106,7 +107,7 @@ public final class ReassignmentsV3 {
     if (partition >= 0 && partition < topic.partitions().size()) {
       ReplicaSetImage set = node.metadata().image().replicaSetOf(topic.partitions().get(partition));
       if (set.isReassigning()) {
-        return Answers.json(200, reassignment(in(exchange), topic.name(), partition, set));
+        return Responses.json(200, reassignment(in(exchange), topic.name(), partition, set));
       }
     }
     throw new HttpFailure(

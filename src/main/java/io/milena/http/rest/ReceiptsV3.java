@@ -2,7 +2,7 @@ package io.milena.http.rest;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.milena.http.HttpFailure;
-import io.milena.http.produce.Produced;
+import io.milena.http.produce.ProduceResult;
 import io.milena.notation.NewRecord;
 import io.milena.schema.SchemaVersion;
 import java.io.IOException;
@@ -26,7 +26,7 @@ final class ReceiptsV3 {
   }
 
   /** Writes the fields for a record that was appended. */
-  void receipt(SentV3 sent, Produced outcome) throws IOException {
+  void receipt(ProduceRequestV3 sent, ProduceResult outcome) throws IOException {
     json.writeStringField("cluster_id", clusterId);
     json.writeStringField("topic_name", topic);
     json.writeNumberField("partition_id", outcome.partition());
@@ -40,15 +40,15 @@ final class ReceiptsV3 {
   }
 
   /** Writes the error fields for a record that was not appended. */
-  void error(SentV3 sent, Produced outcome) throws IOException {
-    HttpFailure refused = sent.refused();
+  void error(ProduceRequestV3 sent, ProduceResult outcome) throws IOException {
+    HttpFailure refused = sent.rejected();
     HttpFailure failure =
         refused == null ? HttpFailure.of(outcome.error(), outcome.message()) : refused;
     json.writeNumberField("error_code", failure.code());
     json.writeStringField("message", failure.getMessage());
   }
 
-  private void part(String field, SentV3.@Nullable Form form, @Nullable ByteBuffer bytes)
+  private void part(String field, ProduceRequestV3.@Nullable Form form, @Nullable ByteBuffer bytes)
       throws IOException {
     if (form != null) {
       json.writeObjectFieldStart(field);

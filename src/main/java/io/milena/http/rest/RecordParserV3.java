@@ -7,7 +7,7 @@ import io.milena.notation.DataFormat;
 import io.milena.notation.InputException;
 import io.milena.notation.JsonKey;
 import io.milena.notation.NewRecord;
-import io.milena.notation.SentJson;
+import io.milena.notation.StrictJson;
 import io.milena.wire.schema.SchemaChoice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -61,7 +61,7 @@ final class RecordParserV3 {
   private int seen;
 
   /** A key or a value. */
-  private record Part(SentV3.Form form, @Nullable ByteBuffer bytes) {}
+  private record Part(ProduceRequestV3.Form form, @Nullable ByteBuffer bytes) {}
 
   private RecordParserV3(JsonParser json, byte[] source, boolean inBatch) {
     this.json = json;
@@ -75,25 +75,25 @@ final class RecordParserV3 {
    * @param source the parser's input, which the returned record references
    * @throws IOException if the input is not valid JSON
    */
-  static SentV3 record(JsonParser json, byte[] source) throws IOException {
+  static ProduceRequestV3 record(JsonParser json, byte[] source) throws IOException {
     return new RecordParserV3(json, source, false).read();
   }
 
   /** Parses a batch entry, which is a record with an additional ID. */
-  static SentV3 entry(JsonParser json, byte[] source) throws IOException {
+  static ProduceRequestV3 entry(JsonParser json, byte[] source) throws IOException {
     return new RecordParserV3(json, source, true).read();
   }
 
-  private SentV3 read() throws IOException {
-    InputException refused = SentJson.fields(json, this::take);
+  private ProduceRequestV3 read() throws IOException {
+    InputException refused = StrictJson.fields(json, this::take);
     return refused == null
-        ? new SentV3(
+        ? new ProduceRequestV3(
             id,
             new NewRecord(partition, timestamp, bytes(key), bytes(value), headers),
             key == null ? null : key.form(),
             value == null ? null : value.form(),
             null)
-        : new SentV3(id, null, null, null, HttpFailure.of(refused));
+        : new ProduceRequestV3(id, null, null, null, HttpFailure.of(refused));
   }
 
   private static @Nullable ByteBuffer bytes(@Nullable Part part) {
@@ -101,7 +101,7 @@ final class RecordParserV3 {
   }
 
   private void take(String field, JsonToken token) throws IOException {
-    seen = SentJson.once(seen, FIELDS, field);
+    seen = StrictJson.once(seen, FIELDS, field);
     switch (field) {
       case "key" -> {
         Part sent = part(field, token);
@@ -117,24 +117,25 @@ final class RecordParserV3 {
       case "headers" -> headers = headers(token);
       case "id" -> {
         if (!inBatch) {
-          throw SentJson.unknown(field);
+          throw StrictJson.unknown(field);
         }
         id = token == JsonToken.VALUE_STRING ? json.getText() : "";
       }
-      default -> throw SentJson.unknown(field);
+      default -> throw StrictJson.unknown(field);
     }
   }
 
   private @Nullable Long timestamp(JsonToken token) throws IOException {
     if (token != JsonToken.VALUE_STRING) {
-      return SentJson.timestampOrNull(json);
+      return StrictJson.timestampOrNull(json);
     }
     String text = json.getText();
     try {
-      return SentJson.timestamp(Instant.parse(text).toEpochMilli());
+      return StrictJson.timestamp(Instant.parse(text).toEpochMilli());
     } catch (DateTimeParseException | ArithmeticException _) {
       throw new InputException(
-          "timestamp is '%s': write it as 2026-01-31T12:00:00Z".formatted(SentJson.shown(text)));
+          "timestamp is '%s': write it as 2026-01-31T12:00:00Z"
+              .formatted(StrictJson.abbreviate(text)));
     }
   }
 
@@ -164,7 +165,7 @@ final class RecordParserV3 {
     int given = 0;
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String field = json.currentName();
-      given = SentJson.once(given, HEADER_FIELDS, field);
+      given = StrictJson.once(given, HEADER_FIELDS, field);
       JsonToken token = json.nextToken();
       boolean isText = token == JsonToken.VALUE_STRING;
       if (field.equals("name") && isText) {
@@ -204,7 +205,7 @@ final class RecordParserV3 {
     int given = 0;
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String field = json.currentName();
-      given = SentJson.once(given, PART_FIELDS, field);
+      given = StrictJson.once(given, PART_FIELDS, field);
       JsonToken of = json.nextToken();
       switch (field) {
         case "type" -> {
@@ -215,7 +216,7 @@ final class RecordParserV3 {
         }
         case "serializer" -> serializer = serializer(what, of);
         case "data" -> {
-          data = of == JsonToken.VALUE_NULL ? null : SentJson.raw(json, source);
+          data = of == JsonToken.VALUE_NULL ? null : StrictJson.raw(json, source);
           text =
               of == JsonToken.VALUE_STRING && type != null && !type.equals(JSON)
                   ? json.getText()
@@ -238,20 +239,20 @@ final class RecordParserV3 {
     if (hasSchema) {
       SchemaChoice choice =
           schema.choice(type == null ? null : EmbeddedFormat.valueOf(type).schemaType());
-      return new Part(new SentV3.Form(JSON, choice, null, isReadable), data);
+      return new Part(new ProduceRequestV3.Form(JSON, choice, null, isReadable), data);
     }
     if (serializer != null) {
       return new Part(
-          new SentV3.Form("BINARY", null, null, false),
+          new ProduceRequestV3.Form("BINARY", null, null, false),
           data == null ? null : ByteBuffer.wrap(serializer.serialize(text(data, "a string"))));
     }
     String plain = type == null ? JSON : type;
     if (!schema.isEmpty()) {
       throw new InputException(
-          "%s is of type %s, which has no schema".formatted(what, SentJson.shown(plain)));
+          "%s is of type %s, which has no schema".formatted(what, StrictJson.abbreviate(plain)));
     }
     return new Part(
-        new SentV3.Form(plain, null, null, false),
+        new ProduceRequestV3.Form(plain, null, null, false),
         data == null ? null : decoded(what, plain, data, text));
   }
 
@@ -274,12 +275,12 @@ final class RecordParserV3 {
       default ->
           throw new InputException(
               "%s is of type %s: specify BINARY, STRING, JSON, AVRO, JSONSCHEMA or PROTOBUF"
-                  .formatted(what, SentJson.shown(type)));
+                  .formatted(what, StrictJson.abbreviate(type)));
     };
   }
 
   private static String text(ByteBuffer data, String expected) throws IOException {
-    try (JsonParser again = SentJson.parser(data)) {
+    try (JsonParser again = StrictJson.parser(data)) {
       if (again.nextToken() != JsonToken.VALUE_STRING) {
         throw notData(StandardCharsets.UTF_8.decode(data).toString(), expected);
       }
@@ -296,6 +297,6 @@ final class RecordParserV3 {
   }
 
   private static InputException notData(String data, String expected) {
-    return new InputException("data=" + SentJson.shown(data) + " is not " + expected + ".");
+    return new InputException("data=" + StrictJson.abbreviate(data) + " is not " + expected + ".");
   }
 }

@@ -7,7 +7,7 @@ import io.milena.http.HttpFailure;
 import io.milena.notation.InputException;
 import io.milena.notation.JsonKey;
 import io.milena.notation.NewRecord;
-import io.milena.notation.SentJson;
+import io.milena.notation.StrictJson;
 import io.milena.wire.schema.SchemaChoice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,7 +46,7 @@ final class RecordsBody {
     this.body = body;
     this.format = format;
     this.partition = partition;
-    this.json = SentJson.parser(body.bytes());
+    this.json = StrictJson.parser(body.bytes());
   }
 
   /**
@@ -56,15 +56,16 @@ final class RecordsBody {
    * @throws HttpFailure 400 for invalid JSON, 422 if the body is not a list of records, 413 or 503
    *     if there are too many records
    */
-  static SentV2 parse(Body body, EmbeddedFormat format, OptionalInt partition) {
+  static ProduceRequestV2 parse(Body body, EmbeddedFormat format, OptionalInt partition) {
     try {
       RecordsBody parsing = new RecordsBody(body, format, partition);
       try (JsonParser _ = parsing.json) {
         List<NewRecord> records = parsing.records();
-        return new SentV2(records, parsing.choice(records, true), parsing.choice(records, false));
+        return new ProduceRequestV2(
+            records, parsing.choice(records, true), parsing.choice(records, false));
       }
     } catch (IOException wrong) {
-      throw SentJson.notJson("the body", wrong);
+      throw StrictJson.notJson("the body", wrong);
     }
   }
 
@@ -94,7 +95,7 @@ final class RecordsBody {
         default -> throw unknown(field);
       }
     }
-    SentJson.end(json);
+    StrictJson.end(json);
     if (records.isEmpty()) {
       throw notRecords();
     }
@@ -131,7 +132,7 @@ final class RecordsBody {
   }
 
   private static HttpFailure unknown(String field) {
-    return new HttpFailure(422, 422, "Unrecognized field: " + SentJson.shown(field));
+    return new HttpFailure(422, 422, "Unrecognized field: " + StrictJson.abbreviate(field));
   }
 
   private NewRecord record(int index) throws IOException {
@@ -153,7 +154,7 @@ final class RecordsBody {
     int seen = 0;
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String field = json.currentName();
-      seen = SentJson.once(seen, FIELDS, field);
+      seen = StrictJson.once(seen, FIELDS, field);
       json.nextToken();
       switch (field) {
         case "key" -> {
@@ -162,7 +163,7 @@ final class RecordsBody {
         }
         case "value" -> value = data("value");
         case "partition" -> own = partition(json, field);
-        case "timestamp" -> timestamp = SentJson.timestampOrNull(json);
+        case "timestamp" -> timestamp = StrictJson.timestampOrNull(json);
         default -> throw unknown(field);
       }
     }
@@ -178,7 +179,7 @@ final class RecordsBody {
   static @Nullable Integer partition(JsonParser json, String field) throws IOException {
     return json.currentToken() == JsonToken.VALUE_STRING && json.getText().matches("\\d{1,9}")
         ? Integer.valueOf(json.getText())
-        : SentJson.intOrNull(json, field);
+        : StrictJson.intOrNull(json, field);
   }
 
   private static InputException notARecord() {
@@ -191,7 +192,7 @@ final class RecordsBody {
       return null;
     }
     if (format != EmbeddedFormat.BINARY) {
-      return SentJson.raw(json, body.bytes());
+      return StrictJson.raw(json, body.bytes());
     }
     try {
       if (token == JsonToken.VALUE_STRING) {

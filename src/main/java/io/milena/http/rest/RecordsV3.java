@@ -11,18 +11,18 @@ import akka.stream.javadsl.Source;
 import akka.stream.scaladsl.Framing.FramingException;
 import akka.util.ByteString;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Body;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.Responses;
 import io.milena.http.StreamedBody;
-import io.milena.http.produce.Produced;
+import io.milena.http.produce.PendingRecords;
+import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.produce.Topics;
-import io.milena.http.produce.Waiting;
 import io.milena.http.schema.RecordEncoder;
 import io.milena.http.transport.HttpSocket;
 import io.milena.metadata.image.TopicImage;
@@ -54,7 +54,8 @@ public final class RecordsV3 {
   private static final int BATCH_ID_LENGTH_MAX = 80;
 
   /** The placeholder result for invalid input, which carries its own error. */
-  private static final Produced NO_RECORD = Produced.refused(-1, Errors.INVALID_RECORD, "");
+  private static final ProduceResult NO_RECORD =
+      ProduceResult.rejected(-1, Errors.INVALID_RECORD, "");
 
   /** The {@code error_code} of a record that was appended. */
   private static final int WRITTEN = 200;
@@ -100,15 +101,15 @@ public final class RecordsV3 {
   }
 
   private CompletionStage<HttpResponse> whole(Exchange exchange, String name, Body body) {
-    List<SentV3> sent;
+    List<ProduceRequestV3> sent;
     try {
-      sent = SentV3.parseAll(body);
+      sent = ProduceRequestV3.parseAll(body);
     } catch (IOException _) {
       // Part of the body is invalid JSON: produce the records that can be parsed.
       return topics
           .toWrite(exchange, name, TOPIC_NOT_FOUND)
           .thenApply(topic ->
-              answer(
+              response(
                   receipts(
                       exchange, topic, Source.single(ByteString.fromArrayUnsafe(body.bytes())))));
     }
@@ -127,7 +128,7 @@ public final class RecordsV3 {
     HttpSocket socket = exchange.socket();
     // The response starts while the request body is still arriving.
     socket.bodyOpen(true);
-    return answer(
+    return response(
         receipts(exchange, topic, exchange.request().entity().getDataBytes())
             .watchTermination((materialized, done) -> {
               done.whenComplete((_, _) -> socket.bodyOpen(false));
@@ -135,43 +136,43 @@ public final class RecordsV3 {
             }));
   }
 
-  private static HttpResponse answer(Source<ByteString, ?> receipts) {
+  private static HttpResponse response(Source<ByteString, ?> receipts) {
     return HttpResponse.create()
         .withEntity(HttpEntities.createChunked(ContentTypes.APPLICATION_JSON, receipts));
   }
 
   /** A parsed record in the stream, with its size and memory use. */
-  private record Read(SentV3 sent, int sizeBytes, long keptBytes) {
+  private record Read(ProduceRequestV3 sent, int sizeBytes, long retainedBytes) {
 
     /** Returns the weight for batching. Small records use more memory than their size suggests. */
     int weight() {
-      return (int) Math.max(sizeBytes, keptBytes / 4);
+      return (int) Math.max(sizeBytes, retainedBytes / 4);
     }
   }
 
   /** The receipts of a produced batch and the memory to release. */
-  private record Written(ByteString receipts, long keptBytes) {}
+  private record Written(ByteString receipts, long retainedBytes) {}
 
   private <M> Source<ByteString, M> receipts(
       Exchange exchange, TopicImage topic, Source<ByteString, M> body) {
     StreamedBody memory = bodies.streamed();
-    return body.map(memory::came)
+    return body.map(memory::received)
         .via(JsonFraming.objectScanner(Bodies.BODY_BYTES_MAX))
         .map(object -> read(object, memory))
         .recover(
             new PFBuilder<Throwable, Read>()
-                .matchAny(failure -> new Read(SentV3.refused(unreadable(failure)), 0, 0))
+                .matchAny(failure -> new Read(ProduceRequestV3.rejected(unreadable(failure)), 0, 0))
                 .build())
-        .via(Waiting.together(Read::weight))
+        .via(PendingRecords.batching(Read::weight))
         .mapAsync(
             1,
             batch -> {
-              long keptBytes = batch.stream().mapToLong(Read::keptBytes).sum();
+              long keptBytes = batch.stream().mapToLong(Read::retainedBytes).sum();
               return write(exchange, topic, batch.stream().map(Read::sent).toList())
                   .thenApply(receipts -> new Written(receipts, keptBytes));
             })
         .map(written -> {
-          memory.done(written.keptBytes());
+          memory.done(written.retainedBytes());
           return written.receipts();
         })
         .watchTermination((materialized, done) -> {
@@ -181,9 +182,9 @@ public final class RecordsV3 {
   }
 
   private static Read read(ByteString object, StreamedBody memory) {
-    SentV3 sent = SentV3.parse(object.toArrayUnsafe());
+    ProduceRequestV3 sent = ProduceRequestV3.parse(object.toArrayUnsafe());
     // The key and value reference the whole object's bytes.
-    long keptBytes = object.size() + sent.keptBytes();
+    long keptBytes = object.size() + sent.retainedBytes();
     memory.completed(object.size(), keptBytes);
     return new Read(sent, Math.max(object.size(), sent.sizeBytes()), keptBytes);
   }
@@ -204,48 +205,49 @@ public final class RecordsV3 {
   }
 
   private CompletionStage<ByteString> write(
-      Exchange exchange, TopicImage topic, List<SentV3> sent) {
+      Exchange exchange, TopicImage topic, List<ProduceRequestV3> sent) {
     return write(exchange, topic, sent, (encoded, outcomes) -> receipts(topic, encoded, outcomes));
   }
 
   private <T> CompletionStage<T> write(
       Exchange exchange,
       TopicImage topic,
-      List<SentV3> sent,
-      BiFunction<List<SentV3>, List<Produced>, T> answer) {
-    return SentV3.encode(sent, new RecordEncoder(node), exchange.client(), topic.name())
+      List<ProduceRequestV3> sent,
+      BiFunction<List<ProduceRequestV3>, List<ProduceResult>, T> answer) {
+    return ProduceRequestV3.encode(sent, new RecordEncoder(node), exchange.client(), topic.name())
         .thenCompose(encoded ->
             outcomes(producer.of(exchange), topic, encoded)
                 .thenApply(outcomes -> answer.apply(encoded, outcomes)));
   }
 
   /** Produces the valid records and returns a result for every input. */
-  private static CompletionStage<List<Produced>> outcomes(
-      RecordProducer own, TopicImage topic, List<SentV3> sent) {
+  private static CompletionStage<List<ProduceResult>> outcomes(
+      RecordProducer own, TopicImage topic, List<ProduceRequestV3> sent) {
     List<NewRecord> records = new ArrayList<>(sent.size());
-    for (SentV3 each : sent) {
+    for (ProduceRequestV3 each : sent) {
       if (each.record() != null) {
         records.add(each.record());
       }
     }
     return own.produce(topic, records)
         .thenApply(produced -> {
-          Iterator<Produced> next = produced.iterator();
-          List<Produced> all = new ArrayList<>(sent.size());
-          for (SentV3 each : sent) {
+          Iterator<ProduceResult> next = produced.iterator();
+          List<ProduceResult> all = new ArrayList<>(sent.size());
+          for (ProduceRequestV3 each : sent) {
             all.add(each.record() == null ? NO_RECORD : next.next());
           }
           return all;
         });
   }
 
-  private ByteString receipts(TopicImage topic, List<SentV3> sent, List<Produced> outcomes) {
+  private ByteString receipts(
+      TopicImage topic, List<ProduceRequestV3> sent, List<ProduceResult> outcomes) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(RECEIPT_BYTES * sent.size());
-    try (JsonGenerator json = Answers.JSON.createGenerator((OutputStream) bytes)) {
+    try (JsonGenerator json = Responses.JSON.createGenerator((OutputStream) bytes)) {
       json.setRootValueSeparator(null);
       ReceiptsV3 receipts = new ReceiptsV3(json, node.clusterId(), topic.name());
       for (int i = 0; i < sent.size(); i++) {
-        Produced outcome = outcomes.get(i);
+        ProduceResult outcome = outcomes.get(i);
         json.writeStartObject();
         if (outcome.error() == Errors.NONE) {
           json.writeNumberField("error_code", WRITTEN);
@@ -272,7 +274,7 @@ public final class RecordsV3 {
     return bodies
         .read(exchange)
         .thenCompose(body -> {
-          List<SentV3> entries = entries(body);
+          List<ProduceRequestV3> entries = entries(body);
           return topics
               .toWrite(exchange, name, TOPIC_NOT_FOUND)
               .thenCompose(topic ->
@@ -288,30 +290,31 @@ public final class RecordsV3 {
         });
   }
 
-  private static List<SentV3> entries(Body body) {
-    List<SentV3> entries = SentV3.parseBatch(body);
+  private static List<ProduceRequestV3> entries(Body body) {
+    List<ProduceRequestV3> entries = ProduceRequestV3.parseBatch(body);
     Set<String> ids = new HashSet<>();
-    for (SentV3 each : entries) {
+    for (ProduceRequestV3 each : entries) {
       if (each.id().isEmpty() || each.id().length() > BATCH_ID_LENGTH_MAX) {
-        throw refusedBatch("Batch entry identifier is not a valid string.");
+        throw invalidBatch("Batch entry identifier is not a valid string.");
       }
       if (!ids.add(each.id())) {
-        throw refusedBatch("Batch entry IDs are not distinct.");
+        throw invalidBatch("Batch entry IDs are not distinct.");
       }
     }
     if (entries.isEmpty()) {
-      throw refusedBatch("Empty batch.");
+      throw invalidBatch("Empty batch.");
     }
     return entries;
   }
 
-  private static HttpFailure refusedBatch(String why) {
+  private static HttpFailure invalidBatch(String why) {
     return new HttpFailure(422, 42208, why);
   }
 
-  private byte[] batch(TopicImage topic, List<SentV3> entries, List<Produced> outcomes) {
+  private byte[] batch(
+      TopicImage topic, List<ProduceRequestV3> entries, List<ProduceResult> outcomes) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(RECEIPT_BYTES * entries.size());
-    try (JsonGenerator json = Answers.JSON.createGenerator((OutputStream) bytes)) {
+    try (JsonGenerator json = Responses.JSON.createGenerator((OutputStream) bytes)) {
       ReceiptsV3 receipts = new ReceiptsV3(json, node.clusterId(), topic.name());
       json.writeStartObject();
       json.writeArrayFieldStart("successes");

@@ -50,7 +50,7 @@ sealed interface ResetTarget {
           offsets
               .at(partitions, place, false)
               .thenApply(found -> {
-                place.refuseBeyond(found.values(), StartOffset.TIME_LEAST_MS);
+                place.rejectBeyondEnd(found.values(), StartOffset.TIMESTAMP_MIN_MS);
                 return found;
               });
       case Shift(long by) -> {

@@ -3,9 +3,9 @@ package io.milena.http.rest;
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -41,7 +41,7 @@ record ResourcesV3(String base, String clusterId) {
    * @param name the part of the resource name after the cluster's, such as topic=orders
    */
   ObjectNode resource(String kind, String path, String name) {
-    ObjectNode node = Answers.object().put("kind", kind);
+    ObjectNode node = Responses.object().put("kind", kind);
     node.putObject("metadata")
         .put("self", url(path))
         .put("resource_name", "crn:///kafka=" + clusterId + (name.isEmpty() ? "" : "/" + name));
@@ -55,11 +55,11 @@ record ResourcesV3(String base, String clusterId) {
 
   /** Returns a response with a list of resources. */
   HttpResponse list(String kind, String path, Collection<ObjectNode> data) {
-    ObjectNode node = Answers.object().put("kind", kind);
+    ObjectNode node = Responses.object().put("kind", kind);
     node.putObject("metadata").put("self", url(path)).putNull("next");
     ArrayNode all = node.putArray("data");
     all.addAll(data);
-    return Answers.json(200, node);
+    return Responses.json(200, node);
   }
 
   /** Percent-encodes a name for use as one segment of a path. */

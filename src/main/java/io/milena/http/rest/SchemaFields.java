@@ -3,7 +3,7 @@ package io.milena.http.rest;
 import com.fasterxml.jackson.core.JsonParser;
 import io.milena.metadata.config.SubjectStrategy;
 import io.milena.notation.InputException;
-import io.milena.notation.SentJson;
+import io.milena.notation.StrictJson;
 import io.milena.schema.SchemaContent;
 import io.milena.wire.schema.SchemaChoice;
 import java.io.IOException;
@@ -37,7 +37,7 @@ final class SchemaFields {
       case "schema_id" -> id = number(field, json);
       case "schema_version" -> version = number(field, json);
       case "subject_name_strategy" -> strategy = strategy(text(field, json));
-      default -> throw SentJson.unknown(field);
+      default -> throw StrictJson.unknown(field);
     }
   }
 

@@ -7,14 +7,14 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
-import io.milena.http.produce.Produced;
+import io.milena.http.Responses;
+import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.produce.Topics;
 import io.milena.http.schema.RecordEncoder;
@@ -64,65 +64,65 @@ public final class TopicsV2 {
   /** Returns the endpoints. */
   public List<Endpoint> endpoints() {
     return List.of(
-        new Endpoint("GET", "/topics", exchange -> Answers.now(list(exchange))),
-        new Endpoint("GET", "/topics/{topic}", exchange -> Answers.now(describe(exchange))),
+        new Endpoint("GET", "/topics", exchange -> Responses.now(list(exchange))),
+        new Endpoint("GET", "/topics/{topic}", exchange -> Responses.now(describe(exchange))),
         new Endpoint("POST", "/topics/{topic}", exchange -> produce(exchange, OptionalInt.empty()))
             .producing(),
         new Endpoint(
-            "GET", "/topics/{topic}/partitions", exchange -> Answers.now(partitions(exchange))),
+            "GET", "/topics/{topic}/partitions", exchange -> Responses.now(partitions(exchange))),
         new Endpoint(
             "GET",
             "/topics/{topic}/partitions/{partition}",
-            exchange -> Answers.now(partition(exchange))),
+            exchange -> Responses.now(partition(exchange))),
         new Endpoint(
                 "POST",
                 "/topics/{topic}/partitions/{partition}",
                 exchange -> produce(exchange, OptionalInt.of(exchange.pathInt("partition"))))
             .producing(),
         new Endpoint("GET", "/topics/{topic}/partitions/{partition}/offsets", this::offsets),
-        new Endpoint("GET", "/brokers", _ -> Answers.now(brokers())));
+        new Endpoint("GET", "/brokers", _ -> Responses.now(brokers())));
   }
 
   private HttpResponse list(Exchange exchange) {
-    ArrayNode names = Answers.JSON.createArrayNode();
+    ArrayNode names = Responses.JSON.createArrayNode();
     node.metadata().image().topicsByName().keySet().stream()
         .filter(name -> exchange.client().allows(AclOperation.DESCRIBE, ResourceType.TOPIC, name))
         .sorted()
         .forEach(names::add);
-    return Answers.json(200, TYPE, names);
+    return Responses.json(200, TYPE, names);
   }
 
   private HttpResponse brokers() {
-    ObjectNode answer = Answers.object();
+    ObjectNode answer = Responses.object();
     ArrayNode ids = answer.putArray("brokers");
     node.metadata().image().nodes().values().stream()
         .filter(each -> !each.fenced())
         .map(NodeImage::id)
         .sorted()
         .forEach(ids::add);
-    return Answers.json(200, TYPE, answer);
+    return Responses.json(200, TYPE, answer);
   }
 
   private HttpResponse describe(Exchange exchange) {
     MetadataImage image = node.metadata().image();
     TopicImage topic = topics.toDescribe(exchange, exchange.path("topic"), TOPIC_NOT_FOUND);
-    ObjectNode answer = Answers.object().put("name", topic.name());
+    ObjectNode answer = Responses.object().put("name", topic.name());
     ObjectNode configs = answer.putObject("configs");
     if (exchange.client().allows(AclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, topic.name())) {
       EffectiveConfigs.effectiveTopicConfig(image, node.identity().staticConfig(), topic.name())
           .forEach(configs::put);
     }
     answer.set("partitions", partitions(image, topic));
-    return Answers.json(200, TYPE, answer);
+    return Responses.json(200, TYPE, answer);
   }
 
   private HttpResponse partitions(Exchange exchange) {
     TopicImage topic = topics.toDescribe(exchange, exchange.path("topic"), TOPIC_NOT_FOUND);
-    return Answers.json(200, TYPE, partitions(node.metadata().image(), topic));
+    return Responses.json(200, TYPE, partitions(node.metadata().image(), topic));
   }
 
   private static ArrayNode partitions(MetadataImage image, TopicImage topic) {
-    ArrayNode all = Answers.JSON.createArrayNode();
+    ArrayNode all = Responses.JSON.createArrayNode();
     topic.partitions().forEach(partition -> all.add(partition(image, partition)));
     return all;
   }
@@ -130,7 +130,7 @@ public final class TopicsV2 {
   private static ObjectNode partition(MetadataImage image, PartitionImage partition) {
     ReplicaSetImage set = image.replicaSetOf(partition);
     ObjectNode answer =
-        Answers.object().put("partition", partition.partition()).put("leader", set.leader());
+        Responses.object().put("partition", partition.partition()).put("leader", set.leader());
     ArrayNode replicas = answer.putArray("replicas");
     for (int replica : set.replicas()) {
       replicas
@@ -155,7 +155,7 @@ public final class TopicsV2 {
   }
 
   private HttpResponse partition(Exchange exchange) {
-    return Answers.json(200, TYPE, partition(node.metadata().image(), partitionOf(exchange)));
+    return Responses.json(200, TYPE, partition(node.metadata().image(), partitionOf(exchange)));
   }
 
   private CompletionStage<HttpResponse> offsets(Exchange exchange) {
@@ -164,10 +164,10 @@ public final class TopicsV2 {
     return new PartitionOffsets(exchange.apis())
         .ends(partition)
         .thenApply(ends ->
-            Answers.json(
+            Responses.json(
                 200,
                 TYPE,
-                Answers.object()
+                Responses.object()
                     .put("beginning_offset", ends.first())
                     .put("end_offset", ends.end())));
   }
@@ -179,7 +179,7 @@ public final class TopicsV2 {
     return bodies
         .read(exchange)
         .thenCompose(body -> {
-          SentV2 sent = RecordsBody.parse(body, format, partition);
+          ProduceRequestV2 sent = RecordsBody.parse(body, format, partition);
           return topics
               .toWrite(exchange, name, TOPIC_NOT_FOUND)
               .thenCompose(topic -> {
@@ -189,17 +189,18 @@ public final class TopicsV2 {
                         producer
                             .of(exchange)
                             .produce(topic, encoded.records())
-                            .thenApply(outcomes -> answer(encoded, outcomes)));
+                            .thenApply(outcomes -> response(encoded, outcomes)));
               });
         });
   }
 
-  private static HttpResponse answer(SentV2.Encoded sent, List<Produced> outcomes) {
+  private static HttpResponse response(
+      ProduceRequestV2.Encoded sent, List<ProduceResult> outcomes) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + OUTCOME_BYTES * outcomes.size());
-    try (JsonGenerator json = Answers.JSON.createGenerator((OutputStream) bytes)) {
+    try (JsonGenerator json = Responses.JSON.createGenerator((OutputStream) bytes)) {
       json.writeStartObject();
       json.writeArrayFieldStart("offsets");
-      for (Produced outcome : outcomes) {
+      for (ProduceResult outcome : outcomes) {
         write(json, outcome);
       }
       json.writeEndArray();
@@ -212,7 +213,7 @@ public final class TopicsV2 {
     return HttpResponse.create().withEntity(HttpEntities.create(TYPE, bytes.toByteArray()));
   }
 
-  private static void write(JsonGenerator json, Produced outcome) throws IOException {
+  private static void write(JsonGenerator json, ProduceResult outcome) throws IOException {
     json.writeStartObject();
     if (outcome.error() == Errors.NONE) {
       json.writeNumberField("partition", outcome.partition());

@@ -6,7 +6,7 @@ import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.wire.schema.SchemaStore;
-import io.milena.wire.schema.SubjectRights;
+import io.milena.wire.schema.SubjectPermissions;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -75,7 +75,7 @@ public final class RecordDecoder {
     Registry registry = store.get().known();
     return registry
         .schema(envelope)
-        .filter(known -> new SubjectRights(client, registry).isVisible(known))
+        .filter(known -> new SubjectPermissions(client, registry).isVisible(known))
         .map(known -> {
           Codec codec = store.get().codecs().of(registry, known.content());
           String json = envelope.open(isReadable ? codec.readable() : codec).json();

@@ -66,7 +66,7 @@ public final class RecordEncoder {
               .handle((version, failure) ->
                   failure == null
                       ? session.found.put(each, version)
-                      : session.refused.put(each, failure(failure)));
+                      : session.failures.put(each, failure(failure)));
     }
     return resolved
         .thenCompose(_ -> session.store.work(_ -> work.apply(session)))
@@ -95,7 +95,7 @@ public final class RecordEncoder {
     private final SchemaStore store;
     private final Clock clock;
     private final Map<SchemaChoice, SchemaVersion> found = new HashMap<>();
-    private final Map<SchemaChoice, HttpFailure> refused = new HashMap<>();
+    private final Map<SchemaChoice, HttpFailure> failures = new HashMap<>();
     private long growthBytes;
     private long spentNanos;
 
@@ -108,7 +108,7 @@ public final class RecordEncoder {
     public SchemaVersion version(SchemaChoice choice) {
       SchemaVersion version = found.get(choice);
       if (version == null) {
-        throw Objects.requireNonNull(refused.get(choice));
+        throw Objects.requireNonNull(failures.get(choice));
       }
       return version;
     }

@@ -4,11 +4,11 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
 import io.milena.schema.Administration;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
@@ -17,7 +17,7 @@ import io.milena.schema.SchemaVersion;
 import io.milena.schema.Subjects;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.wire.schema.SchemaStore;
-import io.milena.wire.schema.SubjectRights;
+import io.milena.wire.schema.SubjectPermissions;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 
-/** Confluent's Schema Registry API. {@link SubjectRights} defines the permissions. */
+/** Confluent's Schema Registry API. {@link SubjectPermissions} defines the permissions. */
 public final class SchemaEndpoints {
 
   private static final int LISTED_MAX = 1_000;
@@ -82,12 +82,12 @@ public final class SchemaEndpoints {
             new SubjectEndpoints(store, bodies).endpoints(),
             new SettingEndpoints(store, bodies).endpoints())
         .flatMap(List::stream)
-        .map(SchemaEndpoints::refusing)
+        .map(SchemaEndpoints::withErrorMapping)
         .toList();
   }
 
   /** Wraps an endpoint so that registry exceptions become error responses. */
-  private static Endpoint refusing(Endpoint endpoint) {
+  private static Endpoint withErrorMapping(Endpoint endpoint) {
     return new Endpoint(
         endpoint.method(),
         endpoint.pattern(),
@@ -97,18 +97,18 @@ public final class SchemaEndpoints {
                 .handler()
                 .handle(exchange)
                 .exceptionally(failure -> {
-                  throw new CompletionException(answered(failure));
+                  throw new CompletionException(toHttpFailure(failure));
                 });
           } catch (RegistryException refused) {
-            throw answered(refused);
+            throw toHttpFailure(refused);
           }
         });
   }
 
-  private static Exception answered(Throwable failure) {
+  private static Exception toHttpFailure(Throwable failure) {
     return switch (failure) {
       case CompletionException wrapper when wrapper.getCause() != null ->
-          answered(wrapper.getCause());
+          toHttpFailure(wrapper.getCause());
       case RegistryException refused ->
           new HttpFailure(refused.status(), refused.code(), String.valueOf(refused.getMessage()));
       case Exception other -> other;
@@ -171,11 +171,12 @@ public final class SchemaEndpoints {
         ? Map.of()
         : registry.configs().keySet().stream()
             .filter(SchemaRequest.listed(exchange, registry))
-            .filter(each -> !registry.meant(each).equals(each))
+            .filter(each -> !registry.resolveAlias(each).equals(each))
             .filter(each ->
-                new SubjectRights(exchange.client(), registry).isVisible(registry.meant(each)))
+                new SubjectPermissions(exchange.client(), registry)
+                    .isVisible(registry.resolveAlias(each)))
             .sorted()
-            .collect(Collectors.groupingBy(registry::meant));
+            .collect(Collectors.groupingBy(registry::resolveAlias));
   }
 
   private static boolean hasRule(SchemaContent content, String type) {
@@ -188,11 +189,11 @@ public final class SchemaEndpoints {
   // ---- schemas by id and GUID
 
   /** Builds the response for a schema that was found in the context of a subject (may be empty). */
-  private interface OfSchema {
-    HttpResponse answer(Registry registry, String subject, Registry.Known schema);
+  private interface SchemaResponder {
+    HttpResponse respond(Registry registry, String subject, Registry.RegisteredSchema schema);
   }
 
-  private CompletionStage<HttpResponse> byId(Exchange exchange, OfSchema then) {
+  private CompletionStage<HttpResponse> byId(Exchange exchange, SchemaResponder then) {
     int id = exchange.pathInt("id");
     String named =
         Subjects.within(SchemaRequest.context(exchange), exchange.query("subject").orElse(""));
@@ -200,21 +201,22 @@ public final class SchemaEndpoints {
         store.get(),
         named,
         each ->
-            SchemaRequest.ask(
+            SchemaRequest.query(
                 store.get(),
                 exchange,
                 registry -> {
-                  String subject = registry.meant(each);
-                  return then.answer(
+                  String subject = registry.resolveAlias(each);
+                  return then.respond(
                       registry,
                       subject,
                       visible(exchange, registry, Subjects.context(subject), id));
                 }));
   }
 
-  private static Registry.Known visible(
+  private static Registry.RegisteredSchema visible(
       Exchange exchange, Registry registry, String context, int id) {
-    return new SubjectRights(exchange.client(), registry).visible(registry.schema(context, id), id);
+    return new SubjectPermissions(exchange.client(), registry)
+        .visible(registry.schema(context, id), id);
   }
 
   /** The ids of the schema that the path's GUID belongs to, by context. */
@@ -234,7 +236,7 @@ public final class SchemaEndpoints {
   }
 
   private CompletionStage<HttpResponse> schemaOfGuid(Exchange exchange) {
-    return SchemaRequest.ask(
+    return SchemaRequest.query(
         store.get(),
         exchange,
         registry -> {
@@ -250,7 +252,7 @@ public final class SchemaEndpoints {
 
   private CompletionStage<HttpResponse> idsOfGuid(Exchange exchange) {
     return read(registry -> {
-      ArrayNode answer = Answers.JSON.createArrayNode();
+      ArrayNode answer = Responses.JSON.createArrayNode();
       idsOfGuid(exchange, registry)
           .forEach((context, id) -> {
             var _ = visible(exchange, registry, context, id);
@@ -269,7 +271,7 @@ public final class SchemaEndpoints {
               json.schema(
                   schema.content(), SchemaRequest.formatted(exchange, registry, schema.content()));
           if (json.isNewClient()
-              && new SubjectRights(exchange.client(), registry).isVisible(subject)) {
+              && new SubjectPermissions(exchange.client(), registry).isVisible(subject)) {
             registry
                 .versionOf(subject, schema)
                 .ifPresent(found ->
@@ -290,29 +292,30 @@ public final class SchemaEndpoints {
   }
 
   private CompletionStage<HttpResponse> subjectsOfSchema(Exchange exchange) {
-    return ofPlaces(exchange, SchemaVersion::subject);
+    return listUsages(exchange, SchemaVersion::subject);
   }
 
   private CompletionStage<HttpResponse> versionsOfSchema(Exchange exchange) {
-    return ofPlaces(
+    return listUsages(
         exchange,
-        each -> Answers.object().put("subject", each.subject()).put("version", each.version()));
+        each -> Responses.object().put("subject", each.subject()).put("version", each.version()));
   }
 
-  private CompletionStage<HttpResponse> ofPlaces(
+  private CompletionStage<HttpResponse> listUsages(
       Exchange exchange, Function<SchemaVersion, ?> told) {
     return byId(
         exchange,
         (registry, _, schema) ->
             SchemaJson.response(
                 SchemaRequest.page(
-                    exchange, places(exchange, registry, schema).map(told).distinct())));
+                    exchange, usages(exchange, registry, schema).map(told).distinct())));
   }
 
-  private static Stream<SchemaVersion> places(
-      Exchange exchange, Registry registry, Registry.Known schema) {
+  private static Stream<SchemaVersion> usages(
+      Exchange exchange, Registry registry, Registry.RegisteredSchema schema) {
     return schema.places().stream()
-        .filter(each -> new SubjectRights(exchange.client(), registry).isVisible(each.subject()))
+        .filter(
+            each -> new SubjectPermissions(exchange.client(), registry).isVisible(each.subject()))
         .map(each -> registry.version(each.subject(), Integer.toString(each.version()), true))
         .filter(each -> !each.isDeleted() || SchemaRequest.flag(exchange, "deleted"))
         .sorted(
@@ -327,7 +330,8 @@ public final class SchemaEndpoints {
           exchange.client().allowsOnCluster(AclOperation.DESCRIBE)
               ? registry.contexts().keySet().stream()
               : registry.subjects().keySet().stream()
-                  .filter(each -> new SubjectRights(exchange.client(), registry).isVisible(each))
+                  .filter(
+                      each -> new SubjectPermissions(exchange.client(), registry).isVisible(each))
                   .map(Subjects::context);
       return SchemaRequest.page(
           exchange,
@@ -350,7 +354,7 @@ public final class SchemaEndpoints {
   // ---- the registry itself
 
   private CompletionStage<HttpResponse> identity() {
-    ObjectNode answer = Answers.object();
+    ObjectNode answer = Responses.object();
     ObjectNode scope = answer.putObject("scope");
     scope.putArray("path");
     scope
@@ -363,7 +367,7 @@ public final class SchemaEndpoints {
   private static CompletionStage<HttpResponse> release() {
     String version = SchemaEndpoints.class.getPackage().getImplementationVersion();
     return SchemaJson.json(
-        Answers.object()
+        Responses.object()
             .put("version", version == null ? "unknown" : version)
             .put("commitId", "unknown"));
   }

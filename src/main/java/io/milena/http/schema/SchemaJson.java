@@ -6,8 +6,8 @@ import akka.http.javadsl.model.HttpEntities;
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Exchange;
+import io.milena.http.Responses;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaGuid;
 import io.milena.schema.SchemaReference;
@@ -53,7 +53,7 @@ final class SchemaJson {
    */
   ObjectNode version(SchemaVersion version, String text) {
     ObjectNode json =
-        Answers.object()
+        Responses.object()
             .put("subject", version.subject())
             .put("version", version.version())
             .put("id", version.id());
@@ -69,7 +69,7 @@ final class SchemaJson {
 
   /** Returns the JSON for a registration. Older clients receive only the ID. */
   ObjectNode registered(SchemaVersion version, String text) {
-    ObjectNode json = Answers.object().put("id", version.id());
+    ObjectNode json = Responses.object().put("id", version.id());
     if (isNewClient) {
       json.put("version", version.version());
       describe(version.content(), text, json);
@@ -83,7 +83,7 @@ final class SchemaJson {
    * @param text the schema in the format that the client requested
    */
   ObjectNode schema(SchemaContent content, String text) {
-    ObjectNode json = Answers.object();
+    ObjectNode json = Responses.object();
     describe(content, text, json);
     return json;
   }
@@ -119,13 +119,13 @@ final class SchemaJson {
 
   /** Returns a completed stage with a JSON response. */
   static CompletionStage<HttpResponse> json(Object value) {
-    return Answers.now(response(value));
+    return Responses.now(response(value));
   }
 
   /** Returns a response with a JSON node, or with a value converted to JSON. */
   static HttpResponse response(Object value) {
-    JsonNode body = value instanceof JsonNode json ? json : Answers.JSON.valueToTree(value);
-    return Answers.json(200, TYPE, body);
+    JsonNode body = value instanceof JsonNode json ? json : Responses.JSON.valueToTree(value);
+    return Responses.json(200, TYPE, body);
   }
 
   /** Returns a response with the raw schema text. */

@@ -7,7 +7,7 @@ import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.Subjects;
 import io.milena.wire.schema.SchemaStore;
-import io.milena.wire.schema.SubjectRights;
+import io.milena.wire.schema.SubjectPermissions;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
@@ -55,7 +55,7 @@ public final class SchemaRequest {
       return Subjects.within(context(exchange), Subjects.ALL);
     }
     String subject = Subjects.within(context(exchange), exchange.path("subject"));
-    new SubjectRights(exchange.client(), registry).require(operation, subject, null);
+    new SubjectPermissions(exchange.client(), registry).require(operation, subject, null);
     return subject;
   }
 
@@ -94,7 +94,7 @@ public final class SchemaRequest {
     return subject ->
         (isAnyContext || Subjects.context(subject).equals(Subjects.context(prefix)))
             && Subjects.plain(subject).startsWith(Subjects.plain(prefix))
-            && new SubjectRights(exchange.client(), registry).isVisible(subject);
+            && new SubjectPermissions(exchange.client(), registry).isVisible(subject);
   }
 
   /** Returns the schema text in the requested format. */
@@ -107,7 +107,7 @@ public final class SchemaRequest {
   }
 
   /** Runs a query from memory, or on a worker thread if the requested format requires parsing. */
-  static <T> CompletionStage<T> ask(
+  static <T> CompletionStage<T> query(
       SchemaStore store, Exchange exchange, Function<Registry, T> question) {
     return exchange.query("format").isPresent() ? store.work(question) : store.read(question);
   }
@@ -124,7 +124,7 @@ public final class SchemaRequest {
           if (Errors.maybeUnwrapException(failure) instanceof RegistryException missing
               && missing.status() == 404
               && missing.code() != RegistryException.VERSION_NOT_FOUND) {
-            for (String each : store.known().namesakes(subject).toList()) {
+            for (String each : store.known().sameNameInOtherContexts(subject).toList()) {
               found = found.exceptionallyCompose(_ -> ask.apply(each));
             }
           }

@@ -1,10 +1,10 @@
 package io.milena.http.schema;
 
 import akka.http.javadsl.model.HttpResponse;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
+import io.milena.http.Responses;
 import io.milena.schema.Administration;
 import io.milena.schema.Decision;
 import io.milena.schema.Mode;
@@ -80,8 +80,9 @@ final class SettingEndpoints {
             store
                 .get()
                 .set(registry ->
-                    new Administration(registry).configure(subject, SubjectConfig.sent(body))))
-        .thenApply(set -> SchemaJson.response(set.asSent()));
+                    new Administration(registry)
+                        .configure(subject, SubjectConfig.fromRequest(body))))
+        .thenApply(set -> SchemaJson.response(set.toRequestJson()));
   }
 
   private CompletionStage<HttpResponse> deleteCompatibility(Exchange exchange) {
@@ -96,7 +97,7 @@ final class SettingEndpoints {
     boolean isAny =
         Subjects.plain(subject).isEmpty() || SchemaRequest.flag(exchange, "defaultToGlobal");
     return read(registry ->
-        Answers.object()
+        Responses.object()
             .put(
                 "mode",
                 (isAny
@@ -127,7 +128,7 @@ final class SettingEndpoints {
               .get()
               .set(registry -> new Administration(registry).setMode(subject, mode, force));
         })
-        .thenApply(mode -> SchemaJson.response(Answers.object().put("mode", mode.name())));
+        .thenApply(mode -> SchemaJson.response(Responses.object().put("mode", mode.name())));
   }
 
   private CompletionStage<HttpResponse> deleteMode(Exchange exchange) {
@@ -137,6 +138,6 @@ final class SettingEndpoints {
         registry ->
             new Administration(registry)
                 .deleteMode(subject, SchemaRequest.flag(exchange, "recursive")),
-        mode -> Answers.object().put("mode", mode.name()));
+        mode -> Responses.object().put("mode", mode.name()));
   }
 }

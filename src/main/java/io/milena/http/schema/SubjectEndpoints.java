@@ -2,21 +2,21 @@ package io.milena.http.schema;
 
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.http.Answers;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
 import io.milena.schema.Administration;
 import io.milena.schema.Registration;
-import io.milena.schema.Registration.Sent;
+import io.milena.schema.Registration.Submission;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaVersion;
 import io.milena.schema.Subjects;
 import io.milena.wire.schema.SchemaStore;
-import io.milena.wire.schema.SubjectRights;
+import io.milena.wire.schema.SubjectPermissions;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -81,7 +81,7 @@ final class SubjectEndpoints {
             store
                 .get()
                 .read(registry -> {
-                  SubjectRights rights = new SubjectRights(exchange.client(), registry);
+                  SubjectPermissions rights = new SubjectPermissions(exchange.client(), registry);
                   String subject = named(exchange);
                   String version = exchange.path("version");
                   return !rights.isVisible(subject)
@@ -94,7 +94,7 @@ final class SubjectEndpoints {
   }
 
   private interface SchemaHandler {
-    CompletionStage<HttpResponse> handle(Exchange exchange, String subject, Sent sent);
+    CompletionStage<HttpResponse> handle(Exchange exchange, String subject, Submission sent);
   }
 
   /** An endpoint with a schema in its body. The permissions for a new subject depend on it. */
@@ -106,7 +106,7 @@ final class SubjectEndpoints {
             bodies
                 .object(exchange)
                 .thenCompose(body -> {
-                  Sent sent = Sent.of(body, SchemaRequest.flag(exchange, "normalize"));
+                  Submission sent = Submission.of(body, SchemaRequest.flag(exchange, "normalize"));
                   return store
                       .get()
                       .work(registry -> authorized(exchange, registry, right, sent.content()))
@@ -121,8 +121,8 @@ final class SubjectEndpoints {
   /** Returns the subject of the request. The permission is needed on an alias and on its target. */
   private static String authorized(
       Exchange exchange, Registry registry, AclOperation right, @Nullable SchemaContent sent) {
-    SubjectRights rights = new SubjectRights(exchange.client(), registry);
-    String subject = registry.meant(named(exchange));
+    SubjectPermissions rights = new SubjectPermissions(exchange.client(), registry);
+    String subject = registry.resolveAlias(named(exchange));
     rights.require(right, named(exchange), sent);
     rights.require(right, subject, sent);
     if (sent != null) {
@@ -135,11 +135,13 @@ final class SubjectEndpoints {
   private static void requireNamesake(
       Exchange exchange, Registry registry, String subject, String namesake) {
     if (!namesake.equals(subject)) {
-      new SubjectRights(exchange.client(), registry).require(AclOperation.DESCRIBE, namesake, null);
+      new SubjectPermissions(exchange.client(), registry)
+          .require(AclOperation.DESCRIBE, namesake, null);
     }
   }
 
-  private static HttpResponse told(Exchange exchange, Registry registry, SchemaVersion version) {
+  private static HttpResponse versionResponse(
+      Exchange exchange, Registry registry, SchemaVersion version) {
     return SchemaJson.response(
         new SchemaJson(exchange)
             .version(version, SchemaRequest.formatted(exchange, registry, version.content())));
@@ -161,7 +163,8 @@ final class SubjectEndpoints {
   }
 
   private CompletionStage<HttpResponse> version(Exchange exchange, String subject) {
-    return ofVersion(exchange, subject, (registry, version) -> told(exchange, registry, version));
+    return ofVersion(
+        exchange, subject, (registry, version) -> versionResponse(exchange, registry, version));
   }
 
   private CompletionStage<HttpResponse> versionText(Exchange exchange, String subject) {
@@ -191,7 +194,7 @@ final class SubjectEndpoints {
         store.get(),
         subject,
         each ->
-            SchemaRequest.ask(
+            SchemaRequest.query(
                 store.get(),
                 exchange,
                 registry -> {
@@ -209,24 +212,25 @@ final class SubjectEndpoints {
     if (keys.size() != values.size()) {
       throw HttpFailure.badRequest("each key in the query needs a value");
     }
-    return SchemaRequest.ask(
+    return SchemaRequest.query(
         store.get(),
         exchange,
         registry ->
-            told(
+            versionResponse(
                 exchange,
                 registry,
                 registry.withProperties(
                     subject, keys, values, SchemaRequest.withDeleted(exchange))));
   }
 
-  private CompletionStage<HttpResponse> register(Exchange exchange, String subject, Sent sent) {
+  private CompletionStage<HttpResponse> register(
+      Exchange exchange, String subject, Submission sent) {
     SchemaJson json = new SchemaJson(exchange);
     return store
         .get()
         .register(exchange.client(), subject, sent)
         .thenCompose(version ->
-            SchemaRequest.ask(
+            SchemaRequest.query(
                 store.get(),
                 exchange,
                 registry ->
@@ -235,7 +239,7 @@ final class SubjectEndpoints {
         .thenApply(SchemaJson::response);
   }
 
-  private CompletionStage<HttpResponse> find(Exchange exchange, String subject, Sent sent) {
+  private CompletionStage<HttpResponse> find(Exchange exchange, String subject, Submission sent) {
     boolean withDeleted = SchemaRequest.withDeleted(exchange);
     return SchemaRequest.inAnyContext(
         store.get(),
@@ -245,9 +249,9 @@ final class SubjectEndpoints {
                 .get()
                 .work(registry -> {
                   requireNamesake(exchange, registry, subject, each);
-                  new SubjectRights(exchange.client(), registry)
+                  new SubjectPermissions(exchange.client(), registry)
                       .requireReferred(each, sent.content());
-                  return told(
+                  return versionResponse(
                       exchange, registry, new Registration(registry).find(each, sent, withDeleted));
                 }));
   }
@@ -276,7 +280,7 @@ final class SubjectEndpoints {
         .thenApply(SchemaJson::response);
   }
 
-  private CompletionStage<HttpResponse> test(Exchange exchange, String subject, Sent sent) {
+  private CompletionStage<HttpResponse> test(Exchange exchange, String subject, Submission sent) {
     boolean isVerbose = SchemaRequest.flag(exchange, "verbose");
     return store
         .get()
@@ -290,13 +294,13 @@ final class SubjectEndpoints {
           throw new CompletionException(failure.getCause());
         })
         .thenApply(found -> {
-          ObjectNode answer = Answers.object().put("is_compatible", found.isEmpty());
+          ObjectNode answer = Responses.object().put("is_compatible", found.isEmpty());
           return SchemaJson.response(isVerbose ? answer.putPOJO("messages", found) : answer);
         });
   }
 
   private static List<String> reasons(
-      Exchange exchange, Registry registry, String subject, Sent sent) {
+      Exchange exchange, Registry registry, String subject, Submission sent) {
     Registration registration = new Registration(registry);
     if (exchange.hasPath("version")) {
       String version = exchange.path("version");

@@ -5,11 +5,11 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.common.Clock;
-import io.milena.http.Answers;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.Partitions;
+import io.milena.http.Responses;
 import io.milena.log.segment.SegmentFile;
 import io.milena.replication.ReplicaView;
 import java.io.IOException;
@@ -48,11 +48,11 @@ public final class SegmentEndpoints {
         new Endpoint("GET", LOG + "/batches", served(SegmentEndpoints::batches)).streaming());
   }
 
-  private interface Answering {
+  private interface ViewHandler {
     HttpResponse of(Exchange exchange, ReplicaView view) throws IOException;
   }
 
-  private Endpoint.Handler served(Answering answering) {
+  private Endpoint.Handler served(ViewHandler answering) {
     return exchange ->
         partitions.read(
             exchange,
@@ -63,7 +63,7 @@ public final class SegmentEndpoints {
 
   private static HttpResponse list(Exchange exchange, ReplicaView view) throws IOException {
     ObjectNode answer =
-        Answers.object()
+        Responses.object()
             .put("topic", exchange.path("topic"))
             .put("partition", exchange.pathInt("partition"))
             .put("log_start_offset", view.log().logStartOffset())
@@ -81,7 +81,7 @@ public final class SegmentEndpoints {
           .put("etag", "\"" + file.tag() + "\"")
           .put("href", href(exchange, file));
     }
-    return Answers.json(200, answer);
+    return Responses.json(200, answer);
   }
 
   private static String href(Exchange exchange, SegmentFile file) {
@@ -105,7 +105,7 @@ public final class SegmentEndpoints {
                     "there is no segment "
                         + name
                         + ": retention may have removed it; see the list of segments"));
-    return new FileAnswer(List.of(file.bytes()), file.tag(), modified(file)).to(exchange);
+    return new FileResponse(List.of(file.bytes()), file.tag(), modified(file)).to(exchange);
   }
 
   /**
@@ -146,7 +146,7 @@ public final class SegmentEndpoints {
     }
     List<SegmentFile> parts = view.log().batches(from, Math.min(to, end));
     String tags = parts.stream().map(SegmentFile::tag).collect(Collectors.joining(" "));
-    return new FileAnswer(
+    return new FileResponse(
             parts.stream().map(SegmentFile::bytes).toList(),
             UUID.nameUUIDFromBytes(tags.getBytes(StandardCharsets.UTF_8)).toString(),
             null)

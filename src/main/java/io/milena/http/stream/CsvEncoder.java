@@ -2,7 +2,7 @@ package io.milena.http.stream;
 
 import akka.util.ByteString;
 import io.milena.http.HttpFailure;
-import io.milena.http.view.ShownRecord;
+import io.milena.http.view.DecodedRecord;
 import io.milena.notation.CsvRecord;
 import java.io.ByteArrayOutputStream;
 import java.util.function.Supplier;
@@ -25,7 +25,7 @@ final class CsvEncoder implements Encoder<ByteString> {
   @Override
   public void add(
       TopicPartition partition,
-      ShownRecord record,
+      DecodedRecord record,
       Supplier<String> position,
       @Nullable String transaction) {
     bytes.writeBytes(Utils.utf8(record.csvRow(partition, transaction)));

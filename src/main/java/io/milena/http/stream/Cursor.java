@@ -28,8 +28,8 @@ public final class Cursor {
   private final Runnable arrival;
   private long next;
 
-  private volatile boolean asking;
-  private volatile Feed.@Nullable Stretch arrived;
+  private volatile boolean fetching;
+  private volatile Feed.@Nullable Chunk arrived;
   private @Nullable Iterator<? extends RecordBatch> batches;
   private @Nullable CloseableIterator<Record> records;
   private long batchEnd;
@@ -88,12 +88,12 @@ public final class Cursor {
   }
 
   /** Returns whether a remote fetch is in flight. */
-  public boolean isAsking() {
-    return asking;
+  public boolean isFetching() {
+    return fetching;
   }
 
   /** Returns whether the next chunk requires a remote fetch, which may already be in flight. */
-  public boolean mustAsk() {
+  public boolean needsFetch() {
     return feed instanceof RemoteFeed remote
         && arrived == null
         && (needsStableRead() || remote.newestWith(next) == null);
@@ -106,13 +106,13 @@ public final class Cursor {
    */
   public boolean fill() throws IOException {
     while (true) {
-      if (!asking && arrived == null) {
+      if (!fetching && arrived == null) {
         isStable = needsStableRead();
       }
-      Feed.Stretch stretch =
+      Feed.Chunk stretch =
           switch (feed) {
             case LocalFeed local -> local.read(next, READ_BYTES, isStable);
-            case RemoteFeed remote -> ask(remote);
+            case RemoteFeed remote -> fetchRemote(remote);
           };
       if (stretch == null) {
         return false;
@@ -136,7 +136,7 @@ public final class Cursor {
     }
   }
 
-  private static boolean hasTransactions(Feed.Stretch stretch) {
+  private static boolean hasTransactions(Feed.Chunk stretch) {
     for (RecordBatch batch : stretch.batches()) {
       if (batch.isTransactional()) {
         return true;
@@ -146,22 +146,22 @@ public final class Cursor {
   }
 
   /** Returns the fetched chunk. If there is none, starts a fetch if needed and returns null. */
-  private Feed.@Nullable Stretch ask(RemoteFeed remote) {
-    Feed.Stretch known = arrived;
+  private Feed.@Nullable Chunk fetchRemote(RemoteFeed remote) {
+    Feed.Chunk known = arrived;
     arrived = null;
-    if (known == null && !isStable && !asking) {
+    if (known == null && !isStable && !fetching) {
       known = remote.newestWith(next);
     }
-    if (known != null || asking) {
+    if (known != null || fetching) {
       return known;
     }
     long end = remote.end(isStable);
     if (end == Feed.UNKNOWN || next < end) {
-      asking = true;
+      fetching = true;
       remote
           .fetch(next, READ_BYTES, isStable)
           .whenComplete((stretch, failure) -> {
-            if (failure == null && isNews(stretch)) {
+            if (failure == null && makesProgress(stretch)) {
               arrived = stretch;
               arrived();
             } else {
@@ -173,12 +173,12 @@ public final class Cursor {
     return null;
   }
 
-  private boolean isNews(Feed.Stretch stretch) {
+  private boolean makesProgress(Feed.Chunk stretch) {
     return stretch.end() > next || stretch.from() > next || stretch.batches().iterator().hasNext();
   }
 
   private void arrived() {
-    asking = false;
+    fetching = false;
     arrival.run();
   }
 

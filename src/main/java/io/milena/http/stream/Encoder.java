@@ -1,7 +1,7 @@
 package io.milena.http.stream;
 
 import io.milena.http.HttpFailure;
-import io.milena.http.view.ShownRecord;
+import io.milena.http.view.DecodedRecord;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ interface Encoder<T> {
    */
   void add(
       TopicPartition partition,
-      ShownRecord record,
+      DecodedRecord record,
       Supplier<String> position,
       @Nullable String transaction);
 

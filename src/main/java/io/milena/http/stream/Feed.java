@@ -46,6 +46,6 @@ public sealed interface Feed permits LocalFeed, RemoteFeed {
    * @param aborted the overlapping aborted transactions, ordered by first offset; empty unless
    *     requested
    */
-  record Stretch(
+  record Chunk(
       long from, long end, Iterable<? extends RecordBatch> batches, List<Aborted> aborted) {}
 }

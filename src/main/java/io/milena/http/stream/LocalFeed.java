@@ -1,7 +1,7 @@
 package io.milena.http.stream;
 
 import io.milena.log.segment.CheckBudget;
-import io.milena.log.segment.DamagedRecordsException;
+import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.log.segment.RegionReader;
@@ -53,7 +53,7 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
    * @param bytes the approximate size to read; at least one batch is read
    * @return null if there is nothing to read now
    */
-  @Nullable Stretch read(long offset, int bytes, boolean committedOnly) throws IOException {
+  @Nullable Chunk read(long offset, int bytes, boolean committedOnly) throws IOException {
     ReplicaView view = replica.view();
     LogView log = view.log();
     long bound = bound(committedOnly).applyAsLong(view);
@@ -63,18 +63,18 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
     long from = Math.max(offset, log.logStartOffset());
     if (from >= bound) {
       // Retention may have deleted all records that the reader had not read yet.
-      return from > offset ? new Stretch(from, from, List.of(), List.of()) : null;
+      return from > offset ? new Chunk(from, from, List.of(), List.of()) : null;
     }
     FileRegion region;
     try {
-      region = log.readSound(from, bytes, bound, true, new CheckBudget());
-    } catch (DamagedRecordsException damaged) {
-      var _ = replica.leaveToOthers(from);
+      region = log.readVerified(from, bytes, bound, true, new CheckBudget());
+    } catch (CorruptSegmentException damaged) {
+      var _ = replica.onCorruptRead(from);
       throw damaged;
     }
     if (region.isEmpty()) {
       // Compaction has removed all records up to the bound.
-      return new Stretch(from, bound, List.of(), List.of());
+      return new Chunk(from, bound, List.of(), List.of());
     }
     List<Aborted> aborted =
         committedOnly
@@ -82,6 +82,6 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
                 .map(each -> new Aborted(each.producerId(), each.firstOffset()))
                 .toList()
             : List.of();
-    return new Stretch(from, from, RegionReader.read(region).batches(), aborted);
+    return new Chunk(from, from, RegionReader.read(region).batches(), aborted);
   }
 }

@@ -5,8 +5,8 @@ import akka.http.javadsl.model.ws.TextMessage;
 import io.milena.http.HttpFailure;
 import io.milena.http.transport.ClosingFrame;
 import io.milena.http.transport.HttpSocket;
+import io.milena.http.view.DecodedRecord;
 import io.milena.http.view.RecordJson;
-import io.milena.http.view.ShownRecord;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,7 @@ final class MessageEncoder implements Encoder<List<Message>> {
   @Override
   public void add(
       TopicPartition partition,
-      ShownRecord record,
+      DecodedRecord record,
       Supplier<String> position,
       @Nullable String transaction) {
     add(json.write(partition, record, position, transaction));

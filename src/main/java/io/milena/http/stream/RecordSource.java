@@ -10,7 +10,7 @@ import akka.stream.stage.GraphStageLogic;
 import akka.stream.stage.TimerGraphStageLogic;
 import io.milena.http.HttpFailure;
 import io.milena.http.group.Groups;
-import io.milena.http.view.ShownRecord;
+import io.milena.http.view.DecodedRecord;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.TopicImage;
@@ -75,20 +75,20 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
   }
 
   /** One partition that the stream reads. */
-  private static final class Reading implements Runnable {
+  private static final class PartitionReader implements Runnable {
     final Cursor cursor;
     final long end;
     private final long first;
-    private final Queue<Reading> ready;
+    private final Queue<PartitionReader> ready;
     private final Runnable wake;
     private final AtomicBoolean queued = new AtomicBoolean();
 
-    Reading(
+    PartitionReader(
         Feed feed,
         long first,
         boolean committedOnly,
         long end,
-        Queue<Reading> ready,
+        Queue<PartitionReader> ready,
         Runnable wake) {
       this.cursor = new Cursor(feed, first, committedOnly, this);
       this.end = end;
@@ -127,21 +127,21 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     private final Encoder<T> encoder = encoders.get();
 
     /** The partitions, in the order in which positions list them. */
-    private final Map<TopicPartition, Reading> readings = new TreeMap<>(Positions.ORDER);
+    private final Map<TopicPartition, PartitionReader> readings = new TreeMap<>(Positions.ORDER);
 
-    private final Queue<Reading> ready = new ConcurrentLinkedQueue<>();
+    private final Queue<PartitionReader> ready = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean signalled = new AtomicBoolean();
     private final Runnable wake = this::signal;
     private final Runnable topicsChanged = this::topicsChanged;
     private final AtomicBoolean topicsStale = new AtomicBoolean();
     private @Nullable AsyncCallback<Runnable> callback;
-    private @Nullable SharedReading shared;
-    private @Nullable Reading current;
+    private @Nullable GroupStreamReader shared;
+    private @Nullable PartitionReader current;
 
     /** The partition with a remote fetch in flight, followed by those queued for one. */
-    private @Nullable Reading asking;
+    private @Nullable PartitionReader fetching;
 
-    private final SequencedSet<Reading> toAsk = new LinkedHashSet<>();
+    private final SequencedSet<PartitionReader> fetchQueue = new LinkedHashSet<>();
     private long left = plan.limit().orElse(Long.MAX_VALUE);
     private boolean sentSinceTick;
     private boolean begun;
@@ -184,12 +184,12 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     /** Joins the group, which then determines the partitions to read. */
     private void share() {
       scheduleWithFixedDelay(COMMIT_TIMER, COMMIT, COMMIT);
-      SharedReading sharing =
-          new SharedReading(
+      GroupStreamReader sharing =
+          new GroupStreamReader(
               new Groups(plan.apis()),
               plan.group(),
               this::uncommitted,
-              new SharedReading.Stage() {
+              new GroupStreamReader.Stage() {
                 @Override
                 public void run(Runnable task) {
                   within(task);
@@ -204,7 +204,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
                 }
 
                 @Override
-                public void refused(HttpFailure failure) {
+                public void rejected(HttpFailure failure) {
                   LOG.debug("Closing a stream of group {}: {}", plan.group(), failure.getMessage());
                   failStage(failure);
                 }
@@ -243,7 +243,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       }
       context.open().decrementAndGet();
       context.topics().remove(topicsChanged);
-      for (Reading reading : readings.values()) {
+      for (PartitionReader reading : readings.values()) {
         reading.cursor.feed().unwatch(reading);
         reading.cursor.close();
       }
@@ -289,7 +289,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     /** Starts reading new partitions and stops reading those that are gone. */
     private void follow() {
       MetadataImage image = context.node().metadata().image();
-      String refused = begun ? plan.topics().refused(image, plan.apis().client()) : null;
+      String refused = begun ? plan.topics().firstDenied(image, plan.apis().client()) : null;
       if (refused != null) {
         end(
             HttpFailure.of(
@@ -309,7 +309,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
           }
         }
       }
-      Map<TopicPartition, Reading> former = new HashMap<>();
+      Map<TopicPartition, PartitionReader> former = new HashMap<>();
       readings
           .values()
           .removeIf(reading -> {
@@ -324,7 +324,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
               present.unwatch(reading);
               reading.cursor.close();
               current = current == reading ? null : current;
-              asking = asking == reading ? null : asking;
+              fetching = fetching == reading ? null : fetching;
             }
             return gone;
           });
@@ -332,7 +332,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
           readings.computeIfAbsent(
               partition,
               _ -> {
-                Reading before = former.get(partition);
+                PartitionReader before = former.get(partition);
                 // The topic may have been recreated under the same name.
                 return before != null && isSameTopic(before.cursor.feed(), feed)
                     ? read(feed, before.position(), before.end)
@@ -373,8 +373,9 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
      * @param first the first offset to read; 0 for the log start
      * @param end the exclusive end offset
      */
-    private Reading read(Feed feed, long first, long end) {
-      Reading reading = new Reading(feed, first, plan.query().committedOnly(), end, ready, wake);
+    private PartitionReader read(Feed feed, long first, long end) {
+      PartitionReader reading =
+          new PartitionReader(feed, first, plan.query().committedOnly(), end, ready, wake);
       feed.watch(reading);
       reading.run();
       return reading;
@@ -392,7 +393,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
           if (current == null && !takeNext()) {
             break;
           }
-          Reading reading = current;
+          PartitionReader reading = current;
           Record record = reading == null ? null : reading.cursor.poll();
           if (reading == null || record == null || record.offset() >= reading.end) {
             putBack();
@@ -430,7 +431,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     /** Adds a record to the output. Returns false if the filter rejects it. */
     private boolean offer(Cursor cursor, Record record) {
-      ShownRecord shown = plan.decoding().show(record);
+      DecodedRecord shown = plan.decoding().show(record);
       if (!plan.query().filter().accepts(shown)) {
         return false;
       }
@@ -442,26 +443,26 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     /** Selects the next partition with data. Returns false if there is none. */
     private boolean takeNext() throws IOException {
-      for (Reading next = ready.poll(); next != null; next = ready.poll()) {
+      for (PartitionReader next = ready.poll(); next != null; next = ready.poll()) {
         // Reset before reading, so that data published from now on signals again.
         next.taken();
-        if (next.cursor.mustAsk()) {
-          toAsk.add(next);
+        if (next.cursor.needsFetch()) {
+          fetchQueue.add(next);
         } else if (take(next)) {
           return true;
         }
       }
       // Fetch one at a time, because fetched data is held until it is sent. A partition without a
       // leader returns to the end of the queue.
-      while (!toAsk.isEmpty() && (asking == null || !asking.cursor.isAsking())) {
-        if (take(toAsk.removeFirst())) {
+      while (!fetchQueue.isEmpty() && (fetching == null || !fetching.cursor.isFetching())) {
+        if (take(fetchQueue.removeFirst())) {
           return true;
         }
       }
       return false;
     }
 
-    private boolean take(Reading next) throws IOException {
+    private boolean take(PartitionReader next) throws IOException {
       if (readings.get(next.cursor.partition()) != next || next.isAtEnd()) {
         return false;
       }
@@ -469,15 +470,15 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         current = next;
         return true;
       }
-      if (next.cursor.isAsking()) {
-        asking = next;
+      if (next.cursor.isFetching()) {
+        fetching = next;
       }
       return false;
     }
 
     /** Requeues the current partition after the others, since it may have more data. */
     private void putBack() {
-      Reading reading = current;
+      PartitionReader reading = current;
       current = null;
       if (reading != null) {
         reading.run();
@@ -487,7 +488,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     private boolean isAtEnd() {
       return current == null
           && (shared == null || shared.isAssigned())
-          && readings.values().stream().allMatch(Reading::isAtEnd);
+          && readings.values().stream().allMatch(PartitionReader::isAtEnd);
     }
 
     private Map<TopicPartition, Long> positions() {

@@ -24,7 +24,7 @@ final class RemoteFeed implements Feed {
   private final Set<Runnable> wakers = ConcurrentHashMap.newKeySet();
   private volatile long highWatermark = UNKNOWN;
   private volatile long lastStableOffset = UNKNOWN;
-  private volatile @Nullable Stretch newest;
+  private volatile @Nullable Chunk newest;
 
   RemoteFeed(Uuid topicId, TopicPartition partition, RemoteFeeds feeds) {
     this.topicId = topicId;
@@ -66,7 +66,7 @@ final class RemoteFeed implements Feed {
   }
 
   /** Fetches from the leader; see {@link RemoteFeeds#fetch}. */
-  CompletionStage<Stretch> fetch(long offset, int bytes, boolean committedOnly) {
+  CompletionStage<Chunk> fetch(long offset, int bytes, boolean committedOnly) {
     return feeds.fetch(this, offset, bytes, committedOnly);
   }
 
@@ -76,8 +76,8 @@ final class RemoteFeed implements Feed {
   }
 
   /** Returns the latest chunk if it contains the offset, otherwise null. */
-  @Nullable Stretch newestWith(long offset) {
-    Stretch last = newest;
+  @Nullable Chunk newestWith(long offset) {
+    Chunk last = newest;
     return last != null && last.from() <= offset && offset < last.end() ? last : null;
   }
 
@@ -111,7 +111,7 @@ final class RemoteFeed implements Feed {
       // Copy, because the response buffer also holds other partitions.
       ByteBuffer copy =
           ByteBuffer.allocate(records.sizeInBytes()).put(records.buffer().duplicate()).flip();
-      newest = new Stretch(from, end, MemoryRecords.readableRecords(copy).batches(), List.of());
+      newest = new Chunk(from, end, MemoryRecords.readableRecords(copy).batches(), List.of());
     }
   }
 }

@@ -48,10 +48,10 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
   private static final Duration SOON = Duration.ofMillis(5);
 
   /** The fetch size limit per watched partition. */
-  private static final int NEWS_BYTES = 64 * 1024;
+  private static final int POLL_PARTITION_BYTES = 64 * 1024;
 
   /** The fetch size limit per leader. */
-  private static final int NEWS_BYTES_MAX = 4 * 1024 * 1024;
+  private static final int POLL_BYTES_MAX = 4 * 1024 * 1024;
 
   private static final int NO_SESSION = -1;
 
@@ -60,7 +60,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
   private final Map<Key, RemoteFeed> feeds = new ConcurrentHashMap<>();
 
   /** The leaders that have been polled, by node ID. */
-  private final Map<Integer, Leader> asked = new ConcurrentHashMap<>();
+  private final Map<Integer, Leader> leaders = new ConcurrentHashMap<>();
 
   private record Key(Uuid topicId, int partition) {}
 
@@ -88,7 +88,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
   /** Ensures that the partition's leader is polled for new records. */
   void follow(RemoteFeed feed) {
     apis.leader(feed.partition())
-        .ifPresent(leader -> asked.computeIfAbsent(leader, Leader::new).lookSoon());
+        .ifPresent(leader -> leaders.computeIfAbsent(leader, Leader::new).schedulePoll());
   }
 
   void later(Runnable task) {
@@ -126,7 +126,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     private final int node;
     private final Poll all = new Poll();
     private final Poll late = new Poll();
-    private final AtomicBoolean looksSoon = new AtomicBoolean();
+    private final AtomicBoolean isPollScheduled = new AtomicBoolean();
     private int waitMs = WAIT_MS_MIN;
 
     /** Rotates the partition order, because a full response only serves the first partitions. */
@@ -154,19 +154,19 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     /**
      * Schedules a poll, coalescing bursts from many streams or from a stream of many partitions.
      */
-    void lookSoon() {
-      if (looksSoon.compareAndSet(false, true)) {
+    void schedulePoll() {
+      if (isPollScheduled.compareAndSet(false, true)) {
         apis.after(
             SOON,
             () -> {
-              looksSoon.set(false);
-              look();
+              isPollScheduled.set(false);
+              poll();
             });
       }
     }
 
     /** Polls the partitions that no in-flight request covers. */
-    private synchronized void look() {
+    private synchronized void poll() {
       if (all.open && late.open) {
         return;
       }
@@ -177,22 +177,22 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
       }
       if (all.open) {
         waitMs = WAIT_MS_MIN;
-        ask(late, led, WAIT_MS_MIN);
+        send(late, led, WAIT_MS_MIN);
       } else {
-        ask(all, led, waitMs);
+        send(all, led, waitMs);
       }
     }
 
-    private void ask(Poll poll, Map<RemoteFeed, Integer> led, int wait) {
+    private void send(Poll poll, Map<RemoteFeed, Integer> led, int wait) {
       poll.open = true;
       poll.covered = led;
       List<RemoteFeed> order = new ArrayList<>(led.keySet());
       Collections.rotate(order, -(round++ % order.size()));
-      FetchRequestData request = request(wait, NEWS_BYTES_MAX, false);
+      FetchRequestData request = request(wait, POLL_BYTES_MAX, false);
       Map<Key, Long> from = new HashMap<>();
       for (RemoteFeed feed : order) {
         long known = feed.end(false);
-        add(request, feed, known, NEWS_BYTES);
+        add(request, feed, known, POLL_PARTITION_BYTES);
         from.put(new Key(feed.topicId(), feed.partition().partition()), known);
       }
       waitMs = poll == all ? Math.min(WAIT_MS_MAX, 2 * waitMs) : waitMs;
@@ -211,7 +211,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
 
     private synchronized void again(Poll poll) {
       poll.ended();
-      look();
+      poll();
     }
   }
 
@@ -240,7 +240,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
    * @param bytes the approximate size to fetch; at least one batch is fetched
    * @return the chunk, which is empty if there are no new records; fails while there is no leader
    */
-  CompletionStage<Feed.Stretch> fetch(
+  CompletionStage<Feed.Chunk> fetch(
       RemoteFeed feed, long offset, int bytes, boolean committedOnly) {
     OptionalInt leader = apis.leader(feed.partition());
     if (leader.isEmpty() || metadata.image().topic(feed.topicId()) == null) {
@@ -253,7 +253,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
         .thenApply(response -> stretch(feed, offset, committedOnly, response));
   }
 
-  private static Feed.Stretch stretch(
+  private static Feed.Chunk stretch(
       RemoteFeed feed, long offset, boolean committedOnly, FetchResponseData response) {
     if (response.responses().isEmpty()) {
       throw HttpFailure.of(Errors.forCode(response.errorCode()));
@@ -262,7 +262,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     Errors error = Errors.forCode(data.errorCode());
     if (error == Errors.OFFSET_OUT_OF_RANGE && offset < data.logStartOffset()) {
       // Retention has deleted the reader's position.
-      return new Feed.Stretch(data.logStartOffset(), data.logStartOffset(), List.of(), List.of());
+      return new Feed.Chunk(data.logStartOffset(), data.logStartOffset(), List.of(), List.of());
     }
     if (error != Errors.NONE) {
       throw HttpFailure.of(error);
@@ -276,7 +276,7 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
                 .map(each -> new Feed.Aborted(each.producerId(), each.firstOffset()))
                 .toList();
     feed.learn(data.highWatermark(), data.lastStableOffset());
-    return new Feed.Stretch(
+    return new Feed.Chunk(
         offset,
         // Compaction may have removed all records up to the end.
         records.sizeInBytes() == 0 ? Math.max(offset, bound) : offset,

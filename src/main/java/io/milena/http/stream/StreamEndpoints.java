@@ -16,11 +16,11 @@ import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import akka.util.ByteString;
-import io.milena.http.EndlessAnswer;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.StreamingResponse;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.schema.RecordDecoder;
 import io.milena.http.transport.HttpSocket;
@@ -121,7 +121,7 @@ public final class StreamEndpoints {
     boolean isEndless = plan.follow() && plan.limit().isEmpty() && speaksChunks(exchange);
     HttpResponse response =
         isEndless
-            ? EndlessAnswer.response(type, records)
+            ? StreamingResponse.response(type, records)
             : HttpResponse.create().withEntity(HttpEntities.createChunked(type, records));
     return response
         .addHeader(RawHeader.create("Cache-Control", "no-store"))

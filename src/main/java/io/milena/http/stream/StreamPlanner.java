@@ -137,7 +137,7 @@ final class StreamPlanner {
           }
         } else if (done != null && !resumes) {
           begin.put(partition, done.offset());
-        } else if (feed instanceof LocalFeed local && !isBehind(local, otherwise)) {
+        } else if (feed instanceof LocalFeed local && !isBeyondEnd(local, otherwise)) {
           begin.put(partition, first(otherwise, local, committedOnly));
         } else {
           toAsk.add(partition);
@@ -150,7 +150,7 @@ final class StreamPlanner {
             pastTheEnd(offsets, begin, doubtful),
             (first, lost) -> {
               begin.putAll(first);
-              otherwise.refuseBeyond(begin.values(), 0);
+              otherwise.rejectBeyondEnd(begin.values(), 0);
               lost.forEach(partition -> begin.put(partition, 0L));
               return begin;
             })
@@ -206,7 +206,7 @@ final class StreamPlanner {
   }
 
   /** Returns whether the offset is beyond the local end offset, so the leader must be queried. */
-  private static boolean isBehind(LocalFeed feed, StartOffset from) {
+  private static boolean isBeyondEnd(LocalFeed feed, StartOffset from) {
     return from instanceof StartOffset.At(long offset) && offset > feed.end(false);
   }
 

@@ -1,10 +1,10 @@
 package io.milena.http.stream;
 
 import akka.util.ByteString;
-import io.milena.http.Answers;
 import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
+import io.milena.http.view.DecodedRecord;
 import io.milena.http.view.RecordJson;
-import io.milena.http.view.ShownRecord;
 import java.io.ByteArrayOutputStream;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
@@ -30,7 +30,7 @@ final class TextEncoder implements Encoder<ByteString> {
   @Override
   public void add(
       TopicPartition partition,
-      ShownRecord record,
+      DecodedRecord record,
       Supplier<String> position,
       @Nullable String transaction) {
     framing.add(bytes, json.write(partition, record, position, transaction), position);
@@ -56,6 +56,6 @@ final class TextEncoder implements Encoder<ByteString> {
 
   @Override
   public ByteString end(HttpFailure why) {
-    return ByteString.fromString(framing.error(Answers.object(why).toString()));
+    return ByteString.fromString(framing.error(Responses.object(why).toString()));
   }
 }

@@ -54,7 +54,7 @@ record TopicSelection(Set<String> names, List<Pattern> patterns) {
   }
 
   /** Returns a named topic that exists but that the client may no longer read, or null. */
-  @Nullable String refused(MetadataImage image, Client client) {
+  @Nullable String firstDenied(MetadataImage image, Client client) {
     return names.stream()
         .filter(name -> image.topic(name) != null && !mayRead(client, name))
         .findFirst()

@@ -61,11 +61,11 @@ public final class ViewHub {
     @Override
     public void run() {
       if (handedOver.compareAndSet(false, true)) {
-        executor.execute(this::tell);
+        executor.execute(this::wakeAll);
       }
     }
 
-    private void tell() {
+    private void wakeAll() {
       // Reset first, so that a view published from now on notifies again.
       handedOver.set(false);
       wakers.forEach(Runnable::run);

@@ -3,7 +3,7 @@ package io.milena.http.transport;
 import io.milena.common.Clock;
 import io.milena.files.FileBudget;
 import io.milena.files.OpenFiles;
-import io.milena.files.Shortage;
+import io.milena.files.ResourceShortage;
 import io.milena.wire.PeerLog;
 import io.milena.wire.transport.TlsContext;
 import java.io.IOException;
@@ -30,11 +30,11 @@ public final class HttpLoop {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpLoop.class);
 
-  private static final long LOOK_INTERVAL_MS = 500;
+  private static final long CHECK_INTERVAL_MS = 500;
   private static final Duration STOP_GRACE = Duration.ofMillis(500);
 
   /** The grace period before unauthenticated connections are limited, which allows for bursts. */
-  private static final Duration STRANGERS_TIME = Duration.ofSeconds(5);
+  private static final Duration UNAUTHENTICATED_GRACE = Duration.ofSeconds(5);
 
   /**
    * The limit on concurrent connection setups, enough to keep all processors busy. With 64, opening
@@ -160,13 +160,13 @@ public final class HttpLoop {
         if (connections == 0 && paused == null) {
           selector.select(this::ready);
         } else {
-          selector.select(this::ready, LOOK_INTERVAL_MS);
+          selector.select(this::ready, CHECK_INTERVAL_MS);
         }
         beginWaiting();
         long now = clock.monotonicNanos();
-        if (now - lookedAt > TimeUnit.MILLISECONDS.toNanos(LOOK_INTERVAL_MS)) {
+        if (now - lookedAt > TimeUnit.MILLISECONDS.toNanos(CHECK_INTERVAL_MS)) {
           lookedAt = now;
-          look(now);
+          checkTimeouts(now);
           resume();
         }
         count();
@@ -244,7 +244,7 @@ public final class HttpLoop {
         admit(channel);
         isFailing = false;
       } catch (IOException failure) {
-        if (!OpenFiles.ofProcess().makeRoomAfter(failure)) {
+        if (!OpenFiles.ofProcess().evictAfter(failure)) {
           pause(key, failure);
           return;
         }
@@ -258,7 +258,7 @@ public final class HttpLoop {
     paused = key;
     if (!isFailing) {
       isFailing = true;
-      Shortage shortage = Shortage.of(failure);
+      ResourceShortage shortage = ResourceShortage.of(failure);
       LOG.warn(
           "Failed to accept connections on the HTTP port, will retry: {}",
           shortage == null ? failure.toString() : shortage.remedy());
@@ -276,7 +276,7 @@ public final class HttpLoop {
   private void admit(SocketChannel channel) throws IOException {
     @Nullable HttpSocket socket = null;
     try {
-      if (selector.keys().size() > limits.connectionsMax() || !files.hasRoomForConnection()) {
+      if (selector.keys().size() > limits.connectionsMax() || !files.hasCapacityForConnection()) {
         LOG.debug("Rejected an HTTP connection because {} are already open", connections);
         return;
       }
@@ -296,7 +296,7 @@ public final class HttpLoop {
     }
   }
 
-  private void look(long now) {
+  private void checkTimeouts(long now) {
     // Unauthenticated connections must leave capacity for users, and file descriptors for the Kafka
     // listeners.
     int strangersLeft = Math.min(limits.connectionsMax(), files.connectionsMax()) / 4;
@@ -304,7 +304,8 @@ public final class HttpLoop {
       if (key.attachment() instanceof HttpSocket socket) {
         socket.tryAgain(now);
         String reason =
-            socket.isStrangerSince(now - STRANGERS_TIME.toNanos()) && strangersLeft-- <= 0
+            socket.isUnauthenticatedSince(now - UNAUTHENTICATED_GRACE.toNanos())
+                    && strangersLeft-- <= 0
                 ? "too many unauthenticated connections"
                 : socket.expired(now);
         if (reason != null) {
@@ -335,7 +336,7 @@ public final class HttpLoop {
     for (count(); connections > 0 && clock.monotonicNanos() - deadline < 0; count()) {
       selector.select(this::ready, STOP_GRACE.toMillis() / 4);
       beginWaiting();
-      look(clock.monotonicNanos());
+      checkTimeouts(clock.monotonicNanos());
     }
   }
 

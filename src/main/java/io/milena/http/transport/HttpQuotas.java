@@ -23,7 +23,7 @@ public record HttpQuotas(QuotaManager manager, Clock clock, ObjIntConsumer<Quota
   /** Records the bytes of records that a user has produced or consumed. */
   public void count(String user, QuotaType type, long bytes) {
     if (manager.isLimited()) {
-      var _ = told(type, usage(null, user).borrow(type, bytes, nowMs()));
+      var _ = reportThrottle(type, usage(null, user).borrow(type, bytes, nowMs()));
     }
   }
 
@@ -42,13 +42,15 @@ public record HttpQuotas(QuotaManager manager, Clock clock, ObjIntConsumer<Quota
   public boolean admitsMutations(String user, int partitions, boolean isStrict) {
     int waitMs =
         manager.isLimited() ? usage(null, user).recordMutations(partitions, isStrict, nowMs()) : 0;
-    return !isStrict || told(QuotaType.CONTROLLER_MUTATION_RATE, waitMs) == 0;
+    return !isStrict || reportThrottle(QuotaType.CONTROLLER_MUTATION_RATE, waitMs) == 0;
   }
 
   /** Records a new connection (KIP-612). Returns false if its address exceeds the quota. */
   boolean admitsConnection(InetAddress address) {
     return !manager.isLimited()
-        || told(QuotaType.CONNECTION_CREATION_RATE, manager.connected(address, 0, nowMs())) == 0;
+        || reportThrottle(
+                QuotaType.CONNECTION_CREATION_RATE, manager.connected(address, 0, nowMs()))
+            == 0;
   }
 
   ClientUsage usage(@Nullable ClientUsage known, String user) {
@@ -60,7 +62,7 @@ public record HttpQuotas(QuotaManager manager, Clock clock, ObjIntConsumer<Quota
   }
 
   /** Reports a throttle time to the metrics and returns it. */
-  int told(QuotaType type, int waitMs) {
+  int reportThrottle(QuotaType type, int waitMs) {
     if (waitMs > 0) {
       waits.accept(type, waitMs);
     }

@@ -100,7 +100,7 @@ public final class HttpSocket {
   private volatile @Nullable SSLSession session;
 
   /** The time at which the connection was accepted, until it is {@link #admitted}. */
-  private volatile long strangerSince;
+  private volatile long unauthenticatedSince;
 
   private volatile boolean begun;
 
@@ -121,14 +121,14 @@ public final class HttpSocket {
   private volatile long streamEndsAt = NEVER;
 
   /** The throttles for the current request's incoming and outgoing records, or null. */
-  private volatile @Nullable Pace incoming;
+  private volatile @Nullable ByteRateThrottle incoming;
 
-  private volatile @Nullable Pace outgoing;
+  private volatile @Nullable ByteRateThrottle outgoing;
 
   /**
    * Whether the current response is the last, so that a pipelined request cannot lift its limits.
    */
-  private volatile boolean isLastAnswer;
+  private volatile boolean isLastResponse;
 
   /** Whether the stage is waiting for a quota instead of the peer. */
   private volatile boolean isHeld;
@@ -151,7 +151,7 @@ public final class HttpSocket {
     this.peer = (InetSocketAddress) channel.getRemoteAddress();
     this.isBeyondQuota = !quotas.admitsConnection(peer.getAddress());
     this.idleSince = clock.monotonicNanos();
-    this.strangerSince = idleSince;
+    this.unauthenticatedSince = idleSince;
     this.tls =
         encryption == null
             ? null
@@ -182,9 +182,9 @@ public final class HttpSocket {
       session = tls.session();
       return true;
     } catch (IOException failure) {
-      refuse(log, failure);
+      reject(log, failure);
     } catch (KafkaException unnamed) {
-      refuse(
+      reject(
           log,
           new IOException(
               "no rule in ssl.principal.mapping.rules matches its certificate", unnamed));
@@ -197,7 +197,7 @@ public final class HttpSocket {
     return Optional.ofNullable(session);
   }
 
-  private void refuse(PeerLog log, IOException failure) {
+  private void reject(PeerLog log, IOException failure) {
     // An EOF without a message is only a port probe.
     if (!(failure instanceof EOFException) || failure.getMessage() != null) {
       log.warn(
@@ -230,11 +230,11 @@ public final class HttpSocket {
    * Marks the peer as authenticated, or as having sent a request where authentication is optional.
    */
   public void admitted() {
-    strangerSince = NEVER;
+    unauthenticatedSince = NEVER;
   }
 
   /** Sets how long the latest request's authentication is valid. Streams end when it expires. */
-  public void loginLasts(long timeMs) {
+  public void authenticatedFor(long timeMs) {
     loginEndsAt =
         timeMs > FOR_EVER.toMillis()
             ? NEVER
@@ -249,28 +249,28 @@ public final class HttpSocket {
   /**
    * Marks the response as a record stream, which is throttled by the user's {@code
    * consumer_byte_rate} and ends when the authentication expires. If either limit applies, it
-   * {@link #isLastAnswer is the last response}.
+   * {@link #isLastResponse is the last response}.
    */
   public void streamsTo(String user) {
-    if (!isLastAnswer) {
-      outgoing = new Pace(quotas, QuotaType.CONSUMER_BYTE_RATE, user);
+    if (!isLastResponse) {
+      outgoing = new ByteRateThrottle(quotas, QuotaType.CONSUMER_BYTE_RATE, user);
       endWithLogin();
-      isLastAnswer = streamEndsAt != NEVER || sendableBytes() != Integer.MAX_VALUE;
+      isLastResponse = streamEndsAt != NEVER || sendableBytes() != Integer.MAX_VALUE;
     }
   }
 
   /** Returns whether the current response, even an error, must close the connection. */
-  public boolean isLastAnswer() {
-    return isLastAnswer || isBeyondQuota;
+  public boolean isLastResponse() {
+    return isLastResponse || isBeyondQuota;
   }
 
   /** Throttles reading of the streamed request body by the user's {@code producer_byte_rate}. */
   public void streamsFrom(String user) {
-    incoming = new Pace(quotas, QuotaType.PRODUCER_BYTE_RATE, user);
+    incoming = new ByteRateThrottle(quotas, QuotaType.PRODUCER_BYTE_RATE, user);
   }
 
   private void endWithLogin() {
-    if (!isLastAnswer) {
+    if (!isLastResponse) {
       streamEndsAt = loginEndsAt;
     }
   }
@@ -286,17 +286,17 @@ public final class HttpSocket {
   }
 
   private boolean holdsReading() {
-    Pace pace = incoming;
-    return bodyOpen && pace != null && pace.holds();
+    ByteRateThrottle pace = incoming;
+    return bodyOpen && pace != null && pace.isThrottled();
   }
 
   private int sendableBytes() {
-    Pace pace = outgoing;
+    ByteRateThrottle pace = outgoing;
     return pace == null ? Integer.MAX_VALUE : pace.bytesMax();
   }
 
-  boolean isStrangerSince(long nanos) {
-    long since = strangerSince;
+  boolean isUnauthenticatedSince(long nanos) {
+    long since = unauthenticatedSince;
     return since != NEVER && since - nanos <= 0;
   }
 
@@ -320,7 +320,7 @@ public final class HttpSocket {
     headSince = NEVER;
     // A proxy sends the requests of many users on one connection.
     incoming = null;
-    if (!isLastAnswer) {
+    if (!isLastResponse) {
       outgoing = null;
       streamEndsAt = NEVER;
     }
@@ -395,7 +395,7 @@ public final class HttpSocket {
   }
 
   /** Starts the new owner of the connection and drops the reference to it. */
-  void succeed() {
+  void runSuccessor() {
     Runnable next = successor;
     successor = null;
     if (next != null) {
@@ -487,7 +487,7 @@ public final class HttpSocket {
   private void received(int count) {
     idleSince = clock.monotonicNanos();
     traffic.received(count);
-    Pace pace = incoming;
+    ByteRateThrottle pace = incoming;
     if (bodyOpen && pace != null) {
       pace.moved(0); // Records are counted when they are produced.
     }
@@ -536,7 +536,7 @@ public final class HttpSocket {
       idleSince = clock.monotonicNanos();
       stalledSince = NEVER;
       traffic.sent(count);
-      Pace pace = outgoing;
+      ByteRateThrottle pace = outgoing;
       if (pace != null) {
         pace.moved(count);
       }

@@ -58,13 +58,13 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
 
   private final class Logic extends GraphStageLogic {
 
-    private final Outgoing outgoing = new Outgoing();
+    private final OutgoingBytes outgoing = new OutgoingBytes();
     private @Nullable FileRegion region;
     private int regionSent;
     private boolean writing;
     private boolean lingering;
     private boolean handedOver;
-    private boolean answered = true;
+    private boolean responded = true;
     private @Nullable ByteString early;
 
     Logic() {
@@ -122,7 +122,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
     @Override
     public void postStop() {
       if (handedOver) {
-        socket.succeed();
+        socket.runSuccessor();
       } else {
         socket.close();
       }
@@ -178,8 +178,8 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
     }
 
     private void receive(ByteString bytes) {
-      if (answered) {
-        answered = false;
+      if (responded) {
+        responded = false;
         socket.headBegins();
       }
       if (bytes.length() > PIECE_BYTES) {
@@ -218,7 +218,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
       if (socket.isEndless()) {
         socket.awaitReadable();
       }
-      answered = true;
+      responded = true;
       writing = true;
       region = socket.files().claim(bytes);
       regionSent = 0;

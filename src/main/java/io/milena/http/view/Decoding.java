@@ -57,27 +57,27 @@ public record Decoding(DataFormat keys, DataFormat values, BySchema bySchema) {
   }
 
   /** Wraps a record for filtering and writing. */
-  public ShownRecord show(Record record) {
-    return new ShownRecord(record, this);
+  public DecodedRecord show(Record record) {
+    return new DecodedRecord(record, this);
   }
 
-  ShownRecord.Data decode(@Nullable ByteBuffer bytes, Record record, boolean isKey) {
+  DecodedRecord.Data decode(@Nullable ByteBuffer bytes, Record record, boolean isKey) {
     DataFormat chosen = isKey ? keys : values;
     if (bytes == null || chosen == DataFormat.STRING) {
-      return new ShownRecord.Data(bytes, null, null, null);
+      return new DecodedRecord.Data(bytes, null, null, null);
     }
     RecordDecoder.Decoded decoded =
         chosen.usesSchemas() ? bySchema.decode(bytes, record.headers(), isKey).orElse(null) : null;
     if (decoded != null) {
-      ShownRecord.Schema schema = new ShownRecord.Schema(decoded.id(), decoded.type());
-      return new ShownRecord.Data(utf8(decoded.json()), DataFormat.SCHEMA, schema, null);
+      DecodedRecord.Schema schema = new DecodedRecord.Schema(decoded.id(), decoded.type());
+      return new DecodedRecord.Data(utf8(decoded.json()), DataFormat.SCHEMA, schema, null);
     }
     DataFormat format = chosen == DataFormat.AUTO ? DataFormat.guess(bytes) : chosen;
     try {
       ByteBuffer shown = format == null ? bytes : utf8(format.deserialize(bytes));
-      return new ShownRecord.Data(shown, format, null, null);
+      return new DecodedRecord.Data(shown, format, null, null);
     } catch (InputException mismatch) {
-      return new ShownRecord.Data(bytes, null, null, mismatch.getMessage());
+      return new DecodedRecord.Data(bytes, null, null, mismatch.getMessage());
     }
   }
 

@@ -2,7 +2,7 @@ package io.milena.http.view;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.milena.http.Answers;
+import io.milena.http.Responses;
 import io.milena.notation.TimeText;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -79,7 +79,7 @@ record FieldCondition(
     if (value == null) {
       return false;
     }
-    try (JsonParser json = Answers.JSON.createParser(Utils.toArray(value))) {
+    try (JsonParser json = Responses.JSON.createParser(Utils.toArray(value))) {
       return json.nextToken() != null && matches(json, path.isEmpty() ? 1 : 0);
     } catch (IOException _) {
       return false; // A value that is not JSON has no fields.

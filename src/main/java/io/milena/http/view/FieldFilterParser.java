@@ -2,7 +2,7 @@ package io.milena.http.view;
 
 import io.milena.http.HttpFailure;
 import io.milena.http.view.FieldCondition.Operator;
-import io.milena.notation.SentJson;
+import io.milena.notation.StrictJson;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -153,6 +153,6 @@ final class FieldFilterParser {
     return HttpFailure.badRequest(
         ("Invalid field filter '%s': %s. The operators are =, !=, <, <=, > and >=, as in:"
                 + " items[0].sku = X and total > 498 and ['first name'] = \"Ann\"")
-            .formatted(SentJson.shown(filter), problem));
+            .formatted(StrictJson.abbreviate(filter), problem));
   }
 }

@@ -6,7 +6,7 @@ import io.milena.http.HttpFailure;
 import io.milena.notation.DataFormat;
 import io.milena.notation.InputException;
 import io.milena.notation.JsonKey;
-import io.milena.notation.SentJson;
+import io.milena.notation.StrictJson;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,7 +46,8 @@ public final class RecordFilter {
       String[] parts = text.split("==?", 2);
       if (OTHER_SYNTAX.matcher(parts[0].strip()).find()) {
         throw HttpFailure.badRequest(
-            "Invalid header filter '%s': use NAME or NAME=VALUE".formatted(SentJson.shown(text)));
+            "Invalid header filter '%s': use NAME or NAME=VALUE"
+                .formatted(StrictJson.abbreviate(text)));
       }
       List<ByteBuffer> values = new ArrayList<>();
       if (parts.length == 2) {
@@ -98,15 +99,15 @@ public final class RecordFilter {
     wanted.addAll(DataFormat.encodings(key));
     try {
       ByteArrayOutputStream quoted = new ByteArrayOutputStream();
-      try (JsonGenerator json = SentJson.generator(quoted)) {
+      try (JsonGenerator json = StrictJson.generator(quoted)) {
         json.writeString(key);
       }
       wanted.add(ByteBuffer.wrap(quoted.toByteArray()));
       byte[] sent = key.getBytes(StandardCharsets.UTF_8);
-      try (JsonParser json = SentJson.parser(sent)) {
+      try (JsonParser json = StrictJson.parser(sent)) {
         if (json.nextToken() != null) {
-          ByteBuffer value = SentJson.raw(json, sent);
-          SentJson.end(json);
+          ByteBuffer value = StrictJson.raw(json, sent);
+          StrictJson.end(json);
           wanted.add(JsonKey.of(value));
         }
       }
@@ -125,7 +126,7 @@ public final class RecordFilter {
   }
 
   /** Returns whether a record matches. The cheapest conditions are checked first. */
-  public boolean accepts(ShownRecord record) {
+  public boolean accepts(DecodedRecord record) {
     if (!keys.isEmpty() && !hasKey(record)) {
       return false;
     }
@@ -142,7 +143,7 @@ public final class RecordFilter {
     return foldedTexts.isEmpty() || hasTexts(record);
   }
 
-  private boolean hasKey(ShownRecord record) {
+  private boolean hasKey(DecodedRecord record) {
     if (keys.contains(record.stored().key()) || keys.contains(record.key().bytes())) {
       return true;
     }
@@ -155,7 +156,7 @@ public final class RecordFilter {
     }
   }
 
-  private boolean hasTexts(ShownRecord record) {
+  private boolean hasTexts(DecodedRecord record) {
     List<String> missing = new ArrayList<>(foldedTexts);
     removeFound(missing, record.key().bytes());
     removeFound(missing, record.value().bytes());

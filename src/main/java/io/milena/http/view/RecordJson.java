@@ -2,10 +2,10 @@ package io.milena.http.view;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.http.Answers;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.JsonDocument;
+import io.milena.http.Responses;
 import io.milena.notation.DataFormat;
 import io.milena.notation.JsonRecord;
 import io.milena.notation.Utf8;
@@ -59,7 +59,7 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
 
   /** Returns a line that contains only the reader's start position. */
   public static byte[] position(String position) {
-    return Answers.bytes(Answers.object().put(POSITION, position));
+    return Responses.bytes(Responses.object().put(POSITION, position));
   }
 
   /**
@@ -70,15 +70,15 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
    */
   public byte[] write(
       TopicPartition partition,
-      ShownRecord shown,
+      DecodedRecord shown,
       Supplier<String> position,
       @Nullable String transaction) {
     Record record = shown.stored();
     ByteArrayOutputStream bytes =
         new ByteArrayOutputStream(128 + Math.min(cutBytes, record.sizeInBytes()));
-    try (JsonGenerator json = Answers.JSON.createGenerator((OutputStream) bytes)) {
+    try (JsonGenerator json = Responses.JSON.createGenerator((OutputStream) bytes)) {
       json.writeStartObject();
-      JsonRecord.writePlace(
+      JsonRecord.writePosition(
           json, partition.topic(), partition.partition(), record.offset(), record.timestamp());
       put(json, "key", shown.key(), Values.TEXT);
       put(json, "value", shown.value(), style);
@@ -99,7 +99,7 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
     return bytes.toByteArray();
   }
 
-  private void put(JsonGenerator json, String field, ShownRecord.Data data, Values as)
+  private void put(JsonGenerator json, String field, DecodedRecord.Data data, Values as)
       throws IOException {
     ByteBuffer bytes = data.bytes();
     if (bytes != null && bytes.remaining() > cutBytes) {
@@ -147,7 +147,7 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
       return false;
     }
     json.writeFieldName("value");
-    Answers.JSON.writeTree(json, value);
+    Responses.JSON.writeTree(json, value);
     return true;
   }
 }

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  *     (KIP-890). If so, an unknown producer must start at sequence 0. A marker then ends a
  *     transaction of the previous epoch, and a late marker must not end the next transaction, which
  *     has the marker's own epoch (KIP-1228).
- * @param refusal the rejection to return instead of appending the batches, or null. The log's own
+ * @param rejection the rejection to return instead of appending the batches, or null. The log's own
  *     checks take precedence, because the batches may be duplicates.
  */
 public record AppendOrigin(
     boolean isClient,
     long verification,
     boolean hasEpochPerTransaction,
-    AppendOutcome.@Nullable Rejected refusal) {
+    AppendOutcome.@Nullable Rejected rejection) {
 
   public static final AppendOrigin CLIENT = new AppendOrigin(true, 0, false);
 
@@ -34,7 +34,7 @@ public record AppendOrigin(
   }
 
   /** Returns a copy of this origin whose batches are rejected instead of appended. */
-  public AppendOrigin refused(AppendOutcome.Rejected why) {
+  public AppendOrigin withRejection(AppendOutcome.Rejected why) {
     return new AppendOrigin(isClient, verification, hasEpochPerTransaction, why);
   }
 

@@ -101,7 +101,7 @@ public final class BatchValidator {
       } else {
         content = checkRecords(buffer, position, sizeBytes, faults);
         if (content == null) {
-          mendHeader(buffer, position, sizeBytes, origin, nowMs, faults);
+          normalizeHeader(buffer, position, sizeBytes, origin, nowMs, faults);
           if (rewritten != null) {
             copy(buffer, position, position + sizeBytes, rewritten);
           }
@@ -305,7 +305,7 @@ public final class BatchValidator {
    * timestamp. Also clears the delete horizon flag, which a copy of a compacted batch may carry and
    * which would expire its tombstones too early in this log.
    */
-  private void mendHeader(
+  private void normalizeHeader(
       ByteBuffer buffer,
       int position,
       int sizeBytes,

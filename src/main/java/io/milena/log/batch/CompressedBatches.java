@@ -32,7 +32,7 @@ public final class CompressedBatches {
    * can decompress to more than ten times this, but only if it repeats a single byte. Validating
    * this much data occupies the appending thread for 0.1 to 1 s.
    */
-  static final long UNPACKED_BYTES_MAX = 256L << 20;
+  static final long DECOMPRESSED_BYTES_MAX = 256L << 20;
 
   /** The maximum decompressed size of a record that must be held in memory to be rewritten. */
   public static final int RECORD_BYTES_MAX = 64 << 20;
@@ -55,10 +55,10 @@ public final class CompressedBatches {
   /**
    * Reusable decompression buffers.
    *
-   * @param unpacked holds one chunk of decompressed data
+   * @param decompressed holds one chunk of decompressed data
    * @param buffers supplies the compression library, and caches one buffer of each requested size
    */
-  private record Scratch(ByteBuffer unpacked, BufferSupplier buffers) {
+  private record Scratch(ByteBuffer decompressed, BufferSupplier buffers) {
     Scratch() {
       this(ByteBuffer.allocate(SCRATCH_BYTES), BufferSupplier.create());
     }
@@ -78,16 +78,16 @@ public final class CompressedBatches {
       return bomb;
     }
     Scratch scratch = SCRATCH.get();
-    try (InputStream unpacked = unpack(buffer, position, sizeBytes)) {
+    try (InputStream unpacked = decompress(buffer, position, sizeBytes)) {
       String malformed =
           RecordWalk.check(
-              buffer, position, unpacked, UNPACKED_BYTES_MAX, scratch.unpacked(), faults);
+              buffer, position, unpacked, DECOMPRESSED_BYTES_MAX, scratch.decompressed(), faults);
       return malformed == null
           ? null
           : new AppendOutcome.Rejected(
               Errors.INVALID_RECORD, name(buffer, position, sizeBytes) + ": " + malformed);
     } catch (RecordWalk.TooLongException e) {
-      return unpacksToTooMuch(buffer, position, sizeBytes);
+      return decompressedTooLarge(buffer, position, sizeBytes);
     } catch (IOException | RuntimeException e) {
       return unreadable(buffer, position, sizeBytes, e);
     }
@@ -97,7 +97,7 @@ public final class CompressedBatches {
    * Returns a stream of a batch's decompressed records. Its snappy frames must have been checked,
    * and the calling thread must close the stream.
    */
-  static InputStream unpack(ByteBuffer buffer, int position, int sizeBytes) {
+  static InputStream decompress(ByteBuffer buffer, int position, int sizeBytes) {
     return BY_TYPE
         .get(BatchLayout.attributes(buffer, position) & BatchLayout.COMPRESSION_MASK)
         .wrapForInput(
@@ -170,8 +170,8 @@ public final class CompressedBatches {
             "record " + index + " of the batch has offset " + record.offset());
       }
       unpackedBytes += record.sizeInBytes();
-      if (unpackedBytes > UNPACKED_BYTES_MAX) {
-        return tooLarge("the batch decompresses to more than " + UNPACKED_BYTES_MAX + " bytes");
+      if (unpackedBytes > DECOMPRESSED_BYTES_MAX) {
+        return tooLarge("the batch decompresses to more than " + DECOMPRESSED_BYTES_MAX + " bytes");
       }
       if (batch.isCompressed()) {
         int sizeBytes = record.sizeInBytes();
@@ -283,12 +283,12 @@ public final class CompressedBatches {
     return new AppendOutcome.Rejected(Errors.MESSAGE_TOO_LARGE, message);
   }
 
-  private static AppendOutcome.Rejected unpacksToTooMuch(
+  private static AppendOutcome.Rejected decompressedTooLarge(
       ByteBuffer buffer, int position, int sizeBytes) {
     return tooLarge(
         name(buffer, position, sizeBytes)
             + " decompresses to more than "
-            + UNPACKED_BYTES_MAX
+            + DECOMPRESSED_BYTES_MAX
             + " bytes");
   }
 

@@ -45,7 +45,7 @@ public final class RecordInspection {
    *
    * @param isLate checked before each record; returns true to abort the validation
    */
-  public static AppendOutcome.@Nullable Rejected refusal(
+  public static AppendOutcome.@Nullable Rejected validate(
       MemoryRecords records, Rule rule, BooleanSupplier isLate) {
     ByteBuffer batch = records.buffer();
     int at = batch.position();
@@ -55,8 +55,9 @@ public final class RecordInspection {
       if (bomb != null) {
         return bomb;
       }
-      try (DataInputStream in = new DataInputStream(CompressedBatches.unpack(batch, at, size))) {
-        return refusal(in, BatchLayout.recordCount(batch, at), rule, isLate);
+      try (DataInputStream in =
+          new DataInputStream(CompressedBatches.decompress(batch, at, size))) {
+        return validate(in, BatchLayout.recordCount(batch, at), rule, isLate);
       }
     } catch (IOException | RuntimeException unreadable) {
       // The log's own validation describes a malformed batch in more detail.
@@ -65,7 +66,7 @@ public final class RecordInspection {
     }
   }
 
-  private static AppendOutcome.@Nullable Rejected refusal(
+  private static AppendOutcome.@Nullable Rejected validate(
       DataInputStream in, int count, Rule rule, BooleanSupplier isLate) throws IOException {
     RecordFaults faults = RecordFaults.withoutRules();
     for (int i = 0; i < count; i++) {

@@ -194,8 +194,8 @@ public final class LogCheck {
    */
   private boolean onFault(SegmentCheck segment, boolean last) {
     String name = LogFiles.prefix(segment.baseOffset()) + LogFiles.LOG;
-    long behind = segment.sizeBytes - segment.soundBytes;
-    if (last && !cleanShutdown && !segment.goesOn && segment.endOffset >= recoveryPoint) {
+    long behind = segment.sizeBytes - segment.validBytes;
+    if (last && !cleanShutdown && !segment.hasLaterBatches && segment.endOffset >= recoveryPoint) {
       note(
           name,
           segment.fault

@@ -62,7 +62,7 @@ public record LogCondition(
   }
 
   /** Returns whether the log has no problems. It may still have notes. */
-  public boolean sound() {
+  public boolean isValid() {
     return findings.stream().allMatch(finding -> finding.kind() == Kind.NOTE);
   }
 }

@@ -46,7 +46,7 @@ public final class LogRepair {
     LogRepair repair = new LogRepair(found.directory());
     try {
       if (cut && found.has(Kind.DAMAGED)) {
-        repair.cut(found);
+        repair.truncate(found);
       }
       repair.removeSideFiles(found);
       AtomicFileWriter.syncDirectory(found.directory());
@@ -71,13 +71,13 @@ public final class LogRepair {
     }
   }
 
-  private void cut(LogCondition found) throws IOException {
+  private void truncate(LogCondition found) throws IOException {
     long end = found.endOffset();
     for (long baseOffset : baseOffsets().reversed()) {
       if (baseOffset >= end && baseOffset > found.startOffset()) {
         deleteSegment(baseOffset);
       } else {
-        cutSegment(baseOffset, end);
+        truncateSegment(baseOffset, end);
         break;
       }
     }
@@ -125,7 +125,7 @@ public final class LogRepair {
     done.add("deleted " + file.getFileName() + " with " + size + " bytes");
   }
 
-  private void cutSegment(long baseOffset, long end) throws IOException {
+  private void truncateSegment(long baseOffset, long end) throws IOException {
     SegmentCheck segment = new SegmentCheck(directory, baseOffset);
     segment.run();
     if (segment.fault == null) {
@@ -143,7 +143,7 @@ public final class LogRepair {
     }
     Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.truncate(segment.soundBytes);
+      channel.truncate(segment.validBytes);
       channel.force(true);
     }
     // The indexes may point past the new end. The next startup rebuilds them.
@@ -155,7 +155,7 @@ public final class LogRepair {
             + " from "
             + segment.sizeBytes
             + " to "
-            + segment.soundBytes
+            + segment.validBytes
             + " bytes");
   }
 

@@ -3,7 +3,7 @@ package io.milena.log.check;
 import io.milena.log.batch.BatchHeader;
 import io.milena.log.check.LogCondition.Finding;
 import io.milena.log.check.LogCondition.Kind;
-import io.milena.log.recovery.DamagedBatch;
+import io.milena.log.recovery.CorruptBatch;
 import io.milena.log.segment.BatchScanner;
 import io.milena.log.segment.LeaderEpochHistory;
 import io.milena.log.segment.LogFiles;
@@ -37,7 +37,7 @@ final class SegmentCheck {
   long records;
 
   /** The size of the valid prefix of the file. */
-  long soundBytes;
+  long validBytes;
 
   /** The exclusive end offset of the valid prefix. */
   long endOffset;
@@ -48,9 +48,9 @@ final class SegmentCheck {
   long knownEndOffset;
 
   /** Whether valid batches follow the corruption, which rules out a torn write from a crash. */
-  boolean goesOn;
+  boolean hasLaterBatches;
 
-  /** A description of the problem after {@link #soundBytes}, or null. */
+  /** A description of the problem after {@link #validBytes}, or null. */
   @Nullable String fault;
 
   LeaderEpochHistory epochs = LeaderEpochHistory.EMPTY;
@@ -86,7 +86,7 @@ final class SegmentCheck {
         records += batch.recordCount();
         epochs = epochs.with(batch.leaderEpoch(), batch.baseOffset());
         offsets.onBatch(scanner.position(), batch);
-        soundBytes = scanner.validEnd();
+        validBytes = scanner.validEnd();
         endOffset = batch.nextOffset();
       }
       if (fault == null) {
@@ -94,7 +94,7 @@ final class SegmentCheck {
       }
       knownEndOffset = endOffset;
       if (fault != null) {
-        lookBehind(channel);
+        scanAfterCorruption(channel);
       }
     }
     offsets.finish();
@@ -106,17 +106,17 @@ final class SegmentCheck {
    * Counts the valid batches after a corrupt one. Because its checksum is wrong, the corrupt
    * batch's own offsets are only trusted if they are consistent with its record count.
    */
-  private void lookBehind(FileChannel channel) throws IOException {
+  private void scanAfterCorruption(FileChannel channel) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       ByteBuffer mapped =
           channel.map(FileChannel.MapMode.READ_ONLY, 0, sizeBytes, arena).asByteBuffer();
-      for (long at = soundBytes; at < sizeBytes; ) {
-        DamagedBatch damaged = new DamagedBatch(mapped, (int) at, knownEndOffset);
+      for (long at = validBytes; at < sizeBytes; ) {
+        CorruptBatch damaged = new CorruptBatch(mapped, (int) at, knownEndOffset);
         knownEndOffset = damaged.claimedNextOffset();
         at += damaged.sizeBytes();
         BatchScanner behind = BatchScanner.verifying(channel, at, sizeBytes);
         for (BatchHeader batch = behind.next(); batch != null; batch = behind.next()) {
-          goesOn = true;
+          hasLaterBatches = true;
           batches++;
           records += batch.recordCount();
           knownEndOffset = Math.max(knownEndOffset, batch.nextOffset());

@@ -48,13 +48,13 @@ public final class CompactedSegmentWriter implements Closeable {
   public void append(ByteBuffer batches) throws IOException {
     for (int at = batches.position(); at < batches.limit(); ) {
       int batchBytes = BatchLayout.sizeBytes(batches, at);
-      note(batches, at, batchBytes);
+      indexBatch(batches, at, batchBytes);
       at += batchBytes;
     }
     LogFiles.writeFully(channel, batches);
   }
 
-  private void note(ByteBuffer batches, int at, int batchBytes) throws IOException {
+  private void indexBatch(ByteBuffer batches, int at, int batchBytes) throws IOException {
     if (sizeBytes + batchBytes > Integer.MAX_VALUE) {
       throw new IOException("the compacted segment " + file(LogFiles.LOG) + " exceeds 2 GiB");
     }

@@ -56,7 +56,7 @@ public final class LogCompactor {
   private final Path directory;
   private final LogConfig config;
   private final long dedupeBufferBytes;
-  private final CompactionPace pace;
+  private final CompactionThrottle pace;
 
   /**
    * Creates a compactor.
@@ -65,7 +65,7 @@ public final class LogCompactor {
    * @param dedupeBufferBytes the memory limit of the offset map
    */
   public LogCompactor(
-      Path directory, LogConfig config, long dedupeBufferBytes, CompactionPace pace) {
+      Path directory, LogConfig config, long dedupeBufferBytes, CompactionThrottle pace) {
     this.directory = directory;
     this.config = config;
     this.dedupeBufferBytes = dedupeBufferBytes;
@@ -254,7 +254,7 @@ public final class LogCompactor {
           for (ByteBuffer piece = batches.next(); piece != null; piece = batches.next()) {
             readBuffer = batches.buffer();
             for (MutableRecordBatch batch : MemoryRecords.readableRecords(piece).batches()) {
-              if (!note(batch, transactions)) {
+              if (!addKeys(batch, transactions)) {
                 mapFull = true;
                 if (endOffset == candidate.firstDirtyOffset()) {
                   throw new IOException(
@@ -281,7 +281,7 @@ public final class LogCompactor {
     }
 
     /** Adds the keys of a batch to the map. Returns false if they do not all fit. */
-    private boolean note(MutableRecordBatch batch, CompactionTransactions transactions)
+    private boolean addKeys(MutableRecordBatch batch, CompactionTransactions transactions)
         throws IOException {
       if (batch.isControlBatch()) {
         transactions.onControlBatch(batch);

@@ -3,7 +3,7 @@ package io.milena.log.producer;
 import io.milena.log.batch.BatchHeader;
 import io.milena.log.segment.BatchScanner;
 import io.milena.log.segment.CompletedTransaction;
-import io.milena.log.segment.DamagedRecordsException;
+import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.Segment;
 import io.milena.log.segment.SegmentReader;
 import io.milena.log.segment.TransactionIndex;
@@ -41,11 +41,11 @@ public final class ProducerReplay {
             segment.channel(), reader.positionOf(producers.endOffset()), segment.sizeBytes());
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.lastOffset() >= producers.endOffset()) {
-        note(producers, null, scanner.producerBytes(), 0);
+        applyBatch(producers, null, scanner.producerBytes(), 0);
       }
     }
     if (scanner.fault() != null) {
-      throw new DamagedRecordsException(segment, scanner.fault());
+      throw new CorruptSegmentException(segment, scanner.fault());
     }
   }
 
@@ -55,7 +55,7 @@ public final class ProducerReplay {
    * @param segment the segment that indexes a transaction aborted by this batch, or null if the
    *     transaction is already indexed
    */
-  public static void note(
+  public static void applyBatch(
       ProducerStates producers, @Nullable Segment segment, ByteBuffer batch, int position)
       throws IOException {
     CompletedTransaction completed = producers.update(batch, position);

@@ -32,7 +32,7 @@ record ProducerSnapshotEntry(
 
   /** Adds the entries for a producer to a snapshot. */
   static void add(ProducerStateEntry producer, List<ProducerSnapshotEntry> snapshot) {
-    int forgotten = producer.forgottenSequences();
+    int forgotten = producer.evictedSequences();
     if (forgotten > 0 && producer.batchCount() == BATCHES_MAX) {
       // Store the evicted sequences as one batch, which is evicted again when the others are
       // loaded.

@@ -95,7 +95,7 @@ final class ProducerStateEntry {
     if (lastDataOffset() < endOffset) {
       return true;
     }
-    int forgotten = forgottenSequences();
+    int forgotten = evictedSequences();
     while (batchCount > 0 && lastOffsetOf(batchCount - 1) >= endOffset) {
       batchCount--;
     }
@@ -124,7 +124,7 @@ final class ProducerStateEntry {
   }
 
   /** Returns whether a batch with these sequence numbers was appended before the cached batches. */
-  boolean tookBefore(int baseSequence, int lastSequence) {
+  boolean isEvictedDuplicate(int baseSequence, int lastSequence) {
     if (batchCount == 0) {
       return false;
     }
@@ -135,7 +135,7 @@ final class ProducerStateEntry {
   }
 
   /** Returns how many records precede the cached batches without a sequence gap. */
-  int forgottenSequences() {
+  int evictedSequences() {
     return batchCount == 0
         ? 0
         : (int) Math.max(0, continuous - sequencesBetween(baseSequenceOf(0), lastSequence()));

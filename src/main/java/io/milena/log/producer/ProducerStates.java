@@ -119,7 +119,7 @@ public final class ProducerStates {
     short epoch = BatchLayout.producerEpoch(buffer, position);
     int sequence = BatchLayout.baseSequence(buffer, position);
     if (verifications.isCurrent(producerId, origin)) {
-      return refusal == null && verifications.isBehindAnother(producerId, epoch, sequence)
+      return refusal == null && verifications.hasEarlierPendingBatch(producerId, epoch, sequence)
           ? new AppendOutcome.Rejected(
               Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
               "sequence "
@@ -132,7 +132,7 @@ public final class ProducerStates {
     boolean mayFollow =
         refusal instanceof AppendOutcome.Rejected rejected
             && rejected.error() == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER
-            && verifications.isBehindAnother(producerId, epoch, sequence);
+            && verifications.hasEarlierPendingBatch(producerId, epoch, sequence);
     return refusal == null || mayFollow
         ? new AppendOutcome.Unverified(verifications.begin(producerId, epoch, sequence))
         : refusal;
@@ -176,7 +176,7 @@ public final class ProducerStates {
                 ? entry.timestampMsOf(duplicate)
                 : RecordBatch.NO_TIMESTAMP);
       }
-      if (entry.tookBefore(baseSequence, lastSequence)) {
+      if (entry.isEvictedDuplicate(baseSequence, lastSequence)) {
         return new AppendOutcome.Duplicate(
             AppendOutcome.UNKNOWN_OFFSET, entry.baseOffsetOf(0) - 1, RecordBatch.NO_TIMESTAMP);
       }
@@ -276,7 +276,7 @@ public final class ProducerStates {
    * batch, later ones must not overtake it. An unknown producer may start at any sequence number,
    * after which the retried batch would always be out of order.
    */
-  public void expectAgain(ByteBuffer buffer, int position, long nowMs) {
+  public void expectRetry(ByteBuffer buffer, int position, long nowMs) {
     long producerId = BatchLayout.producerId(buffer, position);
     if (producerId >= 0
         && BatchLayout.baseSequence(buffer, position) == 0

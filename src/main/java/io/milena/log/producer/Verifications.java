@@ -23,12 +23,12 @@ final class Verifications {
    * @param epoch the latest epoch seen; a fenced instance of the producer may still be sending too
    * @param firstSequence the lowest sequence number seen in that epoch
    */
-  private record Question(long number, short epoch, int firstSequence) {}
+  private record PendingVerification(long number, short epoch, int firstSequence) {}
 
-  private final Map<Long, Question> byProducer =
+  private final Map<Long, PendingVerification> byProducer =
       new LinkedHashMap<>(0) {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<Long, Question> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<Long, PendingVerification> eldest) {
           return size() > PENDING_MAX;
         }
       };
@@ -38,24 +38,24 @@ final class Verifications {
 
   /** Returns the ID of a producer's pending verification, starting one if there is none. */
   long begin(long producerId, short epoch, int sequence) {
-    Question asked = byProducer.get(producerId);
+    PendingVerification asked = byProducer.get(producerId);
     if (asked == null
         || epoch > asked.epoch()
         || (epoch == asked.epoch() && sequence < asked.firstSequence())) {
-      asked = new Question(asked == null ? ++last : asked.number(), epoch, sequence);
+      asked = new PendingVerification(asked == null ? ++last : asked.number(), epoch, sequence);
       byProducer.put(producerId, asked);
     }
     return asked.number();
   }
 
   boolean isCurrent(long producerId, AppendOrigin origin) {
-    Question asked = byProducer.get(producerId);
+    PendingVerification asked = byProducer.get(producerId);
     return asked != null && asked.number() == origin.verification();
   }
 
   /** Returns whether an earlier batch of the producer has arrived but has not been appended yet. */
-  boolean isBehindAnother(long producerId, short epoch, int sequence) {
-    Question asked = byProducer.get(producerId);
+  boolean hasEarlierPendingBatch(long producerId, short epoch, int sequence) {
+    PendingVerification asked = byProducer.get(producerId);
     return asked != null && asked.epoch() == epoch && asked.firstSequence() < sequence;
   }
 

@@ -12,28 +12,29 @@ import org.apache.kafka.common.TopicPartition;
  * @param segments the number of segments after recovery
  * @param scannedSegments the number of segments that were validated
  * @param scannedBytes the number of bytes that were validated
- * @param cutBytes the number of bytes truncated from an incomplete or corrupt tail
+ * @param truncatedBytes the number of bytes truncated from an incomplete or corrupt tail
  * @param deletedSegments the number of segments deleted after the truncation point
  * @param rebuiltIndexes the number of segments whose indexes were missing or corrupt
  * @param durationNanos how long it took to open the log
  * @param faults one sentence for each problem that was found and resolved
- * @param damages the ranges whose records were written but are lost; the log continues after them
+ * @param corruptRanges the ranges whose records were written but are lost; the log continues after
+ *     them
  */
 public record RecoveryReport(
     TopicPartition partition,
     int segments,
     int scannedSegments,
     long scannedBytes,
-    long cutBytes,
+    long truncatedBytes,
     int deletedSegments,
     int rebuiltIndexes,
     long durationNanos,
     List<String> faults,
-    List<Damage> damages) {
+    List<CorruptRange> corruptRanges) {
 
   public RecoveryReport {
     faults = List.copyOf(faults);
-    damages = List.copyOf(damages);
+    corruptRanges = List.copyOf(corruptRanges);
   }
 
   /**
@@ -44,7 +45,7 @@ public record RecoveryReport(
    * @param nextOffset the first offset after the range
    * @param fault a description of the corruption
    */
-  public record Damage(
+  public record CorruptRange(
       Path file, long position, int sizeBytes, long firstOffset, long nextOffset, String fault) {
     @Override
     public String toString() {
@@ -65,7 +66,10 @@ public record RecoveryReport(
 
   /** Returns whether nothing was scanned, truncated or rebuilt. */
   public boolean untouched() {
-    return scannedSegments == 0 && cutBytes == 0 && deletedSegments == 0 && rebuiltIndexes == 0;
+    return scannedSegments == 0
+        && truncatedBytes == 0
+        && deletedSegments == 0
+        && rebuiltIndexes == 0;
   }
 
   /** Returns a one-line summary for the node's log. */
@@ -76,8 +80,8 @@ public record RecoveryReport(
     StringBuilder text = new StringBuilder(partition.toString()).append(": recovered in ");
     text.append(durationNanos / 1_000_000).append(" ms: checked ").append(scannedBytes);
     text.append(" bytes in ").append(scannedSegments).append(" segment(s)");
-    if (cutBytes > 0 || deletedSegments > 0) {
-      text.append(", truncated ").append(cutBytes).append(" bytes of an incomplete tail");
+    if (truncatedBytes > 0 || deletedSegments > 0) {
+      text.append(", truncated ").append(truncatedBytes).append(" bytes of an incomplete tail");
       if (deletedSegments > 0) {
         text.append(" and deleted ").append(deletedSegments).append(" later segment(s)");
       }
@@ -96,11 +100,11 @@ public record RecoveryReport(
     public int scannedSegments;
     public long scannedBytes;
     public boolean foundSyncRequired;
-    public long cutBytes;
+    public long truncatedBytes;
     public int deletedSegments;
     public int rebuiltIndexes;
     public final List<String> faults = new ArrayList<>();
-    public final List<Damage> damages = new ArrayList<>();
+    public final List<CorruptRange> corruptRanges = new ArrayList<>();
 
     public RecoveryReport build(TopicPartition partition, int segments, long durationNanos) {
       return new RecoveryReport(
@@ -108,12 +112,12 @@ public record RecoveryReport(
           segments,
           scannedSegments,
           scannedBytes,
-          cutBytes,
+          truncatedBytes,
           deletedSegments,
           rebuiltIndexes,
           durationNanos,
           faults,
-          damages);
+          corruptRanges);
     }
   }
 }

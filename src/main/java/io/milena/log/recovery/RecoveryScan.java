@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invalid data at the end of the log that was never flushed is a torn write, and is truncated.
  * Any other invalid data was once written completely and is therefore corruption. Only the affected
- * batch is lost (see {@link DamagedBatch}), and the log continues after it.
+ * batch is lost (see {@link CorruptBatch}), and the log continues after it.
  */
 public final class RecoveryScan {
 
@@ -79,7 +79,7 @@ public final class RecoveryScan {
           quarantine(segment);
         }
         report.deletedSegments++;
-        report.cutBytes += sizeBytes;
+        report.truncatedBytes += sizeBytes;
         segments.remove(segment.baseOffset());
         segment.dispose();
         continue;
@@ -92,7 +92,7 @@ public final class RecoveryScan {
       nextOffset = scan(segment, nextOffset, sizeBytes);
       cut = segment.sizeBytes() < sizeBytes;
       if (cut) {
-        report.cutBytes += sizeBytes - segment.sizeBytes();
+        report.truncatedBytes += sizeBytes - segment.sizeBytes();
         segment.trimFile();
       }
       segment.seal();
@@ -145,9 +145,9 @@ public final class RecoveryScan {
       String fault =
           batch == null ? scanner.fault() : misplaced(segment, batch, nextOffset, sizeBytes);
       if (batch != null && fault == null) {
-        note(segment, batch, scanner.producerBytes());
+        applyBatch(segment, batch, scanner.producerBytes());
       } else {
-        batch = mend(segment, nextOffset, sizeBytes, String.valueOf(fault));
+        batch = repair(segment, nextOffset, sizeBytes, String.valueOf(fault));
         if (batch == null) {
           return nextOffset;
         }
@@ -176,11 +176,11 @@ public final class RecoveryScan {
     return fits ? null : "base offset " + batch.baseOffset() + " is out of order";
   }
 
-  private void note(Segment segment, BatchHeader batch, ByteBuffer producerBytes)
+  private void applyBatch(Segment segment, BatchHeader batch, ByteBuffer producerBytes)
       throws IOException {
-    segment.noteBatch(batch, indexIntervalBytes);
+    segment.indexBatch(batch, indexIntervalBytes);
     report.foundSyncRequired |= batch.requiresSync();
-    ProducerReplay.note(producers, segment, producerBytes, 0);
+    ProducerReplay.applyBatch(producers, segment, producerBytes, 0);
     epochs = epochs.agreeingWith(batch.leaderEpoch(), batch.baseOffset());
     if (batch.leaderEpoch() > epochs.latestEpoch()) {
       epochs = epochs.with(batch.leaderEpoch(), batch.baseOffset());
@@ -192,13 +192,13 @@ public final class RecoveryScan {
    *
    * @return the repaired or placeholder batch, or null if the log must be truncated here
    */
-  private @Nullable BatchHeader mend(Segment segment, long firstOffset, int sizeBytes, String fault)
-      throws IOException {
+  private @Nullable BatchHeader repair(
+      Segment segment, long firstOffset, int sizeBytes, String fault) throws IOException {
     int position = segment.sizeBytes();
     FileChannel channel = segment.channel();
     try (Arena arena = Arena.ofConfined()) {
-      DamagedBatch damaged =
-          new DamagedBatch(
+      CorruptBatch damaged =
+          new CorruptBatch(
               channel.map(FileChannel.MapMode.READ_ONLY, 0, sizeBytes, arena).asByteBuffer(),
               position,
               firstOffset);
@@ -207,7 +207,7 @@ public final class RecoveryScan {
       boolean whole = damaged.restore(nextOffset);
       if (!whole) {
         boolean wasOnDisk = state.cleanShutdown() || firstOffset < state.recoveryPoint();
-        if (!wasOnDisk && next == null && !isSoundBehind(segment)) {
+        if (!wasOnDisk && next == null && !hasValidLaterSegment(segment)) {
           report.faults.add(segment.file().getFileName() + ": " + fault);
           return null;
         }
@@ -220,12 +220,12 @@ public final class RecoveryScan {
             nextOffset, epochs.epochAt(firstOffset), segment.maxTimestampSoFar(), producers);
       }
       BatchHeader mended = damaged.writeTo(channel);
-      note(segment, mended, damaged.producerBytes());
+      applyBatch(segment, mended, damaged.producerBytes());
       if (whole) {
         report.faults.add(segment.file().getFileName() + ": " + fault + ", which was repaired");
       } else {
-        report.damages.add(
-            new RecoveryReport.Damage(
+        report.corruptRanges.add(
+            new RecoveryReport.CorruptRange(
                 segment.file(), position, mended.sizeBytes(), firstOffset, nextOffset, fault));
       }
       return mended;
@@ -238,7 +238,7 @@ public final class RecoveryScan {
     return next == null ? -1 : next;
   }
 
-  private boolean isSoundBehind(Segment segment) throws IOException {
+  private boolean hasValidLaterSegment(Segment segment) throws IOException {
     List<Segment> behind = List.copyOf(segments.tailMap(segment.baseOffset(), false).values());
     for (Segment each : behind) {
       if (BatchScanner.verifying(each.channel(), 0, each.sizeBytes()).next() != null) {

@@ -1,6 +1,6 @@
 package io.milena.log.segment;
 
-import io.milena.files.Shortage;
+import io.milena.files.ResourceShortage;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -19,9 +19,9 @@ public final class ForceFailedException extends IOException {
 
   /** Wraps an fsync failure. Returns the cause itself if the file could not even be opened. */
   public static IOException of(Path file, IOException cause) {
-    Shortage shortage = Shortage.of(cause);
-    return shortage == Shortage.FILES
-            || shortage == Shortage.FILES_OF_MACHINE
+    ResourceShortage shortage = ResourceShortage.of(cause);
+    return shortage == ResourceShortage.FILES
+            || shortage == ResourceShortage.FILES_OF_MACHINE
             || cause instanceof FileGoneException
         ? cause
         : new ForceFailedException(file, cause);

@@ -1,6 +1,6 @@
 package io.milena.log.segment;
 
-import io.milena.files.Shortage;
+import io.milena.files.ResourceShortage;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.AccessDeniedException;
@@ -54,10 +54,10 @@ public final class LogFailedException extends RuntimeException {
    * @param doing the failed operation, such as "appending 12 bytes to 000.log"
    */
   public static LogFailedException of(Path directory, String doing, IOException cause) {
-    if (cause instanceof DamagedRecordsException) {
-      return damagedRecords(directory, String.valueOf(cause.getMessage()));
+    if (cause instanceof CorruptSegmentException) {
+      return corruptRecords(directory, String.valueOf(cause.getMessage()));
     }
-    Shortage shortage = shortage(cause);
+    ResourceShortage shortage = shortage(cause);
     String remedy;
     if (shortage != null) {
       remedy = shortage.remedy() + "; the log then resumes automatically";
@@ -95,7 +95,7 @@ public final class LogFailedException extends RuntimeException {
   }
 
   /** Returns an exception for corrupt records, with repair instructions. */
-  static LogFailedException damagedRecords(Path directory, String what) {
+  static LogFailedException corruptRecords(Path directory, String what) {
     return corrupt(
         directory,
         what
@@ -159,7 +159,7 @@ public final class LogFailedException extends RuntimeException {
     return shortage(e) != null;
   }
 
-  private static @Nullable Shortage shortage(IOException e) {
-    return e instanceof ForceFailedException ? null : Shortage.of(e);
+  private static @Nullable ResourceShortage shortage(IOException e) {
+    return e instanceof ForceFailedException ? null : ResourceShortage.of(e);
   }
 }

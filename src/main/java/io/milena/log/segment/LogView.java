@@ -37,9 +37,9 @@ public interface LogView {
    * and many clients either ignore checksums or never refetch a batch whose checksum was wrong.
    *
    * @param budget the verification budget of the request
-   * @throws DamagedRecordsException if the first batch is corrupt
+   * @throws CorruptSegmentException if the first batch is corrupt
    */
-  default FileRegion readSound(
+  default FileRegion readVerified(
       long startOffset,
       int maxBytes,
       long upperBoundOffset,

@@ -1,7 +1,7 @@
 package io.milena.log.segment;
 
 import io.milena.files.OpenFiles;
-import io.milena.files.RestingFile;
+import io.milena.files.ReopenableFileChannel;
 import io.milena.log.batch.BatchHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -35,8 +35,8 @@ public final class Segment {
 
   // Created lazily, as most segments never need these. A race between readers only costs a scan.
   private volatile @Nullable PositionHints hints;
-  private volatile @Nullable SoundBytes soundBytes;
-  private volatile @Nullable RestingFile channel;
+  private volatile @Nullable VerifiedRanges verifiedRanges;
+  private volatile @Nullable ReopenableFileChannel channel;
 
   private volatile int sizeBytes;
 
@@ -63,7 +63,7 @@ public final class Segment {
 
   // Guarded by this:
   private volatile boolean indexesDirty;
-  private boolean toldOfDamage;
+  private boolean corruptionLogged;
 
   /** The number of times the index files were written, which invalidates cached indexes. */
   private volatile int written;
@@ -136,11 +136,11 @@ public final class Segment {
     return present;
   }
 
-  SoundBytes soundBytes() {
-    SoundBytes present = soundBytes;
+  VerifiedRanges verifiedRanges() {
+    VerifiedRanges present = verifiedRanges;
     if (present == null) {
-      present = new SoundBytes();
-      soundBytes = present;
+      present = new VerifiedRanges();
+      verifiedRanges = present;
     }
     return present;
   }
@@ -150,13 +150,13 @@ public final class Segment {
   }
 
   /** Returns the log file's channel, which is opened on demand. Use absolute positions only. */
-  public RestingFile channel() {
-    RestingFile present = channel;
+  public ReopenableFileChannel channel() {
+    ReopenableFileChannel present = channel;
     return present != null ? present : firstChannel();
   }
 
-  private synchronized RestingFile firstChannel() {
-    RestingFile present = channel;
+  private synchronized ReopenableFileChannel firstChannel() {
+    ReopenableFileChannel present = channel;
     if (present == null) {
       present = OpenFiles.ofProcess().file(new LogFile());
       channel = present;
@@ -164,7 +164,7 @@ public final class Segment {
     return present;
   }
 
-  private final class LogFile implements RestingFile.Source {
+  private final class LogFile implements ReopenableFileChannel.Source {
     @Override
     public FileChannel open() throws IOException {
       Path file = path(LogFiles.LOG);
@@ -182,7 +182,7 @@ public final class Segment {
     }
 
     @Override
-    public void onRest() {
+    public void onRelease() {
       read = null;
     }
   }
@@ -193,7 +193,7 @@ public final class Segment {
    *
    * @throws FileGoneException if the file was deleted or replaced
    */
-  public synchronized void checkInPlace() throws IOException {
+  public synchronized void checkFileExists() throws IOException {
     Path file = path(LogFiles.LOG);
     if (!isDisposed && !LogFiles.has(file, fileId)) {
       throw new FileGoneException(file);
@@ -221,7 +221,7 @@ public final class Segment {
   }
 
   /** Returns whether both index files are valid. Other methods treat a corrupt index as empty. */
-  public boolean hasSoundIndexes() throws IOException {
+  public boolean hasValidIndexes() throws IOException {
     return SegmentIndex.read(SegmentIndex.Kind.OFFSET, path(LogFiles.OFFSET_INDEX)).fault() == null
         && SegmentIndex.read(SegmentIndex.Kind.TIME, path(LogFiles.TIME_INDEX)).fault() == null;
   }
@@ -253,8 +253,8 @@ public final class Segment {
     if (fault == null) {
       return index;
     }
-    if (!toldOfDamage) {
-      toldOfDamage = true;
+    if (!corruptionLogged) {
+      corruptionLogged = true;
       LOG.warn(
           "Index {} is corrupt ({}). Reads continue without it, but are slower. To rebuild it,"
               + " stop the node and run 'milena log repair' for this partition",
@@ -302,7 +302,7 @@ public final class Segment {
   }
 
   /**
-   * Writes complete batches at the end of the file. The caller must then call {@link #noteBatch}.
+   * Writes complete batches at the end of the file. The caller must then call {@link #indexBatch}.
    */
   public void write(ByteBuffer bytes) throws IOException {
     FileChannel target = channel();
@@ -320,7 +320,7 @@ public final class Segment {
   /**
    * Extends the segment by a batch that has been written, and adds an index entry if one is due.
    */
-  public void noteBatch(BatchHeader batch, int indexIntervalBytes) throws IOException {
+  public void indexBatch(BatchHeader batch, int indexIntervalBytes) throws IOException {
     if (firstTimestamp == Long.MIN_VALUE) {
       firstTimestamp = batch.maxTimestamp();
     }
@@ -366,7 +366,7 @@ public final class Segment {
     sealed = false;
   }
 
-  /** Clears both indexes, so that {@link #noteBatch} can rebuild them. */
+  /** Clears both indexes, so that {@link #indexBatch} can rebuild them. */
   synchronized void resetIndexes() {
     offsetIndex = SegmentIndex.empty(SegmentIndex.Kind.OFFSET);
     timeIndex = SegmentIndex.empty(SegmentIndex.Kind.TIME);
@@ -387,17 +387,17 @@ public final class Segment {
   }
 
   /**
-   * Resets the size and the offset and time indexes, so that {@link #noteBatch} can rebuild them.
+   * Resets the size and the offset and time indexes, so that {@link #indexBatch} can rebuild them.
    */
   public void resetSize() {
     sizeBytes = 0;
-    forgetPositions();
+    clearPositionCaches();
     resetIndexes();
   }
 
-  private void forgetPositions() {
+  private void clearPositionCaches() {
     hints().clear();
-    soundBytes().clear();
+    verifiedRanges().clear();
   }
 
   /** Truncates the file to the segment's current size. */
@@ -430,7 +430,7 @@ public final class Segment {
     }
     SegmentIndex newOffsets = offsets.truncated(keptOffsets);
     SegmentIndex newTimes = times.truncated(keptTimes);
-    forgetPositions();
+    clearPositionCaches();
     sizeBytes = position;
     TransactionIndex aborted = transactions;
     if (aborted != null) {
@@ -470,7 +470,7 @@ public final class Segment {
       nextOffset = batch.nextOffset();
     }
     if (scanner.fault() != null) {
-      throw new DamagedRecordsException(this, scanner.fault());
+      throw new CorruptSegmentException(this, scanner.fault());
     }
     return nextOffset;
   }
@@ -533,7 +533,7 @@ public final class Segment {
       }
       throw ForceFailedException.of(file(), e);
     }
-    checkInPlace();
+    checkFileExists();
     flushTransactions();
     if (withIndexes) {
       writeIndexes(true);
@@ -624,7 +624,7 @@ public final class Segment {
   /** Renames all files of the segment. Readers of earlier views can continue to read them. */
   public synchronized void rename(String newSuffix) throws IOException {
     channel()
-        .undisturbed(() -> {
+        .runExclusively(() -> {
           renameFiles(newSuffix);
           suffix = newSuffix;
         });

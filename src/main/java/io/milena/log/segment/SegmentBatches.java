@@ -79,7 +79,7 @@ public final class SegmentBatches implements Closeable {
         break;
       }
       if (BatchLayout.storedCrc(buffer, at) != BatchLayout.computedCrc(buffer, at, batchBytes)) {
-        throw damaged(at, "the checksum of a batch is wrong");
+        throw corrupt(at, "the checksum of a batch is wrong");
       }
       at += batchBytes;
     }
@@ -88,7 +88,7 @@ public final class SegmentBatches implements Closeable {
 
   private int firstBatchBytes() throws IOException {
     if (buffer.limit() < BatchLayout.HEADER_BYTES) {
-      throw damaged(0, "incomplete batch");
+      throw corrupt(0, "incomplete batch");
     }
     return batchBytes(0);
   }
@@ -98,12 +98,12 @@ public final class SegmentBatches implements Closeable {
     if (batchBytes < BatchLayout.HEADER_BYTES
         || batchBytes > endPosition - position - at
         || BatchLayout.magic(buffer, at) != BatchLayout.CURRENT_MAGIC) {
-      throw damaged(at, "incomplete or malformed batch");
+      throw corrupt(at, "incomplete or malformed batch");
     }
     return batchBytes;
   }
 
-  private IOException damaged(int at, String what) {
+  private IOException corrupt(int at, String what) {
     return new IOException(file + " is corrupt at byte " + (position + at) + ": " + what);
   }
 

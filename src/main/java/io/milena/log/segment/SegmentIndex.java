@@ -1,6 +1,6 @@
 package io.milena.log.segment;
 
-import io.milena.files.Shortage;
+import io.milena.files.ResourceShortage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -81,13 +81,13 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
       try {
         return channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes);
       } catch (IOException failure) {
-        if (Shortage.of(failure) != Shortage.MEMORY) {
+        if (ResourceShortage.of(failure) != ResourceShortage.MEMORY) {
           throw failure;
         }
         if (!IS_SHORT.getAndSet(true)) {
           LOG.warn(
               "Reading indexes into the heap because they cannot be memory-mapped: {}",
-              Shortage.MEMORY.remedy());
+              ResourceShortage.MEMORY.remedy());
         }
       }
     }
@@ -143,7 +143,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
 
   /** Returns an offset index with one more entry. It shares the buffer if that has capacity. */
   public SegmentIndex withOffset(int relativeOffset, int position) {
-    ByteBuffer target = withRoom();
+    ByteBuffer target = ensureCapacity();
     target.putInt(count * kind.entryBytes, relativeOffset);
     target.putInt(count * kind.entryBytes + Integer.BYTES, position);
     return new SegmentIndex(kind, target, count + 1);
@@ -151,7 +151,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
 
   /** Returns a time index with one more entry. It shares the buffer if that has capacity. */
   public SegmentIndex withTimestamp(long timestampMs, int relativeOffset) {
-    ByteBuffer target = withRoom();
+    ByteBuffer target = ensureCapacity();
     target.putLong(count * kind.entryBytes, timestampMs);
     target.putInt(count * kind.entryBytes + Long.BYTES, relativeOffset);
     return new SegmentIndex(kind, target, count + 1);
@@ -209,7 +209,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
     }
   }
 
-  private ByteBuffer withRoom() {
+  private ByteBuffer ensureCapacity() {
     int needed = (count + 1) * kind.entryBytes;
     if (!buffer.isReadOnly() && buffer.capacity() >= needed) {
       return buffer;

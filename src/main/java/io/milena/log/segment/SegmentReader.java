@@ -149,13 +149,13 @@ public record SegmentReader(
    * Verifies a range and returns the size of its valid prefix.
    *
    * @param first the batch at which the range starts
-   * @throws DamagedRecordsException if the first batch is corrupt
+   * @throws CorruptSegmentException if the first batch is corrupt
    */
-  public int soundBytes(Located first, int bytes, CheckBudget budget) throws IOException {
+  public int verifiedBytes(Located first, int bytes, CheckBudget budget) throws IOException {
     int from = first.positionBytes();
-    int sound = segment.soundBytes().check(this, first, from + bytes, budget) - from;
+    int sound = segment.verifiedRanges().check(this, first, from + bytes, budget) - from;
     if (sound == 0) {
-      throw new DamagedRecordsException(
+      throw new CorruptSegmentException(
           segment,
           "the checksum of the batch at offset " + first.header().baseOffset() + " is wrong");
     }
@@ -182,7 +182,7 @@ public record SegmentReader(
 
   private void failOn(BatchScanner scanner) throws IOException {
     if (scanner.fault() != null) {
-      throw new DamagedRecordsException(segment, scanner.fault());
+      throw new CorruptSegmentException(segment, scanner.fault());
     }
   }
 }

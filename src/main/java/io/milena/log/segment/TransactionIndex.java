@@ -1,7 +1,7 @@
 package io.milena.log.segment;
 
 import io.milena.files.OpenFiles;
-import io.milena.files.RestingFile;
+import io.milena.files.ReopenableFileChannel;
 import io.milena.log.segment.LogView.AbortedTransaction;
 import java.io.Closeable;
 import java.io.IOException;
@@ -42,10 +42,10 @@ public final class TransactionIndex implements Closeable {
   private static final int READ_CHUNK_ENTRIES = 128;
 
   private volatile Path file;
-  private @Nullable RestingFile channel;
+  private @Nullable ReopenableFileChannel channel;
   private volatile int entryCount;
   private long lastEntryOffset = -1;
-  private boolean damaged;
+  private boolean corrupt;
 
   /** The number of changes to the file, and how many of them are known to be on disk. */
   private final AtomicLong changes = new AtomicLong();
@@ -74,7 +74,7 @@ public final class TransactionIndex implements Closeable {
 
   /**
    * Opens an index, whose file need not exist. An incomplete or invalid tail is truncated. In that
-   * case {@link #wasDamaged} returns true, and the caller must replay the segment to restore the
+   * case {@link #wasCorrupt} returns true, and the caller must replay the segment to restore the
    * missing entries.
    *
    * @param segmentBaseOffset the lowest valid offset of a marker
@@ -93,8 +93,8 @@ public final class TransactionIndex implements Closeable {
         lastOffset = entry.lastOffset();
         sane++;
       }
-      index.damaged = (long) sane * ENTRY_BYTES != sizeBytes;
-      index.cutTo(sane);
+      index.corrupt = (long) sane * ENTRY_BYTES != sizeBytes;
+      index.truncateEntries(sane);
     }
     return index;
   }
@@ -108,8 +108,8 @@ public final class TransactionIndex implements Closeable {
   }
 
   /** Returns whether {@link #open} truncated an invalid tail. */
-  boolean wasDamaged() {
-    return damaged;
+  boolean wasCorrupt() {
+    return corrupt;
   }
 
   /** Appends a transaction. Markers must be added in offset order. */
@@ -201,11 +201,11 @@ public final class TransactionIndex implements Closeable {
       }
       kept++;
     }
-    cutTo(kept);
+    truncateEntries(kept);
     changes.incrementAndGet();
   }
 
-  private void cutTo(int entries) throws IOException {
+  private void truncateEntries(int entries) throws IOException {
     entryCount = entries;
     if (channel != null) {
       channel.truncate((long) entries * ENTRY_BYTES);
@@ -217,7 +217,7 @@ public final class TransactionIndex implements Closeable {
   /** Syncs the file if it has changed since the last flush. */
   public void flush() throws IOException {
     long changed = changes.get();
-    RestingFile current = channel;
+    ReopenableFileChannel current = channel;
     if (current != null && changed != flushedChanges) {
       current.force(true);
       flushedChanges = changed;
@@ -227,7 +227,7 @@ public final class TransactionIndex implements Closeable {
   /** Renames the file if it exists. */
   void renameTo(Path target) throws IOException {
     channel()
-        .undisturbed(() -> {
+        .runExclusively(() -> {
           if (Files.exists(file)) {
             Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
           }
@@ -243,8 +243,8 @@ public final class TransactionIndex implements Closeable {
     lastEntryOffset = -1;
   }
 
-  private synchronized RestingFile channel() {
-    RestingFile current = channel;
+  private synchronized ReopenableFileChannel channel() {
+    ReopenableFileChannel current = channel;
     if (current == null) {
       current =
           OpenFiles.ofProcess()

@@ -52,7 +52,7 @@ final class CommandQueue {
     if (waiting.size() < SIZE_MAX) {
       waiting.addLast(request);
     } else {
-      refuse(
+      reject(
           request,
           SIZE_MAX
               + " commands are already waiting for the metadata quorum leader: try again later");
@@ -69,20 +69,20 @@ final class CommandQueue {
   }
 
   /** Forwards the queued commands if another node is the leader or may know the leader. */
-  Next place(RaftCore raft, long nowNanos) {
+  Next route(RaftCore raft, long nowNanos) {
     if (waiting.isEmpty()) {
       return Next.NONE;
     }
-    if (raft.takesProposals()) {
+    if (raft.acceptsProposals()) {
       return Next.DECIDE;
     }
     List<Integer> contacts = peers.contacts();
     boolean isLeftOut =
         !raft.membership().contains(raft.nodeId()) || leaderlessTicks > LEADERLESS_TICKS_MAX;
-    if (!raft.isLeader() && raft.leaderId() != HardState.NOBODY) {
+    if (!raft.isLeader() && raft.leaderId() != HardState.NO_NODE) {
       forward(raft.leaderId(), raft.epoch(), nowNanos);
     } else if (!raft.isLeader() && isLeftOut && !contacts.isEmpty()) {
-      forward(nextOf(contacts), Forwarding.TO_ANYONE, nowNanos);
+      forward(nextOf(contacts), Forwarding.ANY_EPOCH, nowNanos);
     } else {
       return Next.WAIT;
     }
@@ -95,13 +95,13 @@ final class CommandQueue {
 
   private void forward(int to, int epoch, long nowNanos) {
     for (Request request; (request = waiting.pollFirst()) != null; ) {
-      if (request.asker() == Asker.Nobody.INSTANCE) {
+      if (request.replyTarget() == ReplyTarget.NoReply.INSTANCE) {
         continue; // Drop the old leader's own commands; the new one issues its own.
       }
       if (request.hops() == 0) {
-        refuse(request, "The metadata quorum leader is changing too often: retry the request");
+        reject(request, "The metadata quorum leader is changing too often: retry the request");
       } else if (forwarding.isFull()) {
-        refuse(
+        reject(
             request,
             Forwarding.SENT_MAX
                 + " commands are already waiting for a response from the metadata quorum leader:"
@@ -113,41 +113,41 @@ final class CommandQueue {
   }
 
   /** Rejects all queued commands, for example because no leader was available in time. */
-  void refuseAll(String reason) {
-    waiting.forEach(request -> refuse(request, reason));
+  void rejectAll(String reason) {
+    waiting.forEach(request -> reject(request, reason));
     waiting.clear();
   }
 
   /** Rejects all commands, whether queued or forwarded. */
-  void end(String reason) {
-    refuseAll(reason);
-    forwarding.end(reason);
+  void failAll(String reason) {
+    rejectAll(reason);
+    forwarding.failAll(reason);
   }
 
-  private static void refuse(Request request, String reason) {
-    request.asker().tell(new Unavailable(reason), 0);
+  private static void reject(Request request, String reason) {
+    request.replyTarget().reply(new Unavailable(reason), 0);
   }
 
   void tick(RaftCore raft, long nowNanos) {
-    leaderlessTicks = raft.leaderId() == HardState.NOBODY ? leaderlessTicks + 1 : 0;
+    leaderlessTicks = raft.leaderId() == HardState.NO_NODE ? leaderlessTicks + 1 : 0;
     forwarding.expire(nowNanos);
     List<Integer> contacts = peers.contacts();
     if (!contacts.isEmpty()) {
-      forwarding.again(nowNanos).forEach(command -> peers.send(nextOf(contacts), command));
+      forwarding.dueRetries(nowNanos).forEach(command -> peers.send(nextOf(contacts), command));
     }
   }
 
   /** Handles a new leader or epoch by requeueing the forwarded commands that are safe to retry. */
   void leaderChanged(RaftCore raft) {
-    forwarding.lost(raft.epoch()).forEach(this::add);
+    forwarding.onNewEpoch(raft.epoch()).forEach(this::add);
   }
 
-  void answered(Answered answered, long imageIndex) {
-    forwarding.answered(answered, imageIndex);
+  void onResponse(Answered answered, long imageIndex) {
+    forwarding.onResponse(answered, imageIndex);
   }
 
   /** Reports that the local image has advanced to this index. */
-  void shown(long imageIndex) {
-    forwarding.shown(imageIndex);
+  void onImageApplied(long imageIndex) {
+    forwarding.onImageApplied(imageIndex);
   }
 }

@@ -37,13 +37,13 @@ final class Forwarding {
   static final int SENT_MAX = 4_096;
 
   /** A placeholder epoch for a command sent to an arbitrary node, which may know the leader. */
-  static final int TO_ANYONE = -1;
+  static final int ANY_EPOCH = -1;
 
   private static final String LOST =
       "The metadata quorum leader changed before it responded; the outcome of the command is"
           + " unknown";
 
-  private static final String UNANSWERED =
+  private static final String NO_RESPONSE =
       "The metadata quorum leader did not respond; the outcome of the command is unknown";
 
   /**
@@ -59,13 +59,13 @@ final class Forwarding {
    */
   private record Sent(Request request, int epoch, long sentNanos, long triedNanos) {}
 
-  private record Waiting(long imageIndex, Asker asker, Outcome outcome) {}
+  private record HeldResponse(long imageIndex, ReplyTarget replyTarget, Outcome outcome) {}
 
   private final ActorRef<Command> self;
   private final long timeoutNanos;
   private final Map<Long, Sent> sent = new HashMap<>();
-  private final PriorityQueue<Waiting> waiting =
-      new PriorityQueue<>(Comparator.comparingLong(Waiting::imageIndex));
+  private final PriorityQueue<HeldResponse> waiting =
+      new PriorityQueue<>(Comparator.comparingLong(HeldResponse::imageIndex));
   private long nextRequestId;
 
   /**
@@ -92,14 +92,14 @@ final class Forwarding {
   /**
    * Returns the message that forwards a command.
    *
-   * @param epoch the epoch of the destination leader, or {@link #TO_ANYONE}
+   * @param epoch the epoch of the destination leader, or {@link #ANY_EPOCH}
    */
   Forward forward(Request request, int epoch, long nowNanos) {
-    return switch (request.asker()) {
+    return switch (request.replyTarget()) {
       // The originating node tracks the request and receives the response directly.
-      case Asker.Elsewhere(ActorRef<Command> member, long requestId) ->
+      case ReplyTarget.Forwarded(ActorRef<Command> member, long requestId) ->
           new Forward(member, requestId, request.command(), request.hops() - 1);
-      case Asker.Here _, Asker.Nobody _ -> {
+      case ReplyTarget.Local _, ReplyTarget.NoReply _ -> {
         long requestId = nextRequestId++;
         sent.put(requestId, new Sent(request, epoch, nowNanos, nowNanos));
         yield new Forward(self, requestId, request.command(), request.hops() - 1);
@@ -111,10 +111,10 @@ final class Forwarding {
    * Returns the retries that are due: idempotent commands that were sent to an arbitrary node and
    * have had no response.
    */
-  List<Forward> again(long nowNanos) {
+  List<Forward> dueRetries(long nowNanos) {
     List<Forward> again = new ArrayList<>();
     sent.replaceAll((requestId, each) -> {
-      if (each.epoch() != TO_ANYONE
+      if (each.epoch() != ANY_EPOCH
           || nowNanos - each.triedNanos() < NEXT_NODE_NANOS
           || !isRepeatable(each.request().command())) {
         return each;
@@ -126,16 +126,16 @@ final class Forwarding {
   }
 
   /** Delivers a response, or holds it until the local image reflects it. */
-  void answered(Answered answered, long imageIndex) {
+  void onResponse(Answered answered, long imageIndex) {
     Sent asked = sent.remove(answered.requestId());
     if (asked == null) {
       return;
     }
-    Asker asker = asked.request().asker();
+    ReplyTarget asker = asked.request().replyTarget();
     if (!changesImage(answered.outcome()) || answered.imageIndex() <= imageIndex) {
-      asker.tell(answered.outcome(), imageIndex);
+      asker.reply(answered.outcome(), imageIndex);
     } else {
-      waiting.add(new Waiting(answered.imageIndex(), asker, answered.outcome()));
+      waiting.add(new HeldResponse(answered.imageIndex(), asker, answered.outcome()));
     }
   }
 
@@ -152,10 +152,10 @@ final class Forwarding {
   }
 
   /** Delivers the responses that the image at this index reflects. */
-  void shown(long imageIndex) {
+  void onImageApplied(long imageIndex) {
     while (!waiting.isEmpty() && waiting.peek().imageIndex() <= imageIndex) {
-      Waiting ready = waiting.poll();
-      ready.asker().tell(ready.outcome(), imageIndex);
+      HeldResponse ready = waiting.poll();
+      ready.replyTarget().reply(ready.outcome(), imageIndex);
     }
   }
 
@@ -168,7 +168,7 @@ final class Forwarding {
         .removeIf(each -> {
           boolean isExpired = nowNanos - each.sentNanos() > timeoutNanos;
           if (isExpired) {
-            each.request().asker().tell(new Unavailable(UNANSWERED), 0);
+            each.request().replyTarget().reply(new Unavailable(NO_RESPONSE), 0);
           }
           return isExpired;
         });
@@ -180,31 +180,31 @@ final class Forwarding {
    *
    * @return the idempotent commands, which should be retried; all others are failed
    */
-  List<Request> lost(int epoch) {
+  List<Request> onNewEpoch(int epoch) {
     List<Request> again = new ArrayList<>();
     for (Iterator<Sent> all = sent.values().iterator(); all.hasNext(); ) {
       Sent each = all.next();
-      if (each.epoch() == TO_ANYONE
+      if (each.epoch() == ANY_EPOCH
           || each.epoch() >= epoch
-          || isAnsweredLate(each.request().command())) {
+          || respondsAfterTransfer(each.request().command())) {
         continue;
       }
       all.remove();
       if (isRepeatable(each.request().command())) {
         again.add(each.request());
       } else {
-        each.request().asker().tell(new Unavailable(LOST), 0);
+        each.request().replyTarget().reply(new Unavailable(LOST), 0);
       }
     }
     return again;
   }
 
   /** Fails all outstanding commands, because responses can no longer be received. */
-  void end(String reason) {
+  void failAll(String reason) {
     Unavailable refusal = new Unavailable(reason);
-    sent.values().forEach(each -> each.request().asker().tell(refusal, 0));
+    sent.values().forEach(each -> each.request().replyTarget().reply(refusal, 0));
     sent.clear();
-    waiting.forEach(each -> each.asker().tell(refusal, 0));
+    waiting.forEach(each -> each.replyTarget().reply(refusal, 0));
     waiting.clear();
   }
 
@@ -212,7 +212,7 @@ final class Forwarding {
    * Returns whether the response may come from a former leader. A leader that is removed from the
    * voters transfers leadership first, and responds afterwards.
    */
-  private static boolean isAnsweredLate(MetadataCommand<?> command) {
+  private static boolean respondsAfterTransfer(MetadataCommand<?> command) {
     return command instanceof MetadataCommand.ChangeVoter change && !change.votes();
   }
 

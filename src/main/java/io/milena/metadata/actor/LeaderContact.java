@@ -47,7 +47,7 @@ public final class LeaderContact {
     lastNanos = clock.monotonicNanos() - silence.toNanos();
   }
 
-  void leaveAlone() {
+  void clearSingleMember() {
     alone = false;
   }
 }

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * the leader, and publishes committed changes through {@link MetadataPublisher}. Each node has one.
  *
  * <p>{@link RaftJournal} stores Raft's durable state. Outgoing messages wait for the journal (see
- * {@link Durability}), but images do not, because committed entries are already stored by a
+ * {@link RaftWriteQueue}), but images do not, because committed entries are already stored by a
  * majority. A node with a slow disk therefore learns of leader changes as early as the others.
  * While a write is in flight, the leader queues commands and then decides them as one batch with
  * one write.
@@ -167,7 +167,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
    *
    * @param hops how many more times the command may be forwarded
    */
-  record Request(MetadataCommand<?> command, Asker asker, int hops) {}
+  record Request(MetadataCommand<?> command, ReplyTarget replyTarget, int hops) {}
 
   /** The outcome of a command. */
   public sealed interface Outcome {}
@@ -196,12 +196,12 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   private final MetadataLeadership leadership;
   private final Proposals proposals;
   private final MetadataApplication application;
-  private final MetadataUpkeep upkeep;
+  private final MetadataMaintenance maintenance;
   private final LeaderContact contact;
   private final CommandQueue commands;
-  private final Ticking ticking;
+  private final RaftTicker ticker;
   private final ActorRef<RaftJournal.Write> journal;
-  private final Durability durability;
+  private final RaftWriteQueue writeQueue;
 
   /** The Raft state machine; null until journal recovery has completed. */
   private @Nullable RaftCore core;
@@ -269,15 +269,15 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
             new DecisionContext(settings.nodeConfig(), Uuid::randomUuid, settings.loadBySet()));
     this.application = new MetadataApplication(publisher, settings.snapshotBytes());
     this.proposals = new Proposals(leadership, application, settings.votersTarget(), this::step);
-    this.upkeep = new MetadataUpkeep(settings);
+    this.maintenance = new MetadataMaintenance(settings);
     this.contact = contact;
     this.commands =
         new CommandQueue(peers, new Forwarding(context.getSelf(), seed, settings.submitTimeout()));
-    this.ticking = new Ticking(settings.tickInterval().toNanos());
+    this.ticker = new RaftTicker(settings.tickInterval().toNanos());
     int nodeId = settings.raft().nodeId();
     this.journal = context.spawn(RaftJournal.create(context.getSelf(), settings), "journal");
-    this.durability =
-        new Durability(
+    this.writeQueue =
+        new RaftWriteQueue(
             journal,
             envelope -> peers.send(envelope.to(), new Receive(nodeId, envelope.message())));
     context.watch(journal);
@@ -313,7 +313,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
       return from.equals(journal) ? onRecovered(state) : this;
     }
     if (core == null) {
-      keepForLater(command);
+      bufferDuringRecovery(command);
       return this;
     }
     try {
@@ -330,8 +330,8 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
    * retry.
    */
   private Behavior<Command> onRestart() {
-    commands.end(RESTARTS);
-    proposals.end(RESTARTS);
+    commands.failAll(RESTARTS);
+    proposals.failAll(RESTARTS);
     return this;
   }
 
@@ -347,7 +347,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
    * Buffers a message during recovery. Raft messages are dropped, which Raft tolerates like any
    * network loss.
    */
-  private void keepForLater(Command command) {
+  private void bufferDuringRecovery(Command command) {
     switch (command) {
       case Receive _ -> {}
       case Submit submit -> commands.add(request(submit));
@@ -361,13 +361,14 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   }
 
   private static Request request(Submit submit) {
-    return new Request(submit.command(), new Asker.Here(submit.replyTo()), Forwarding.HOPS_MAX);
+    return new Request(
+        submit.command(), new ReplyTarget.Local(submit.replyTo()), Forwarding.HOPS_MAX);
   }
 
   private static Request request(Forward forward) {
     return new Request(
         forward.command(),
-        new Asker.Elsewhere(forward.from(), forward.requestId()),
+        new ReplyTarget.Forwarded(forward.from(), forward.requestId()),
         forward.hops());
   }
 
@@ -376,7 +377,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     core = recovered;
     outstanding.addLast(recovered.start());
     carryOut();
-    greet();
+    announceToPeers();
     return early.unstashAll(this);
   }
 
@@ -386,7 +387,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
    * requests no votes and might contact only one node, so the leader would otherwise be unable to
    * respond to it.
    */
-  private void greet() {
+  private void announceToPeers() {
     ActorRef<LeaderStatus> nobody = getContext().getSystem().ignoreRef();
     peers.contacts().forEach(node -> peers.send(node, new GetLeaderStatus(nobody, 0)));
   }
@@ -396,23 +397,23 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     switch (command) {
       case Submit submit -> {
         commands.add(request(submit));
-        place();
+        routeCommands();
       }
       case Forward forward -> {
         commands.add(request(forward));
-        place();
+        routeCommands();
       }
       case Receive(int from, Message message) -> onReceived(from, message);
-      case Answered answered -> commands.answered(answered, application.image().appliedIndex());
+      case Answered answered -> commands.onResponse(answered, application.image().appliedIndex());
       case PeerGone(int nodeId, long nodeEpoch) -> onPeerGone(nodeId, nodeEpoch);
       case ChangeMembership(MembershipChange change) ->
-          step(new Input.ChangeMembership(Proposals.OF_NOBODY, change));
+          step(new Input.ChangeMembership(Proposals.UNTRACKED_ID, change));
       case TransferLeadership(int toNodeId) -> step(new Input.TransferLeadership(toNodeId));
       case GetStatus(ActorRef<RaftStatus> replyTo) -> replyTo.tell(core().status());
       case GetLeaderStatus asked -> onGetLeaderStatus(asked);
       case Written(var from, long sequence) -> {
         if (from.equals(journal)) {
-          durability.written(sequence);
+          writeQueue.written(sequence);
           step(new Input.Persisted(sequence));
         }
       }
@@ -448,13 +449,13 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   }
 
   private void perform(Effects effects) {
-    durability.carryOut(effects);
+    writeQueue.carryOut(effects);
     effects.install().ifPresent(application::install);
     for (Entry entry : effects.apply()) {
       LogPosition position = application.apply(entry);
       leadership.applied(position, application.image().appliedIndex());
     }
-    commands.shown(application.image().appliedIndex());
+    commands.onImageApplied(application.image().appliedIndex());
     effects.reads().forEach(proposals::onRead);
     application
         .takeSnapshot()
@@ -462,15 +463,15 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     noteLeader();
     adjustTicks();
     if (!effects.apply().isEmpty()) {
-      doUpkeep();
+      runMaintenance();
     }
-    place();
+    routeCommands();
   }
 
   private void onGetLeaderStatus(GetLeaderStatus asked) {
     int leader = core().leaderId();
-    if (leader == core().nodeId() || leader == HardState.NOBODY || asked.hops() == 0) {
-      asked.replyTo().tell(new LeaderStatus(core().status(), upkeep.silentMs()));
+    if (leader == core().nodeId() || leader == HardState.NO_NODE || asked.hops() == 0) {
+      asked.replyTo().tell(new LeaderStatus(core().status(), maintenance.msSinceHeartbeat()));
     } else {
       peers.send(leader, new GetLeaderStatus(asked.replyTo(), asked.hops() - 1));
     }
@@ -480,17 +481,17 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   private void onPeerGone(int nodeId, long nodeEpoch) {
     NodeImage registered = application.image().nodes().get(nodeId);
     if (registered == null || registered.nodeEpoch() <= nodeEpoch) {
-      upkeep.gone(nodeId, nodeEpoch);
+      maintenance.recordExit(nodeId, nodeEpoch);
       step(new Input.PeerGone(nodeId));
-      doUpkeep();
+      runMaintenance();
     }
   }
 
   private void onReceived(int from, Message message) {
-    upkeep.heard(from);
+    maintenance.recordHeartbeat(from);
     step(new Input.Receive(from, message));
     if (from == core().leaderId()) {
-      contact.renew(false, silence());
+      contact.renew(false, timeWithoutMajority());
     }
   }
 
@@ -498,8 +499,8 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
    * Returns how long the leader, which may be this member, has been without contact with a
    * majority.
    */
-  private Duration silence() {
-    return Duration.ofNanos(settings.tickInterval().toNanos() * core().ticksSilent());
+  private Duration timeWithoutMajority() {
+    return Duration.ofNanos(settings.tickInterval().toNanos() * core().ticksSinceQuorumContact());
   }
 
   /**
@@ -507,22 +508,22 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
    * of the timer interval.
    */
   private void passTime() {
-    for (int due = ticking.due(clock.monotonicNanos()); due > 0; due--) {
+    for (int due = ticker.due(clock.monotonicNanos()); due > 0; due--) {
       step(new Input.Tick());
     }
   }
 
   private void onTick() {
-    ticking.timerIsOff();
-    long ranNanos = ticking.takeRun();
-    if (!durability.standsStill()) {
+    ticker.timerIsOff();
+    long ranNanos = ticker.takeElapsedNanos();
+    if (!writeQueue.isStalled()) {
       // While the disk is stalled this member sends nothing, so missing responses are not the other
       // nodes' fault.
-      upkeep.pass(ranNanos, application.image());
+      maintenance.advanceClock(ranNanos, application.image());
     }
     commands.tick(core(), clock.monotonicNanos());
-    doUpkeep();
-    place();
+    runMaintenance();
+    routeCommands();
     decide();
     adjustTicks();
   }
@@ -531,27 +532,27 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   private void noteLeader() {
     RaftCore raft = core();
     if (raft.isLeader()) {
-      contact.renew(raft.membership().members().size() == 1, silence());
+      contact.renew(raft.membership().members().size() == 1, timeWithoutMajority());
     } else {
-      contact.leaveAlone();
+      contact.clearSingleMember();
     }
-    if (upkeep.noteLeader(raft)) {
+    if (maintenance.noteLeader(raft)) {
       commands.leaderChanged(raft);
     }
   }
 
   /** Issues the fence commands and membership changes that the leader initiates itself. */
-  private void doUpkeep() {
+  private void runMaintenance() {
     RaftCore raft = core();
     if (!raft.isLeaderUpToDate()) {
       return;
     }
-    for (MetadataCommand<?> command : upkeep.commands(application.image())) {
-      commands.add(new Request(command, Asker.Nobody.INSTANCE, 0));
+    for (MetadataCommand<?> command : maintenance.commands(application.image())) {
+      commands.add(new Request(command, ReplyTarget.NoReply.INSTANCE, 0));
     }
-    upkeep
+    maintenance
         .membershipChange(application.image(), raft)
-        .ifPresent(change -> step(new Input.ChangeMembership(Proposals.OF_NOBODY, change)));
+        .ifPresent(change -> step(new Input.ChangeMembership(Proposals.UNTRACKED_ID, change)));
     if (!commands.isEmpty()) {
       sendDecide();
     }
@@ -564,18 +565,18 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   private void adjustTicks() {
     if (core().isLeader() && core().membership().members().size() == 1) {
       timers.cancel(Internal.TICK);
-      ticking.timerIsOff();
+      ticker.timerIsOff();
       return;
     }
-    long nanos = ticking.timer(clock.monotonicNanos(), core().ticksAtRest());
+    long nanos = ticker.timer(clock.monotonicNanos(), core().idleTicks());
     if (nanos > 0) {
       timers.startSingleTimer(Internal.TICK, Duration.ofNanos(nanos));
     }
   }
 
   /** Routes the queued commands to the leader, or starts their timeout if it is unknown. */
-  private void place() {
-    switch (commands.place(core(), clock.monotonicNanos())) {
+  private void routeCommands() {
+    switch (commands.route(core(), clock.monotonicNanos())) {
       case NONE -> {}
       case DECIDE -> sendDecide();
       case WAIT -> {
@@ -598,10 +599,10 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     carryOut();
     RaftCore raft = core();
     // Commands that arrive during a write are decided as one batch after it.
-    if (commands.isEmpty() || durability.isBusy() || !raft.takesProposals()) {
+    if (commands.isEmpty() || writeQueue.isBusy() || !raft.acceptsProposals()) {
       return;
     }
-    if (!leadership.isOf(raft.epoch())) {
+    if (!leadership.hasBegun(raft.epoch())) {
       leadership.begin(raft.epoch(), application.image());
     }
     proposals.decide(commands.waiting(), raft.membership());
@@ -619,7 +620,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
       sendDecide();
       return;
     }
-    commands.refuseAll(
+    commands.rejectAll(
         "No metadata quorum leader was available within "
             + settings.submitTimeout().toMillis()
             + " ms: a majority of the voters "

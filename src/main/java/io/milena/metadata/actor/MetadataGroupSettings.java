@@ -1,6 +1,6 @@
 package io.milena.metadata.actor;
 
-import io.milena.metadata.SignsOfLife;
+import io.milena.metadata.PeerActivityTracker;
 import io.milena.raft.Membership;
 import io.milena.raft.RaftConfig;
 import java.time.Duration;
@@ -18,12 +18,12 @@ import java.util.function.Supplier;
  *     incarnation
  * @param tickInterval the duration of one Raft tick
  * @param submitTimeout how long a command may wait for a leader
- * @param silenceTimeout how long a node may miss heartbeats before the leader fences it; zero
+ * @param heartbeatTimeout how long a node may miss heartbeats before the leader fences it; zero
  *     disables this
  * @param votersTarget the desired number of voters (see {@link io.milena.metadata.MembershipPlan});
  *     0 if the membership changes only on request
  * @param snapshotBytes the size of applied entries after which a snapshot is taken
- * @param signsOfLife tracks the activity of other nodes outside the quorum's messages
+ * @param peerActivity tracks the activity of other nodes outside the quorum's messages
  * @param loadBySet supplies the load of each replica set; see {@link
  *     io.milena.metadata.DecisionContext}
  * @param journalPluginId the Akka Persistence journal, or empty for the configured default
@@ -36,10 +36,10 @@ public record MetadataGroupSettings(
     long seed,
     Duration tickInterval,
     Duration submitTimeout,
-    Duration silenceTimeout,
+    Duration heartbeatTimeout,
     int votersTarget,
     long snapshotBytes,
-    SignsOfLife signsOfLife,
+    PeerActivityTracker peerActivity,
     Supplier<Map<Integer, Long>> loadBySet,
     String journalPluginId,
     String snapshotPluginId) {
@@ -66,7 +66,7 @@ public record MetadataGroupSettings(
         Duration.ZERO,
         0,
         DEFAULT_SNAPSHOT_BYTES,
-        new SignsOfLife(),
+        new PeerActivityTracker(),
         Map::of,
         "",
         "");

@@ -46,28 +46,28 @@ final class MetadataLeadership {
   private LogPosition lastAppended = LogPosition.START;
 
   /** The replies that are waiting for their entry to be applied, in index order. */
-  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+  private final ArrayDeque<PendingResponses> waiting = new ArrayDeque<>();
 
   MetadataLeadership(DecisionContext context) {
     this.context = context;
   }
 
   /** A request and its reply. */
-  record Answer(Request request, MetadataReply reply) {}
+  record Response(Request request, MetadataReply reply) {}
 
   /**
    * A batch of decided commands.
    *
-   * @param answers the replies, in command order
+   * @param responses the replies, in command order
    * @param records the records of all commands; empty if nothing changes
    * @param image the image with the records applied
    */
-  record Batch(List<Answer> answers, List<MetadataRecord> records, MetadataImage image) {}
+  record Batch(List<Response> responses, List<MetadataRecord> records, MetadataImage image) {}
 
-  private record Waiting(LogPosition position, List<Answer> answers) {}
+  private record PendingResponses(LogPosition position, List<Response> responses) {}
 
   /** Returns whether {@link #begin} has been called for this epoch. */
-  boolean isOf(int currentEpoch) {
+  boolean hasBegun(int currentEpoch) {
     return epoch == currentEpoch;
   }
 
@@ -76,15 +76,15 @@ final class MetadataLeadership {
    * an earlier epoch fail, because their entries are no longer in the log.
    */
   void begin(int newEpoch, MetadataImage applied) {
-    refuseWaiting(LOST);
+    rejectPending(LOST);
     epoch = newEpoch;
     newest = applied;
     lastAppended = LogPosition.START;
   }
 
   /** Fails all requests whose entry has not been applied. */
-  void refuseWaiting(String reason) {
-    waiting.forEach(lost -> refuse(lost.answers(), reason));
+  void rejectPending(String reason) {
+    waiting.forEach(lost -> reject(lost.responses(), reason));
     waiting.clear();
   }
 
@@ -93,7 +93,7 @@ final class MetadataLeadership {
    * which needs its own entry.
    */
   Batch decide(ArrayDeque<Request> commands) {
-    List<Answer> answers = new ArrayList<>();
+    List<Response> answers = new ArrayList<>();
     List<MetadataRecord> records = new ArrayList<>();
     MetadataImage image = newest;
     while (!commands.isEmpty()
@@ -102,7 +102,7 @@ final class MetadataLeadership {
       Request request = commands.removeFirst();
       Decision<? extends MetadataReply> decision =
           MetadataCore.decide(image, request.command(), context);
-      answers.add(new Answer(request, decision.reply()));
+      answers.add(new Response(request, decision.reply()));
       records.addAll(decision.records());
       image = decision.image();
     }
@@ -110,26 +110,26 @@ final class MetadataLeadership {
   }
 
   /** Validates a voter change before it is proposed to Raft. */
-  MembershipPlan.Requested requested(
+  MembershipPlan.VoterChangeResult validateVoterChange(
       MetadataCommand.ChangeVoter command, Membership now, int votersTarget) {
     MetadataReply.Done checked =
         (MetadataReply.Done) MetadataCore.decide(newest, command, context).reply();
     return checked.error() == Errors.NONE
-        ? MembershipPlan.requested(newest, now, command, votersTarget)
-        : new MembershipPlan.Requested.Refused(checked);
+        ? MembershipPlan.validateVoterChange(newest, now, command, votersTarget)
+        : new MembershipPlan.VoterChangeResult.Rejected(checked);
   }
 
   /** Holds a reply until an entry that does not change the image is applied. */
-  void waitFor(LogPosition position, Answer answer) {
+  void waitFor(LogPosition position, Response answer) {
     lastAppended = position;
-    waiting.addLast(new Waiting(position, List.of(answer)));
+    waiting.addLast(new PendingResponses(position, List.of(answer)));
   }
 
   /** Records that a batch was appended, so that later commands are decided against its image. */
   void appended(Batch batch, LogPosition position) {
     newest = batch.image();
     lastAppended = position;
-    waiting.addLast(new Waiting(position, batch.answers()));
+    waiting.addLast(new PendingResponses(position, batch.responses()));
   }
 
   /**
@@ -139,11 +139,11 @@ final class MetadataLeadership {
    * @return false if those entries are already applied, in which case the caller must confirm its
    *     leadership before it replies
    */
-  boolean waitForNewest(List<Answer> answers, long appliedIndex) {
+  boolean waitForNewest(List<Response> answers, long appliedIndex) {
     if (lastAppended.index() <= appliedIndex) {
       return false;
     }
-    waiting.addLast(new Waiting(lastAppended, answers));
+    waiting.addLast(new PendingResponses(lastAppended, answers));
     return true;
   }
 
@@ -155,24 +155,24 @@ final class MetadataLeadership {
    */
   void applied(LogPosition position, long imageIndex) {
     while (!waiting.isEmpty() && waiting.getFirst().position().index() <= position.index()) {
-      Waiting done = waiting.removeFirst();
+      PendingResponses done = waiting.removeFirst();
       if (done.position().equals(position)) {
-        answer(done.answers(), imageIndex);
+        respond(done.responses(), imageIndex);
       } else {
-        refuse(done.answers(), LOST);
+        reject(done.responses(), LOST);
       }
     }
   }
 
-  static void answer(List<Answer> answers, long imageIndex) {
-    for (Answer answer : answers) {
-      answer.request().asker().tell(new Decided(answer.reply()), imageIndex);
+  static void respond(List<Response> answers, long imageIndex) {
+    for (Response answer : answers) {
+      answer.request().replyTarget().reply(new Decided(answer.reply()), imageIndex);
     }
   }
 
-  static void refuse(List<Answer> answers, String reason) {
-    for (Answer answer : answers) {
-      answer.request().asker().tell(new Unavailable(reason), 0);
+  static void reject(List<Response> answers, String reason) {
+    for (Response answer : answers) {
+      answer.request().replyTarget().reply(new Unavailable(reason), 0);
     }
   }
 }

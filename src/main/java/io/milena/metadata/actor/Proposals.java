@@ -27,14 +27,14 @@ import org.apache.kafka.common.protocol.Errors;
 final class Proposals {
 
   /** The ID of a proposal whose outcome is not awaited. */
-  static final long OF_NOBODY = 0;
+  static final long UNTRACKED_ID = 0;
 
   private final MetadataLeadership leadership;
   private final MetadataApplication application;
   private final int votersTarget;
   private final Function<Input, Effects> raft;
-  private final Map<Long, List<MetadataLeadership.Answer>> reads = new HashMap<>();
-  private long nextId = OF_NOBODY + 1;
+  private final Map<Long, List<MetadataLeadership.Response>> reads = new HashMap<>();
+  private long nextId = UNTRACKED_ID + 1;
 
   /**
    * Creates an instance without pending proposals.
@@ -64,7 +64,7 @@ final class Proposals {
     }
     MetadataLeadership.Batch batch = leadership.decide(commands);
     if (batch.records().isEmpty()) {
-      answerOnceConfirmed(batch.answers());
+      respondOnceConfirmed(batch.responses());
     } else {
       propose(batch);
     }
@@ -72,10 +72,10 @@ final class Proposals {
 
   private void changeVoter(
       Request request, MetadataCommand.ChangeVoter command, Membership membership) {
-    switch (leadership.requested(command, membership, votersTarget)) {
-      case MembershipPlan.Requested.Refused(MetadataReply.Done reply) ->
-          answerOnceConfirmed(List.of(new MetadataLeadership.Answer(request, reply)));
-      case MembershipPlan.Requested.Due(MembershipChange change) -> {
+    switch (leadership.validateVoterChange(command, membership, votersTarget)) {
+      case MembershipPlan.VoterChangeResult.Rejected(MetadataReply.Done reply) ->
+          respondOnceConfirmed(List.of(new MetadataLeadership.Response(request, reply)));
+      case MembershipPlan.VoterChangeResult.Accepted(MembershipChange change) -> {
         Effects effects = raft.apply(new Input.ChangeMembership(nextId++, change));
         for (ProposalOutcome outcome : effects.proposals()) {
           onVoterProposed(request, outcome);
@@ -89,11 +89,11 @@ final class Proposals {
       case ProposalOutcome.Appended(_, LogPosition position) ->
           leadership.waitFor(
               position,
-              new MetadataLeadership.Answer(request, new MetadataReply.Done(Errors.NONE, "")));
-      case ProposalOutcome.Refused refused ->
-          answerOnceConfirmed(
+              new MetadataLeadership.Response(request, new MetadataReply.Done(Errors.NONE, "")));
+      case ProposalOutcome.Rejected refused ->
+          respondOnceConfirmed(
               List.of(
-                  new MetadataLeadership.Answer(
+                  new MetadataLeadership.Response(
                       request,
                       new MetadataReply.Done(
                           Errors.REQUEST_TIMED_OUT, reasonOf(refused.reason())))));
@@ -116,8 +116,8 @@ final class Proposals {
     byte[] entry =
         MetadataRecordCodec.encode(batch.records(), ClusterFeatures.formats(batch.image()));
     if (entry.length > MetadataLeadership.BATCH_BYTES_MAX) {
-      MetadataLeadership.refuse(
-          batch.answers(),
+      MetadataLeadership.reject(
+          batch.responses(),
           "A change of %d bytes is too large for the metadata log: split the request into smaller ones"
               .formatted(entry.length));
       return;
@@ -126,9 +126,9 @@ final class Proposals {
     for (ProposalOutcome outcome : effects.proposals()) {
       switch (outcome) {
         case ProposalOutcome.Appended appended -> leadership.appended(batch, appended.position());
-        case ProposalOutcome.Refused refused ->
-            MetadataLeadership.refuse(
-                batch.answers(),
+        case ProposalOutcome.Rejected refused ->
+            MetadataLeadership.reject(
+                batch.responses(),
                 "The metadata quorum cannot accept changes right now: " + refused.reason());
       }
     }
@@ -138,7 +138,7 @@ final class Proposals {
    * Replies after leadership is confirmed. Even a reply that changes nothing must not come from a
    * deposed leader.
    */
-  private void answerOnceConfirmed(List<MetadataLeadership.Answer> answers) {
+  private void respondOnceConfirmed(List<MetadataLeadership.Response> answers) {
     if (!leadership.waitForNewest(answers, application.appliedIndex())) {
       long readId = nextId++;
       reads.put(readId, answers);
@@ -147,23 +147,23 @@ final class Proposals {
   }
 
   /** Fails all pending proposals and reads, whose outcome this member will never learn. */
-  void end(String reason) {
-    leadership.refuseWaiting(reason);
-    reads.values().forEach(answers -> MetadataLeadership.refuse(answers, reason));
+  void failAll(String reason) {
+    leadership.rejectPending(reason);
+    reads.values().forEach(answers -> MetadataLeadership.reject(answers, reason));
     reads.clear();
   }
 
   /** Handles the outcome of a leadership confirmation. */
   void onRead(ReadOutcome outcome) {
-    List<MetadataLeadership.Answer> answers = reads.remove(outcome.readId());
+    List<MetadataLeadership.Response> answers = reads.remove(outcome.readId());
     if (answers == null) {
       return;
     }
     switch (outcome) {
       case ReadOutcome.Ready _ ->
-          MetadataLeadership.answer(answers, application.image().appliedIndex());
-      case ReadOutcome.Refused _ ->
-          MetadataLeadership.refuse(
+          MetadataLeadership.respond(answers, application.image().appliedIndex());
+      case ReadOutcome.Rejected _ ->
+          MetadataLeadership.reject(
               answers,
               "The metadata quorum leader could not confirm its leadership: retry the request");
     }

@@ -59,10 +59,10 @@ public final class RaftSerializer extends SerializerWithStringManifest {
   public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
     BytesReader in = new BytesReader(bytes, "Raft " + manifest);
     return switch (manifest) {
-      case MESSAGE -> in.whole(() -> new Receive(in.int32(), RaftCodec.readMessage(in)));
-      case PERSIST -> in.whole(() -> RaftCodec.readPersist(in));
+      case MESSAGE -> in.readFully(() -> new Receive(in.int32(), RaftCodec.readMessage(in)));
+      case PERSIST -> in.readFully(() -> RaftCodec.readPersist(in));
       case STATE ->
-          in.whole(() ->
+          in.readFully(() ->
               new StoredRaftState(
                   RaftCodec.readHardState(in),
                   RaftCodec.readSnapshot(in),

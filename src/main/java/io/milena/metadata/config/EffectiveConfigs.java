@@ -48,7 +48,7 @@ public final class EffectiveConfigs {
       MetadataImage image, Map<String, String> staticNodeConfig, String topic) {
     Map<String, String> overrides =
         image.overrides(new ConfigResource(ConfigResource.Type.TOPIC, topic));
-    List<Place> places = nodePlaces(image, staticNodeConfig);
+    List<SourceValues> places = nodeSources(image, staticNodeConfig);
     Map<String, String> effective = new HashMap<>();
     for (ConfigKey key : ConfigDefinitions.topic().configKeys().values()) {
       String value = overrides.get(key.name);
@@ -70,7 +70,7 @@ public final class EffectiveConfigs {
     ConfigKey key = ConfigDefinitions.topic().configKeys().get(name);
     return override != null || key == null
         ? override
-        : inherited(key, nodePlaces(image, staticNodeConfig));
+        : inherited(key, nodeSources(image, staticNodeConfig));
   }
 
   /**
@@ -113,13 +113,13 @@ public final class EffectiveConfigs {
   /** Returns the effective value of a node configuration, or null if it has none. */
   public static @Nullable String effectiveNodeValue(
       MetadataImage image, Map<String, String> staticNodeConfig, String name) {
-    return firstValue(name, nodePlaces(image, staticNodeConfig));
+    return firstValue(name, nodeSources(image, staticNodeConfig));
   }
 
   /** Returns the effective configuration of this node, without keys that have no value. */
   public static Map<String, String> effectiveNodeConfig(
       MetadataImage image, Map<String, String> staticNodeConfig) {
-    List<Place> places = nodePlaces(image, staticNodeConfig);
+    List<SourceValues> places = nodeSources(image, staticNodeConfig);
     Map<String, String> effective = new HashMap<>();
     for (ConfigKey key : ConfigDefinitions.node().configKeys().values()) {
       String value = firstValue(key.name, places);
@@ -134,10 +134,10 @@ public final class EffectiveConfigs {
    * Returns all settings that are explicitly set for this node, whether statically or dynamically,
    * including unknown ones.
    */
-  public static Map<String, String> setOfNode(
+  public static Map<String, String> explicitNodeConfig(
       MetadataImage image, Map<String, String> staticNodeConfig) {
     Map<String, String> set = new HashMap<>();
-    for (Place place : nodePlaces(image, staticNodeConfig).reversed()) {
+    for (SourceValues place : nodeSources(image, staticNodeConfig).reversed()) {
       if (place.source() != ConfigSource.DEFAULT_CONFIG) {
         set.putAll(place.values());
       }
@@ -161,7 +161,7 @@ public final class EffectiveConfigs {
   public static List<EffectiveConfig> describeTopic(
       MetadataImage image, Map<String, String> staticNodeConfig, String topic) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-    List<Place> places = nodePlaces(image, staticNodeConfig);
+    List<SourceValues> places = nodeSources(image, staticNodeConfig);
     List<EffectiveConfig> described = new ArrayList<>();
     for (ConfigKey key : visible(ConfigDefinitions.topic())) {
       List<NodeSynonym> nodeNames =
@@ -169,7 +169,7 @@ public final class EffectiveConfigs {
       List<String> names = nodeNames.stream().map(NodeSynonym::name).toList();
       List<Synonym> synonyms = new ArrayList<>();
       addOverride(synonyms, image, resource, key, ConfigSource.TOPIC_CONFIG);
-      addPlaces(synonyms, places, names, sensitive(key));
+      addSources(synonyms, places, names, sensitive(key));
       String override = image.overrides(resource).get(key.name);
       String value = override != null ? override : inherited(key, places);
       described.add(describe(key, value, synonyms, false));
@@ -180,7 +180,7 @@ public final class EffectiveConfigs {
   /** Returns the DescribeConfigs entries of a node, sorted by name. */
   public static List<EffectiveConfig> describeNode(
       MetadataImage image, Map<String, String> staticNodeConfig) {
-    List<Place> places = nodePlaces(image, staticNodeConfig);
+    List<SourceValues> places = nodeSources(image, staticNodeConfig);
     List<EffectiveConfig> described = new ArrayList<>();
     Set<String> set = new HashSet<>();
     places.stream()
@@ -188,7 +188,7 @@ public final class EffectiveConfigs {
         .forEach(place -> set.addAll(place.values().keySet()));
     for (ConfigKey key : visibleOfNode(set)) {
       List<Synonym> synonyms = new ArrayList<>();
-      addPlaces(synonyms, places, synonymsOfNodeConfig(key.name), sensitive(key));
+      addSources(synonyms, places, synonymsOfNodeConfig(key.name), sensitive(key));
       described.add(
           describe(
               key,
@@ -224,13 +224,13 @@ public final class EffectiveConfigs {
   public static List<EffectiveConfig> describeGroup(
       MetadataImage image, Map<String, String> staticNodeConfig, String group) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.GROUP, group);
-    List<Place> places = nodePlaces(image, staticNodeConfig);
+    List<SourceValues> places = nodeSources(image, staticNodeConfig);
     List<EffectiveConfig> described = new ArrayList<>();
     for (ConfigKey key : visible(ConfigDefinitions.group())) {
       String nodeName = GroupConfigDefinitions.nodeSynonym(key.name);
       List<Synonym> synonyms = new ArrayList<>();
       addOverride(synonyms, image, resource, key, ConfigSource.GROUP_CONFIG);
-      addPlaces(synonyms, places, List.of(nodeName), sensitive(key));
+      addSources(synonyms, places, List.of(nodeName), sensitive(key));
       String override = image.overrides(resource).get(key.name);
       String value = override != null ? override : firstValue(nodeName, places);
       described.add(describe(key, value, synonyms, false));
@@ -243,21 +243,23 @@ public final class EffectiveConfigs {
     return new ConfigResource(ConfigResource.Type.BROKER, "");
   }
 
-  private record Place(ConfigSource source, Map<String, String> values) {}
+  private record SourceValues(ConfigSource source, Map<String, String> values) {}
 
-  private static List<Place> nodePlaces(MetadataImage image, Map<String, String> staticNodeConfig) {
-    List<Place> places = new ArrayList<>(4);
+  private static List<SourceValues> nodeSources(
+      MetadataImage image, Map<String, String> staticNodeConfig) {
+    List<SourceValues> places = new ArrayList<>(4);
     String nodeId = staticNodeConfig.get("node.id");
     if (nodeId != null) {
       places.add(
-          new Place(
+          new SourceValues(
               ConfigSource.DYNAMIC_BROKER_CONFIG,
               image.overrides(new ConfigResource(ConfigResource.Type.BROKER, nodeId))));
     }
     places.add(
-        new Place(ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG, image.overrides(nodeDefault())));
-    places.add(new Place(ConfigSource.STATIC_BROKER_CONFIG, staticNodeConfig));
-    places.add(new Place(ConfigSource.DEFAULT_CONFIG, DEFAULTS));
+        new SourceValues(
+            ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG, image.overrides(nodeDefault())));
+    places.add(new SourceValues(ConfigSource.STATIC_BROKER_CONFIG, staticNodeConfig));
+    places.add(new SourceValues(ConfigSource.DEFAULT_CONFIG, DEFAULTS));
     return places;
   }
 
@@ -274,9 +276,9 @@ public final class EffectiveConfigs {
     return Map.copyOf(defaults);
   }
 
-  private static @Nullable String inherited(ConfigKey key, List<Place> places) {
+  private static @Nullable String inherited(ConfigKey key, List<SourceValues> places) {
     List<NodeSynonym> synonyms = TopicConfigDefinitions.SYNONYMS.getOrDefault(key.name, List.of());
-    for (Place place : places) {
+    for (SourceValues place : places) {
       for (NodeSynonym synonym : synonyms) {
         String value = place.values().get(synonym.name());
         if (value != null) {
@@ -287,8 +289,8 @@ public final class EffectiveConfigs {
     return ConfigDef.convertToString(key.defaultValue, key.type);
   }
 
-  private static @Nullable String firstValue(String nodeConfig, List<Place> places) {
-    for (Place place : places) {
+  private static @Nullable String firstValue(String nodeConfig, List<SourceValues> places) {
+    for (SourceValues place : places) {
       String value = place.values().get(nodeConfig);
       if (value != null) {
         return value;
@@ -319,9 +321,9 @@ public final class EffectiveConfigs {
     }
   }
 
-  private static void addPlaces(
-      List<Synonym> synonyms, List<Place> places, List<String> names, boolean sensitive) {
-    for (Place place : places) {
+  private static void addSources(
+      List<Synonym> synonyms, List<SourceValues> places, List<String> names, boolean sensitive) {
+    for (SourceValues place : places) {
       for (String name : names) {
         String value = place.values().get(name);
         if (value != null) {

@@ -84,9 +84,9 @@ public final class ClusterFeatures {
   }
 
   /** Describes each finalized feature level that a node with the given ranges does not support. */
-  public static List<String> unknownTo(MetadataImage image, Map<String, Levels> features) {
+  public static List<String> unsupportedLevels(MetadataImage image, Map<String, Levels> features) {
     return SUPPORTED.stream()
-        .filter(feature -> !knows(features, feature.name(), level(image, feature)))
+        .filter(feature -> !supports(features, feature.name(), level(image, feature)))
         .map(feature ->
             "%s %d (the node supports %s)"
                 .formatted(
@@ -100,7 +100,7 @@ public final class ClusterFeatures {
    * Returns whether a node supports a feature level. For a feature that it does not list, it
    * supports only level 0.
    */
-  public static boolean knows(Map<String, Levels> features, String feature, short level) {
+  public static boolean supports(Map<String, Levels> features, String feature, short level) {
     Levels levels = features.get(feature);
     return levels == null ? level == 0 : levels.include(level);
   }
@@ -127,7 +127,7 @@ public final class ClusterFeatures {
     return SUPPORTED.stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
   }
 
-  public static boolean keepsEligibleReplicas(MetadataImage image) {
+  public static boolean isElrEnabled(MetadataImage image) {
     Feature feature = find(ELIGIBLE_LEADER_REPLICAS);
     return feature != null && level(image, feature) > 0;
   }

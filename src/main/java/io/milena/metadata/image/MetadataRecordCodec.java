@@ -89,7 +89,7 @@ public final class MetadataRecordCodec {
    */
   public static List<MetadataRecord> decode(byte[] bytes) {
     BytesReader in = open(bytes, "metadata entry");
-    return in.whole(() -> readAll(in));
+    return in.readFully(() -> readAll(in));
   }
 
   /** Serializes an image as a snapshot. */
@@ -115,7 +115,7 @@ public final class MetadataRecordCodec {
    */
   public static MetadataImage decodeImage(byte[] bytes) {
     BytesReader in = open(bytes, "metadata snapshot");
-    return in.whole(() -> {
+    return in.readFully(() -> {
       long appliedIndex = in.number();
       MetadataImage.Next next = new MetadataImage.Next(in.number(), in.int32(), in.number());
       MetadataImage image = MetadataImage.EMPTY;

@@ -1,6 +1,6 @@
 package io.milena.metadata.image;
 
-import io.milena.metadata.placement.ReplicaRoom;
+import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param fsyncByDefault whether its static configuration has {@code log.durability=fsync}, which
  *     determines the topics whose acknowledged records survive a machine crash in this incarnation
  * @param features the feature levels that its release supports, by name (KIP-584)
- * @param heapBytes the maximum heap size, used by {@link ReplicaRoom}; 0 if unknown
+ * @param heapBytes the maximum heap size, used by {@link ReplicaCapacity}; 0 if unknown
  */
 public record NodeImage(
     int id,
@@ -65,7 +65,7 @@ public record NodeImage(
   /**
    * An advertised Kafka protocol endpoint.
    *
-   * @param listener the listener name, such as PLAINTEXT, or {@link #OF_NODES}
+   * @param listener the listener name, such as PLAINTEXT, or {@link #INTER_NODE}
    * @param host the advertised host
    * @param port the advertised port
    * @param securityProtocol Kafka's name of the security protocol, such as PLAINTEXT
@@ -77,7 +77,7 @@ public record NodeImage(
      * are reachable only by clients. It cannot collide with real listener names, which are upper
      * case.
      */
-    public static final String OF_NODES = "nodes";
+    public static final String INTER_NODE = "nodes";
   }
 
   /**

@@ -36,7 +36,7 @@ public final class LeaderBalance {
   private final Settings settings;
 
   /** The uptime of the nodes that can lead. */
-  private final NodeLives lives = new NodeLives();
+  private final NodeUptimeTracker uptimes = new NodeUptimeTracker();
 
   public LeaderBalance(Settings settings) {
     this.settings = settings;
@@ -62,11 +62,11 @@ public final class LeaderBalance {
   }
 
   private Set<Integer> settled(MetadataImage image, long nowNanos) {
-    lives.see(image, node -> image.canLead(node.id()), nowNanos);
+    uptimes.observe(image, node -> image.canLead(node.id()), nowNanos);
     Set<Integer> settled = new HashSet<>();
     for (NodeImage node : image.nodes().values()) {
       if (image.canLead(node.id())
-          && nowNanos - lives.since(node, nowNanos) >= settings.settling().toNanos()) {
+          && nowNanos - uptimes.since(node, nowNanos) >= settings.settling().toNanos()) {
         settled.add(node.id());
       }
     }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Three rules prevent oscillation. A move must lower the load of the busiest node without making
  * another node as busy. A set returns to its preferred leader only if that node ends up no busier
  * than the node that the set leaves, or if the load is even. After any leader change, a set stays
- * for {@link #STAY_LOOKS} checks.
+ * for {@link #COOLDOWN_CHECKS} checks.
  *
  * <p>This class is not thread-safe.
  */
@@ -35,10 +35,10 @@ public final class LoadBalance {
    * The number of consecutive checks that must find the same node overloaded, or the same set ready
    * to return.
    */
-  static final int SUSTAINED_LOOKS = 3;
+  static final int SUSTAINED_CHECKS = 3;
 
   /** The number of checks for which a set stays with a leader before it can move again. */
-  static final int STAY_LOOKS = 30;
+  static final int COOLDOWN_CHECKS = 30;
 
   /**
    * The load below which a node is never overloaded, in CPU microseconds per second (2% of a core).
@@ -73,17 +73,17 @@ public final class LoadBalance {
   }
 
   /** The leader and placed leader of a set, and the check at which either last changed. */
-  private record Seat(int leader, int placedLeader, int sinceLook) {}
+  private record LeaderTenure(int leader, int placedLeader, int sinceCheck) {}
 
   /** A possible move of a set to another node. */
   private record Candidate(ReplicaSetImage set, int to, long load, long hotterAfter) {}
 
   private final boolean enabled;
-  private final Map<Integer, Seat> seats = new HashMap<>();
-  private final Map<Integer, Integer> readyLooks = new HashMap<>();
-  private int look;
+  private final Map<Integer, LeaderTenure> tenures = new HashMap<>();
+  private final Map<Integer, Integer> readyChecks = new HashMap<>();
+  private int check;
   private int hottest = ReplicaSetImage.NO_LEADER;
-  private int hotLooks;
+  private int hotChecks;
 
   /**
    * Creates a planner. It makes no load-based moves at first, because it must assume that every set
@@ -101,9 +101,9 @@ public final class LoadBalance {
    * @param loadBySet the load of each set in CPU microseconds per second; a missing set has no load
    * @return the move to make now, if any
    */
-  public Optional<Move> look(MetadataImage image, Map<Integer, Long> loadBySet) {
-    look++;
-    takeSeats(image);
+  public Optional<Move> check(MetadataImage image, Map<Integer, Long> loadBySet) {
+    check++;
+    updateTenures(image);
     if (!enabled) {
       return sets(image).stream()
           .filter(ReplicaSetImage::isPlaced)
@@ -112,7 +112,7 @@ public final class LoadBalance {
     }
     Map<Integer, Long> nodes = loadByNode(image, loadBySet);
     if (nodes.size() < 2) {
-      hotLooks = 0;
+      hotChecks = 0;
       return Optional.empty();
     }
     double mean = (double) nodes.values().stream().mapToLong(Long::longValue).sum() / nodes.size();
@@ -121,14 +121,14 @@ public final class LoadBalance {
     return away.isPresent() ? away : back;
   }
 
-  private void takeSeats(MetadataImage image) {
-    seats.keySet().retainAll(image.replicaSets().keySet());
+  private void updateTenures(MetadataImage image) {
+    tenures.keySet().retainAll(image.replicaSets().keySet());
     for (ReplicaSetImage set : image.replicaSets().values()) {
-      Seat seat = seats.get(set.id());
+      LeaderTenure seat = tenures.get(set.id());
       if (seat == null
           || seat.leader() != set.leader()
           || seat.placedLeader() != set.placedLeader()) {
-        seats.put(set.id(), new Seat(set.leader(), set.placedLeader(), look));
+        tenures.put(set.id(), new LeaderTenure(set.leader(), set.placedLeader(), check));
       }
     }
   }
@@ -168,12 +168,12 @@ public final class LoadBalance {
     long load = load(nodes, node);
     Candidate best =
         load > Math.max((double) FLOOR, HOT * mean) ? best(image, loadBySet, nodes, node) : null;
-    hotLooks = best == null ? 0 : node == hottest ? hotLooks + 1 : 1;
+    hotChecks = best == null ? 0 : node == hottest ? hotChecks + 1 : 1;
     hottest = node;
-    if (best == null || hotLooks < SUSTAINED_LOOKS) {
+    if (best == null || hotChecks < SUSTAINED_CHECKS) {
       return Optional.empty();
     }
-    hotLooks = 0;
+    hotChecks = 0;
     ReplicaSetImage set = best.set();
     return Optional.of(
         new Move(
@@ -222,21 +222,21 @@ public final class LoadBalance {
 
   private Optional<Move> back(
       MetadataImage image, Map<Integer, Long> loadBySet, Map<Integer, Long> nodes, double mean) {
-    Map<Integer, Integer> before = Map.copyOf(readyLooks);
-    readyLooks.clear();
+    Map<Integer, Integer> before = Map.copyOf(readyChecks);
+    readyChecks.clear();
     for (ReplicaSetImage set : sets(image)) {
       if (set.isPlaced()
           && isSettled(image, set, set.placedLeader())
           && couldLead(image, set, set.replicas().getFirst())
           && keepsBalance(set, load(loadBySet, set.id()), nodes, mean)) {
-        readyLooks.put(set.id(), before.getOrDefault(set.id(), 0) + 1);
+        readyChecks.put(set.id(), before.getOrDefault(set.id(), 0) + 1);
       }
     }
     return sets(image).stream()
-        .filter(set -> readyLooks.getOrDefault(set.id(), 0) >= SUSTAINED_LOOKS)
+        .filter(set -> readyChecks.getOrDefault(set.id(), 0) >= SUSTAINED_CHECKS)
         .findFirst()
         .map(set -> {
-          readyLooks.clear();
+          readyChecks.clear();
           return back(
               set, "the load no longer requires it on node %d".formatted(set.placedLeader()));
         });
@@ -278,10 +278,10 @@ public final class LoadBalance {
    * long enough.
    */
   private boolean isSettled(MetadataImage image, ReplicaSetImage set, int node) {
-    Seat seat = seats.get(set.id());
+    LeaderTenure seat = tenures.get(set.id());
     return set.leader() == node
         && seat != null
-        && look - seat.sinceLook() >= STAY_LOOKS
+        && check - seat.sinceCheck() >= COOLDOWN_CHECKS
         && LeaderPlacement.choose(image, set.id()).equals(OptionalInt.of(node));
   }
 

@@ -50,7 +50,7 @@ public final class WarmUp {
         .name(CLIENT_ID)
         .start(() -> {
           try {
-            ask(listener, client);
+            send(listener, client);
           } catch (IOException | RuntimeException notWarm) {
             LOG.debug(
                 "Warm-up failed, so the first requests will be slower: {}", notWarm.toString());
@@ -65,8 +65,8 @@ public final class WarmUp {
    * @param client authenticates the connection
    * @throws IOException if a request gets no response
    */
-  static void ask(KafkaListener listener, PrivateClient client) throws IOException {
-    HostPort reached = listener.reached();
+  static void send(KafkaListener listener, PrivateClient client) throws IOException {
+    HostPort reached = listener.connectAddress();
     InetSocketAddress known = InetSocketAddress.createUnresolved(reached.host(), reached.port());
     String host = listener.bind().host();
     try (Socket connected =
@@ -74,16 +74,16 @@ public final class WarmUp {
         Socket socket = client.introduce(connected, known, TIMEOUT_MS)) {
       socket.setSoTimeout(TIMEOUT_MS);
       socket.setTcpNoDelay(true);
-      ask(
+      send(
           socket,
           ApiKeys.API_VERSIONS,
           new ApiVersionsRequestData()
               .setClientSoftwareName(CLIENT_ID)
               .setClientSoftwareVersion("1"));
-      ask(socket, ApiKeys.METADATA, new MetadataRequestData().setTopics(List.of()));
-      ask(socket, ApiKeys.PRODUCE, produce());
-      ask(socket, ApiKeys.FETCH, fetch());
-      ask(socket, ApiKeys.OFFSET_FOR_LEADER_EPOCH, epochEnd());
+      send(socket, ApiKeys.METADATA, new MetadataRequestData().setTopics(List.of()));
+      send(socket, ApiKeys.PRODUCE, produce());
+      send(socket, ApiKeys.FETCH, fetch());
+      send(socket, ApiKeys.OFFSET_FOR_LEADER_EPOCH, epochEnd());
     }
     sendFile();
   }
@@ -145,7 +145,7 @@ public final class WarmUp {
     return request;
   }
 
-  private static void ask(Socket socket, ApiKeys api, ApiMessage request) throws IOException {
+  private static void send(Socket socket, ApiKeys api, ApiMessage request) throws IOException {
     RequestHeader header = new RequestHeader(api, api.latestVersion(), CLIENT_ID, 0);
     ByteBuffer body =
         RequestUtils.serialize(header.data(), header.headerVersion(), request, header.apiVersion());

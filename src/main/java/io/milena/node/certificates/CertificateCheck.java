@@ -31,21 +31,21 @@ public record CertificateCheck(
     implements ConfigCheck {
 
   @Override
-  public CompletionStage<Optional<String>> refusal(ConfigChanges changes) {
+  public CompletionStage<Optional<String>> rejectionReason(ConfigChanges changes) {
     ConfigResource resource = changes.resource();
     if (resource.type() != ConfigResource.Type.BROKER
         || !resource.name().equals(staticConfig.get("node.id"))) {
-      return NONE.refusal(changes);
+      return NONE.rejectionReason(changes);
     }
     MetadataImage image = metadata.image();
     Map<String, Optional<String>> difference = differenceOfTls(image, changes);
     if (difference.isEmpty()) {
-      return NONE.refusal(changes);
+      return NONE.rejectionReason(changes);
     }
     MetadataImage after =
         MetadataReplay.replay(image, new MetadataRecord.ConfigsChanged(resource, difference));
     return CompletableFuture.supplyAsync(
-        () -> security.refusal(EffectiveConfigs.setOfNode(after, staticConfig)), io);
+        () -> security.validate(EffectiveConfigs.explicitNodeConfig(after, staticConfig)), io);
   }
 
   /** Returns the new value of each changed TLS setting, or empty for one that is removed. */

@@ -10,7 +10,7 @@ import io.milena.security.CertificateAuthority;
 import io.milena.security.CertificateAuthority.Identity;
 import io.milena.security.ClusterSecret;
 import io.milena.security.Pem;
-import io.milena.wire.handler.nodes.Admission;
+import io.milena.wire.handler.nodes.JoinResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -49,8 +49,8 @@ public final class NodeCertificates {
 
   private static final String AUTHORITY_KEY = "ca.key";
 
-  private static final Duration LIFE_OF_AUTHORITY = Duration.ofDays(10 * 365);
-  private static final Duration LIFE = Duration.ofDays(365);
+  private static final Duration CA_VALIDITY = Duration.ofDays(10 * 365);
+  private static final Duration VALIDITY = Duration.ofDays(365);
 
   private static final String SUBJECT = "Milena node";
 
@@ -98,14 +98,14 @@ public final class NodeCertificates {
   }
 
   /** Creates a new CA for a cluster that is being bootstrapped. */
-  public void found(String clusterId, Instant now) throws IOException {
+  public void createAuthority(String clusterId, Instant now) throws IOException {
     CertificateAuthority authority =
-        CertificateAuthority.create("Milena cluster " + clusterId, now, LIFE_OF_AUTHORITY);
+        CertificateAuthority.create("Milena cluster " + clusterId, now, CA_VALIDITY);
     begin(authority, Pem.of(List.of(authority.certificate())));
   }
 
   /** Stores the CA that a node of the cluster sent in its join response. */
-  public void join(Admission admission) throws IOException {
+  public void join(JoinResponse admission) throws IOException {
     begin(authority(admission.authority()), admission.trusted());
   }
 
@@ -120,9 +120,9 @@ public final class NodeCertificates {
   }
 
   /** Returns the join response for a new node, which includes the CA. */
-  public Admission admit(ClusterInfo cluster) {
+  public JoinResponse admit(ClusterInfo cluster) {
     try {
-      return new Admission(
+      return new JoinResponse(
           "",
           Files.readString(file(AUTHORITY)) + Files.readString(file(AUTHORITY_KEY)),
           Files.readString(file(SecuredDefaults.TRUSTED)),
@@ -152,7 +152,7 @@ public final class NodeCertificates {
       Set<String> wanted =
           hosts.isEmpty() ? hosts(certificates(isThere ? name : NODE).getFirst()) : hosts;
       if (!isThere || isReplaced(certificates(name).getFirst(), authority, wanted, isEarly, now)) {
-        Identity issued = authority.issue(SUBJECT, wanted, now, LIFE);
+        Identity issued = authority.issue(SUBJECT, wanted, now, VALIDITY);
         AtomicFileWriter.writeSecret(file(name), Pem.of(issued.key()) + Pem.of(issued.chain()));
         made.add(name);
       }
@@ -187,7 +187,7 @@ public final class NodeCertificates {
    */
   private CertificateAuthority renewAuthority(CertificateAuthority old, Instant now)
       throws IOException {
-    CertificateAuthority renewed = old.renewed(now, LIFE_OF_AUTHORITY);
+    CertificateAuthority renewed = old.renewed(now, CA_VALIDITY);
     List<X509Certificate> trusted = new ArrayList<>(certificates(SecuredDefaults.TRUSTED));
     trusted.remove(old.certificate());
     trusted.add(renewed.certificate());
@@ -205,7 +205,7 @@ public final class NodeCertificates {
    * Returns the advertised hosts that a certificate does not cover, and for which clients would
    * therefore reject it. The list is empty if the node has never started.
    */
-  public List<String> advertisedWithout(X509Certificate certificate) throws IOException {
+  public List<String> uncoveredHosts(X509Certificate certificate) throws IOException {
     if (!Files.exists(file(ADVERTISED))) {
       return List.of();
     }
@@ -218,7 +218,7 @@ public final class NodeCertificates {
   }
 
   /** Installs a listener certificate that the operator provides and must renew. */
-  public void show(String key, String chain) throws IOException {
+  public void installListenerCertificate(String key, String chain) throws IOException {
     AtomicFileWriter.writeSecret(file(SecuredDefaults.LISTENER), key.strip() + "\n" + chain);
   }
 

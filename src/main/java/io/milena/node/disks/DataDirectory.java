@@ -162,11 +162,11 @@ public final class DataDirectory implements AutoCloseable {
    * directories are created that way, but an existing directory or a mount point may be more
    * permissive.
    */
-  public void closeToOthers() {
+  public void restrictToOwner() {
     Stream.concat(Stream.of(root), logs.stream().map(LogDirectory::path))
         .forEach(path -> {
           try {
-            PrivateDirectory.close(path);
+            PrivateDirectory.restrictToOwner(path);
           } catch (IOException failure) {
             LOG.warn(
                 "Other users on this machine may be able to read {}: {}. Make the node's user its"
@@ -311,7 +311,7 @@ public final class DataDirectory implements AutoCloseable {
             failure.getMessage());
       }
     }
-    return LogDirectories.of(logPaths, own, hasGivenUpDirectories());
+    return LogDirectories.of(logPaths, own, hasRemovedDirectories());
   }
 
   /**
@@ -320,7 +320,7 @@ public final class DataDirectory implements AutoCloseable {
    *
    * @throws StartupException if a directory that still contains logs is no longer configured
    */
-  private boolean hasGivenUpDirectories() {
+  private boolean hasRemovedDirectories() {
     List<Path> missing = knownLogPaths();
     missing.removeAll(logPaths);
     List<Path> gone = new ArrayList<>();

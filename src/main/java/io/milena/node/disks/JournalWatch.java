@@ -6,7 +6,7 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
-import io.milena.journal.JournalDamagedException;
+import io.milena.journal.JournalCorruptedException;
 import io.milena.journal.JournalFailed;
 import io.milena.raft.LostEntriesException;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +50,7 @@ public final class JournalWatch {
 
   private static String reason(JournalFailed event) {
     return switch (event.cause()) {
-      case JournalDamagedException damaged -> damaged.getMessage() + RESTORE;
+      case JournalCorruptedException damaged -> damaged.getMessage() + RESTORE;
       case LostEntriesException lost -> lost.getMessage() + RESTORE;
       default ->
           "the metadata journal "

@@ -23,7 +23,7 @@ public final class LogRecovery {
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
 
   /** Progress is logged once per this many checks. */
-  private static final int LOOKS_PER_LINE = 10;
+  private static final int CHECKS_PER_LINE = 10;
 
   private LogRecovery() {}
 
@@ -58,7 +58,7 @@ public final class LogRecovery {
         all.get(PROGRESS_INTERVAL.toSeconds(), TimeUnit.SECONDS);
       } catch (TimeoutException notYet) {
         starting.write(StartingFile.Awaits.ITSELF, doing.get());
-        if (look % LOOKS_PER_LINE == 0) {
+        if (look % CHECKS_PER_LINE == 0) {
           LOG.info("{}", doing.get());
         }
       } catch (InterruptedException interrupted) {

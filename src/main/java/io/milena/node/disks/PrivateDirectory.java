@@ -25,7 +25,7 @@ final class PrivateDirectory {
   }
 
   /** Restricts an existing directory to its owner. */
-  static void close(Path directory) throws IOException {
+  static void restrictToOwner(Path directory) throws IOException {
     var view = Files.getFileAttributeView(directory, PosixFileAttributeView.class);
     Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(PERMISSIONS);
     if (view != null && !wanted.containsAll(view.readAttributes().permissions())) {

@@ -37,18 +37,18 @@ final class ClusterSearch {
 
   static final short CLUSTER_INFO_VERSION = 0;
 
-  private static final int ASK_TIMEOUT_MS = 2_000;
+  private static final int REQUEST_TIMEOUT_MS = 2_000;
 
   /** This timeout is long, because the token is consumed even if the response arrives too late. */
-  private static final int ENTER_TIMEOUT_MS = 15_000;
+  private static final int JOIN_TIMEOUT_MS = 15_000;
 
-  private static final Duration ASK_INTERVAL = Duration.ofMillis(200);
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
   /**
    * For this long, the node only searches for an existing cluster. Most nodes have a cluster to
    * join that is running or starting, and it should not be delayed.
    */
-  private static final Duration NEWCOMERS_AFTER = Duration.ofSeconds(1);
+  private static final Duration BOOTSTRAP_DELAY = Duration.ofSeconds(1);
 
   private static final Duration FIRST_PROGRESS = Duration.ofSeconds(2);
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
@@ -60,7 +60,7 @@ final class ClusterSearch {
   private final long begunNanos = System.nanoTime();
 
   /** The state that this node reports to other nodes that are also searching for a cluster. */
-  private volatile Newcomer self = Newcomer.begin();
+  private volatile BootstrapCandidate self = BootstrapCandidate.begin();
 
   private long nextReportNanos = begunNanos + FIRST_PROGRESS.toNanos();
 
@@ -68,8 +68,8 @@ final class ClusterSearch {
   ClusterSearch(NodeConfig config) {
     this(
         config,
-        PrivateClient.ofStranger(
-            config.security().betweenNodes(), SaslSettings.ofNewcomer(config)));
+        PrivateClient.ofNonMember(
+            config.security().betweenNodes(), SaslSettings.ofJoiningNode(config)));
   }
 
   /** Creates a search for a node that already belongs to the cluster with this secret. */
@@ -89,7 +89,7 @@ final class ClusterSearch {
   }
 
   /** Queries each join address once, and returns the first response. */
-  Optional<ClusterInfo> askOnce(int timeoutMs) {
+  Optional<ClusterInfo> queryOnce(int timeoutMs) {
     for (HostPort name : names) {
       try {
         return Optional.of(cluster(name, timeoutMs));
@@ -103,7 +103,7 @@ final class ClusterSearch {
   /** Queries the join addresses until one responds. */
   ClusterInfo join() {
     while (true) {
-      Optional<ClusterInfo> cluster = askOnce(ASK_TIMEOUT_MS);
+      Optional<ClusterInfo> cluster = queryOnce(REQUEST_TIMEOUT_MS);
       if (cluster.isPresent()) {
         return cluster.get();
       }
@@ -119,12 +119,12 @@ final class ClusterSearch {
    *
    * @throws StartupException if the cluster rejects this node
    */
-  ClusterInfo enter(Entrance entrance) {
+  ClusterInfo joinWithToken(TokenJoinClient entrance) {
     while (true) {
       String obstacle = "";
       for (HostPort name : names) {
         try {
-          return entrance.enter(name, ENTER_TIMEOUT_MS);
+          return entrance.join(name, JOIN_TIMEOUT_MS);
         } catch (IOException notNow) {
           obstacle = String.valueOf(notNow.getMessage());
         }
@@ -139,38 +139,38 @@ final class ClusterSearch {
    *
    * @return the cluster to join, or empty if this node must bootstrap it
    */
-  Optional<ClusterInfo> joinOrFound() {
+  Optional<ClusterInfo> joinOrBootstrap() {
     if (names.isEmpty()) {
       return Optional.empty();
     }
-    while (System.nanoTime() - begunNanos < NEWCOMERS_AFTER.toNanos()) {
-      Optional<ClusterInfo> cluster = askOnce(ASK_TIMEOUT_MS);
+    while (System.nanoTime() - begunNanos < BOOTSTRAP_DELAY.toNanos()) {
+      Optional<ClusterInfo> cluster = queryOnce(REQUEST_TIMEOUT_MS);
       if (cluster.isPresent()) {
         return cluster;
       }
       pause();
     }
-    return amongNewcomers();
+    return bootstrapWithCandidates();
   }
 
-  private Optional<ClusterInfo> amongNewcomers() {
+  private Optional<ClusterInfo> bootstrapWithCandidates() {
     try (Listening _ = listen()) {
       while (true) {
-        Map<String, Optional<Newcomer>> answers = new LinkedHashMap<>();
+        Map<String, Optional<BootstrapCandidate>> answers = new LinkedHashMap<>();
         for (HostPort name : names) {
           try {
-            return Optional.of(cluster(name, ASK_TIMEOUT_MS));
+            return Optional.of(cluster(name, REQUEST_TIMEOUT_MS));
           } catch (IOException notNow) {
             LOG.debug("{}", notNow.getMessage());
             // A bootstrap candidate closes the connection. A node that keeps it open is starting
             // up.
             boolean mayBeNew = !(notNow.getCause() instanceof SocketTimeoutException);
-            answers.put(name.toString(), mayBeNew ? newcomer(name) : Optional.empty());
+            answers.put(name.toString(), mayBeNew ? queryCandidate(name) : Optional.empty());
           }
         }
-        Newcomer now = self.after(answers.values());
+        BootstrapCandidate now = self.after(answers.values());
         self = now;
-        if (now.founds(answers.values())) {
+        if (now.bootstraps(answers.values())) {
           LOG.info("All of {} are new nodes, so this node bootstraps the cluster", names);
           return Optional.empty();
         }
@@ -194,7 +194,7 @@ final class ClusterSearch {
   }
 
   private Listening listen() {
-    Credentials credentials = FirstUsers.credentials(config);
+    Credentials credentials = InitialUsers.credentials(config);
     Listening listening = new Listening(new ArrayList<>(), config.plugins());
     for (KafkaListener own : config.listeners().all()) {
       ListenAddress address = SaslSettings.address(config, own, credentials, listening.plugins());
@@ -203,7 +203,10 @@ final class ClusterSearch {
             .servers()
             .add(
                 PrivateServer.start(
-                    address, PrivateApi.NEWCOMER, Newcomer.VERSION, () -> self.encode()));
+                    address,
+                    PrivateApi.PEER_DISCOVERY,
+                    BootstrapCandidate.VERSION,
+                    () -> self.encode()));
       } catch (IOException failure) {
         listening.close();
         throw StartupException.inUse(
@@ -216,22 +219,28 @@ final class ClusterSearch {
   }
 
   private ClusterInfo cluster(HostPort name, int timeoutMs) throws IOException {
-    return ClusterInfo.decode(ask(name, PrivateApi.CLUSTER_INFO, CLUSTER_INFO_VERSION, timeoutMs));
+    return ClusterInfo.decode(
+        request(name, PrivateApi.CLUSTER_INFO, CLUSTER_INFO_VERSION, timeoutMs));
   }
 
-  private Optional<Newcomer> newcomer(HostPort name) {
+  private Optional<BootstrapCandidate> queryCandidate(HostPort name) {
     try {
       return Optional.of(
-          Newcomer.decode(ask(name, PrivateApi.NEWCOMER, Newcomer.VERSION, ASK_TIMEOUT_MS)));
+          BootstrapCandidate.decode(
+              request(
+                  name,
+                  PrivateApi.PEER_DISCOVERY,
+                  BootstrapCandidate.VERSION,
+                  REQUEST_TIMEOUT_MS)));
     } catch (IOException notNow) {
       LOG.debug("{}", notNow.getMessage());
       return Optional.empty();
     }
   }
 
-  private ByteBuffer ask(HostPort name, short key, short version, int timeoutMs)
+  private ByteBuffer request(HostPort name, short key, short version, int timeoutMs)
       throws IOException {
-    return client.ask(
+    return client.call(
         new InetSocketAddress(name.host(), name.port()),
         key,
         version,
@@ -250,7 +259,7 @@ final class ClusterSearch {
 
   private static void pause() {
     try {
-      Thread.sleep(ASK_INTERVAL.toMillis());
+      Thread.sleep(RETRY_INTERVAL.toMillis());
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new StartupException("interrupted while looking for a node to join", interrupted);

@@ -29,7 +29,7 @@ public final class FirstStart {
   private static final String FILE = "milena.conf";
 
   /** The settings that are saved if they are specified with {@code -o}. */
-  private static final Set<String> KEPT =
+  private static final Set<String> SAVED =
       Set.of(
           "node.id",
           "broker.id",
@@ -76,7 +76,7 @@ public final class FirstStart {
     options
         .overrides()
         .forEach((name, value) -> {
-          if (KEPT.contains(name)) {
+          if (SAVED.contains(name)) {
             settings.put(name, value);
           }
         });
@@ -97,7 +97,7 @@ public final class FirstStart {
   }
 
   /** Writes the file. Called when the node is ready. */
-  public void keep() {
+  public void save() {
     StringBuilder text = new StringBuilder();
     text.append("# This node's addresses, saved from its first start. You may edit this file. It")
         .append(" overrides config/milena.conf; --config and the command line override it.\n");

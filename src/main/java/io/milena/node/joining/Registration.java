@@ -1,8 +1,8 @@
 package io.milena.node.joining;
 
+import io.milena.cluster.DuplicateNodeCheck;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
-import io.milena.cluster.SameNode;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.command.MetadataReply;
@@ -48,7 +48,7 @@ public final class Registration {
 
   private final MetadataMember member;
   private final MetadataService metadata;
-  private final Belonging belonging;
+  private final ClusterIdentity clusterIdentity;
   private final MemberIdentity self;
   private final Map<String, String> staticConfig;
   private final CompletableFuture<String> disksFailed;
@@ -63,14 +63,14 @@ public final class Registration {
    */
   public Registration(
       MetadataMember member,
-      Belonging belonging,
+      ClusterIdentity clusterIdentity,
       MemberIdentity self,
       Map<String, String> staticConfig,
       CompletableFuture<String> disksFailed,
       StartingFile starting) {
     this.member = member;
     this.metadata = member.service();
-    this.belonging = belonging;
+    this.clusterIdentity = clusterIdentity;
     this.self = self;
     this.staticConfig = staticConfig;
     this.disksFailed = disksFailed;
@@ -103,28 +103,29 @@ public final class Registration {
         new MetadataCommand.RegisterNode(
             self.nodeId(),
             self.incarnation(),
-            belonging.clusterId(),
+            clusterIdentity.clusterId(),
             endpoints,
             clusterAddress,
             Optional.ofNullable(staticConfig.get("broker.rack")),
-            List.of(belonging.directoryId()),
+            List.of(clusterIdentity.directoryId()),
             mayHaveLostRecords,
             ConfigDefinitions.DURABILITY_FSYNC.equals(
                 staticConfig.get(ConfigDefinitions.LOG_DURABILITY)),
             ClusterFeatures.ofThisRelease(),
             Runtime.getRuntime().maxMemory(),
             RegisteredSettings.select(staticConfig));
-    if (belonging.copyOf().isPresent()) {
+    if (clusterIdentity.copyOf().isPresent()) {
       MetadataReply.Done renamed =
           submitUntilDecided(
-              new MetadataCommand.RenameCluster(belonging.copyOf().get(), belonging.clusterId()));
-      refuse(renamed.error(), renamed.message(), "rename the cluster of");
+              new MetadataCommand.RenameCluster(
+                  clusterIdentity.copyOf().get(), clusterIdentity.clusterId()));
+      throwIfRejected(renamed.error(), renamed.message(), "rename the cluster of");
     }
     MetadataReply.NodeRegistered reply = submitUntilDecided(command);
     if (reply.error() == Errors.DUPLICATE_BROKER_REGISTRATION) {
       throw new NodeIdTakenException(reply.message());
     }
-    refuse(reply.error(), reply.message(), "register");
+    throwIfRejected(reply.error(), reply.message(), "register");
     nodeEpoch = reply.nodeEpoch();
     warnOfIgnored(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, metadata.image());
     warnOfIgnored("default.replication.factor", metadata.image());
@@ -167,7 +168,8 @@ public final class Registration {
       submitUntilDecided(new MetadataCommand.AlterScramCredentials(first))
           .results()
           .forEach(result ->
-              refuse(result.error(), result.message(), "create user " + result.key() + " for"));
+              throwIfRejected(
+                  result.error(), result.message(), "create user " + result.key() + " for"));
     }
   }
 
@@ -179,7 +181,7 @@ public final class Registration {
   public void unfence() {
     MetadataReply.Done reply =
         submitUntilDecided(new MetadataCommand.UnfenceNode(self.nodeId(), nodeEpoch));
-    refuse(reply.error(), reply.message(), "unfence");
+    throwIfRejected(reply.error(), reply.message(), "unfence");
   }
 
   /**
@@ -226,7 +228,9 @@ public final class Registration {
               }
               Set<Integer> voters = status == null ? Set.of() : status.membership().voters();
               boolean isAlone =
-                  status == null ? !belonging.hasOthers() : voters.equals(Set.of(self.nodeId()));
+                  status == null
+                      ? !clusterIdentity.hasOthers()
+                      : voters.equals(Set.of(self.nodeId()));
               if (isAlone) {
                 report(StartingFile.Awaits.ITSELF, "reading and writing the metadata");
               } else if (status == null) {
@@ -238,7 +242,7 @@ public final class Registration {
                     StartingFile.Awaits.OTHERS,
                     "waiting for other nodes: "
                         + MissingVoters.describe(
-                            voters, self.nodeId(), member::address, SameNode::isInUse));
+                            voters, self.nodeId(), member::address, DuplicateNodeCheck::isInUse));
               }
               return null;
             });
@@ -249,7 +253,7 @@ public final class Registration {
     starting.write(awaits, doing);
   }
 
-  private void refuse(Errors error, String message, String what) {
+  private void throwIfRejected(Errors error, String message, String what) {
     if (error != Errors.NONE) {
       throw new StartupException(
           "the metadata quorum rejected the request to "

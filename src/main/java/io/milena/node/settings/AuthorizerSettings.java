@@ -60,7 +60,7 @@ public final class AuthorizerSettings {
             staticConfig,
             listeners.all().stream()
                 .collect(Collectors.toMap(KafkaListener::name, KafkaListener::protocol)),
-            listeners.ofClients().name(),
+            listeners.clientListener().name(),
             plugins,
             clock);
   }

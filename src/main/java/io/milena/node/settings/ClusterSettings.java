@@ -77,14 +77,14 @@ public record ClusterSettings(
   static ClusterSettings of(StartOptions options, Config merged, ListenerSettings listeners) {
     KafkaListener kafka = listeners.betweenNodes();
     String bindHost = kafka.bind().host();
-    String host = kafka.bind().isEveryInterface() ? kafka.reached().host() : bindHost;
+    String host = kafka.bind().isWildcard() ? kafka.connectAddress().host() : bindHost;
     int port = freeOfListeners(defaultPort(kafka.bind().port()), listeners);
     if (merged.hasPath("milena.cluster.host")) {
       bindHost = merged.getString("milena.cluster.host");
       host = bindHost;
     }
     if (merged.hasPath("milena.cluster.port")) {
-      port = whole(merged, "milena.cluster.port", 65_535);
+      port = readInt(merged, "milena.cluster.port", 65_535);
     }
     if (options.cluster().isPresent()) {
       HostPort given = HostPort.parse("--cluster", options.cluster().get());
@@ -93,12 +93,12 @@ public record ClusterSettings(
       port = given.port();
     }
     return new ClusterSettings(
-        new HostPort(host, port).reached(),
-        new HostPort(bindHost, port).isEveryInterface() ? "" : bindHost,
+        new HostPort(host, port).connectAddress(),
+        new HostPort(bindHost, port).isWildcard() ? "" : bindHost,
         joinAddresses(options, merged),
         copy(merged),
         merged.hasPath(SECRET) ? Optional.of(merged.getString(SECRET)) : Optional.empty(),
-        whole(merged, "milena.metadata.voters", 99),
+        readInt(merged, "milena.metadata.voters", 99),
         silenceTimeout(merged),
         BalanceSettings.of(merged));
   }
@@ -154,7 +154,7 @@ public record ClusterSettings(
   }
 
   /** Reads an integer from 0 to {@code max}. */
-  static int whole(Config merged, String setting, int max) {
+  static int readInt(Config merged, String setting, int max) {
     try {
       int value = merged.getInt(setting);
       if (value < 0 || value > max) {

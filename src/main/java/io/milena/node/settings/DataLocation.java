@@ -113,7 +113,7 @@ public final class DataLocation {
 
   /** Returns the data directory if a {@code .properties} file specifies one. */
   static Optional<Path> of(StartOptions options, Map<String, String> environment) {
-    if (options.configFiles().stream().noneMatch(PropertiesFile::isOne)) {
+    if (options.configFiles().stream().noneMatch(PropertiesFile::isPropertiesFile)) {
       return Optional.empty();
     }
     Map<String, String> kafka = Sources.of(options, environment).kafka();

@@ -59,7 +59,7 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
     if (delta.configs().stream().noneMatch(this::isAboutThisNode)) {
       return;
     }
-    Map<String, String> set = EffectiveConfigs.setOfNode(image, staticConfig);
+    Map<String, String> set = EffectiveConfigs.explicitNodeConfig(image, staticConfig);
     io.execute(() -> parts.security().accept(set));
     Map<String, String> newest = EffectiveConfigs.effectiveNodeConfig(image, staticConfig);
     if (newest.equals(values)) {

@@ -11,27 +11,29 @@ public final class GroupSettings {
   public static GroupConfig of(Map<String, String> values) {
     GroupConfig otherwise = GroupConfig.DEFAULT;
     return new GroupConfig(
-        WholeNumbers.of(
+        IntegerSettings.of(
             values, "group.initial.rebalance.delay.ms", otherwise.initialRebalanceDelayMs()),
-        WholeNumbers.of(values, "group.min.session.timeout.ms", otherwise.minSessionTimeoutMs()),
-        WholeNumbers.of(values, "group.max.session.timeout.ms", otherwise.maxSessionTimeoutMs()),
-        WholeNumbers.of(values, "group.max.size", otherwise.maxSize()),
+        IntegerSettings.of(values, "group.min.session.timeout.ms", otherwise.minSessionTimeoutMs()),
+        IntegerSettings.of(values, "group.max.session.timeout.ms", otherwise.maxSessionTimeoutMs()),
+        IntegerSettings.of(values, "group.max.size", otherwise.maxSize()),
         otherwise.newMemberJoinTimeoutMs(),
-        WholeNumbers.of(values, "offset.metadata.max.bytes", otherwise.offsetMetadataMaxLength()),
+        IntegerSettings.of(
+            values, "offset.metadata.max.bytes", otherwise.offsetMetadataMaxLength()),
         60_000L
-            * WholeNumbers.of(
+            * IntegerSettings.of(
                 values,
                 "offsets.retention.minutes",
                 (int) (otherwise.offsetsRetentionMs() / 60_000)),
-        WholeNumbers.of(
+        IntegerSettings.of(
             values,
             "offsets.retention.check.interval.ms",
             (int) otherwise.offsetsRetentionCheckIntervalMs()),
-        WholeNumbers.of(values, "offsets.commit.timeout.ms", otherwise.offsetsCommitTimeoutMs()),
-        WholeNumbers.of(values, "offsets.topic.num.partitions", otherwise.offsetsTopicPartitions()),
-        WholeNumbers.of(
+        IntegerSettings.of(values, "offsets.commit.timeout.ms", otherwise.offsetsCommitTimeoutMs()),
+        IntegerSettings.of(
+            values, "offsets.topic.num.partitions", otherwise.offsetsTopicPartitions()),
+        IntegerSettings.of(
             values, "offsets.topic.replication.factor", otherwise.offsetsTopicReplicationFactor()),
-        WholeNumbers.of(
+        IntegerSettings.of(
             values, "offsets.topic.segment.bytes", otherwise.offsetsTopicSegmentBytes()));
   }
 }

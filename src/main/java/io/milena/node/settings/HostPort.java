@@ -37,7 +37,7 @@ public record HostPort(String host, int port) {
   }
 
   /** Returns whether this is a wildcard address. */
-  public boolean isEveryInterface() {
+  public boolean isWildcard() {
     return host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
   }
 
@@ -45,8 +45,8 @@ public record HostPort(String host, int port) {
    * Returns the address that others connect to. A wildcard address is replaced by the machine's
    * host name.
    */
-  public HostPort reached() {
-    return isEveryInterface() ? new HostPort(nameOfMachine(), port) : this;
+  public HostPort connectAddress() {
+    return isWildcard() ? new HostPort(nameOfMachine(), port) : this;
   }
 
   private static String nameOfMachine() {

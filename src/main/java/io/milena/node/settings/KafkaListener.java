@@ -24,8 +24,8 @@ public record KafkaListener(
    * Returns the address that clients connect to, or would connect to if the listener were
    * advertised.
    */
-  public HostPort reached() {
-    HostPort told = advertised.orElse(bind).reached();
+  public HostPort connectAddress() {
+    HostPort told = advertised.orElse(bind).connectAddress();
     return told.port() == 0 ? told.withPort(bind.port()) : told;
   }
 

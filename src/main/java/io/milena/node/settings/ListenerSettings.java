@@ -65,7 +65,7 @@ public record ListenerSettings(
           "%s is %s, which contains only listeners from %s, but every node also serves clients. Add a listener for them, such as PLAINTEXT://:9092"
               .formatted(LISTENERS, listeners, OF_CONTROLLERS));
     }
-    refuseSamePorts(bound);
+    rejectDuplicatePorts(bound);
     Map<String, HostPort> advertised =
         kafka.containsKey(ADVERTISED)
             ? advertised(kafka.get(ADVERTISED), bound, ofControllers)
@@ -121,7 +121,7 @@ public record ListenerSettings(
    * else that one. Its addresses are given to clients that connect in another way, such as over
    * HTTP.
    */
-  public KafkaListener ofClients() {
+  public KafkaListener clientListener() {
     return all.stream()
         .filter(each -> each.advertised().isPresent() && !each.equals(betweenNodes))
         .findFirst()
@@ -138,7 +138,7 @@ public record ListenerSettings(
         ADVERTISED,
         all.stream()
             .filter(each -> each.advertised().isPresent())
-            .map(each -> each.name() + "://" + each.reached())
+            .map(each -> each.name() + "://" + each.connectAddress())
             .collect(Collectors.joining(",")),
         BETWEEN_NODES,
         betweenNodes.name());
@@ -181,7 +181,7 @@ public record ListenerSettings(
   }
 
   /** Rejects duplicate ports. As in Kafka, an IPv4 and an IPv6 address may share one. */
-  private static void refuseSamePorts(Map<String, HostPort> bound) {
+  private static void rejectDuplicatePorts(Map<String, HostPort> bound) {
     Map<Integer, Map.Entry<String, HostPort>> byPort = new TreeMap<>();
     for (Map.Entry<String, HostPort> each : bound.entrySet()) {
       int port = each.getValue().port();

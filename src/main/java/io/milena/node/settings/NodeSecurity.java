@@ -4,7 +4,7 @@ import io.milena.security.PrincipalPlugin;
 import io.milena.wire.ListenAddress;
 import io.milena.wire.ListenerSecurity;
 import io.milena.wire.PeerSecurity;
-import io.milena.wire.login.Logins;
+import io.milena.wire.login.ListenerAuthenticator;
 import io.milena.wire.transport.TlsContext;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -50,7 +50,7 @@ public final class NodeSecurity {
    * The last reason why each listener's new certificates were rejected, so that it is logged only
    * once.
    */
-  private final Map<String, String> refused = new HashMap<>();
+  private final Map<String, String> rejectionReasons = new HashMap<>();
 
   private Map<String, String> settings;
 
@@ -155,7 +155,9 @@ public final class NodeSecurity {
    * @param principals the custom principal builder of a listener without SASL, if any
    */
   ListenAddress address(
-      KafkaListener listener, @Nullable Logins logins, @Nullable PrincipalPlugin principals) {
+      KafkaListener listener,
+      @Nullable ListenerAuthenticator logins,
+      @Nullable PrincipalPlugin principals) {
     return new ListenAddress(
         listener.name(),
         listener.bind().host(),
@@ -197,7 +199,7 @@ public final class NodeSecurity {
    * Validates proposed settings, and returns the reason if a listener could not apply them. Blocks
    * on file I/O.
    */
-  public synchronized Optional<String> refusal(Map<String, String> proposed) {
+  public synchronized Optional<String> validate(Map<String, String> proposed) {
     try {
       tls.values().forEach(context -> context.check(withClientAuthOfKafka(proposed)));
       return Optional.empty();
@@ -222,12 +224,12 @@ public final class NodeSecurity {
   private void renew(String user, BooleanSupplier renewal) {
     try {
       if (renewal.getAsBoolean()) {
-        refused.remove(user);
+        rejectionReasons.remove(user);
         LOG.info("Reloaded the certificates of {}; new connections use them", user);
       }
     } catch (ConfigException wrong) {
       String reason = String.valueOf(wrong.getMessage());
-      if (!reason.equals(refused.put(user, reason))) {
+      if (!reason.equals(rejectionReasons.put(user, reason))) {
         LOG.warn(
             "Cannot reload the certificates of {}, so the current ones remain in use: {}",
             user,

@@ -27,7 +27,7 @@ final class PropertiesFile {
   private PropertiesFile() {}
 
   /** Returns whether the name of a file indicates a properties file. All other files are HOCON. */
-  static boolean isOne(Path file) {
+  static boolean isPropertiesFile(Path file) {
     return file.toString().endsWith(".properties");
   }
 

@@ -5,8 +5,8 @@ import io.milena.security.PrincipalPlugin;
 import io.milena.security.ServerPlugins;
 import io.milena.wire.ListenAddress;
 import io.milena.wire.login.Credentials;
-import io.milena.wire.login.PeerLogin;
-import io.milena.wire.login.RequestLogins;
+import io.milena.wire.login.PeerAuthenticator;
+import io.milena.wire.login.RequestAuthenticator;
 import io.milena.wire.login.SaslConfig;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
@@ -30,7 +30,7 @@ public final class SaslSettings {
               .security()
               .address(
                   listener,
-                  SaslConfig.logins(
+                  SaslConfig.authenticator(
                       listener.name(), config.kafka(), credentials, plugins, Clock.system()),
                   null)
           : config
@@ -38,7 +38,7 @@ public final class SaslSettings {
               .address(
                   listener, null, PrincipalPlugin.of(listener.name(), config.kafka(), plugins));
     } catch (ConfigException wrong) {
-      throw refusal(listener, wrong);
+      throw invalidListener(listener, wrong);
     }
   }
 
@@ -48,9 +48,9 @@ public final class SaslSettings {
    *
    * @throws StartupException for invalid settings of the listener
    */
-  public static @Nullable RequestLogins ofHttp(
+  public static @Nullable RequestAuthenticator ofHttp(
       NodeConfig config, boolean hasAuthorizer, Credentials credentials, ServerPlugins plugins) {
-    KafkaListener clients = config.listeners().ofClients();
+    KafkaListener clients = config.listeners().clientListener();
     KafkaListener listener =
         Stream.concat(Stream.of(clients), config.listeners().all().stream())
             .filter(KafkaListener::isSasl)
@@ -58,7 +58,7 @@ public final class SaslSettings {
             .orElse(clients);
     try {
       PrincipalPlugin principals = PrincipalPlugin.of(clients.name(), config.kafka(), plugins);
-      return hasAuthorizer || principals != null || isLoginRequired(config)
+      return hasAuthorizer || principals != null || isAuthenticationRequired(config)
           ? SaslConfig.ofRequests(
               listener.name(),
               clients.isSasl(),
@@ -69,7 +69,7 @@ public final class SaslSettings {
               Clock.system())
           : null;
     } catch (ConfigException wrong) {
-      throw refusal(listener, wrong);
+      throw invalidListener(listener, wrong);
     }
   }
 
@@ -77,7 +77,7 @@ public final class SaslSettings {
    * Returns whether any listener requires SASL authentication or a client certificate. If so, the
    * HTTP port requires authentication too.
    */
-  public static boolean isLoginRequired(NodeConfig config) {
+  public static boolean isAuthenticationRequired(NodeConfig config) {
     return config.listeners().all().stream().anyMatch(KafkaListener::isSasl)
         || config.security().requiresCertificates();
   }
@@ -88,18 +88,18 @@ public final class SaslSettings {
    *
    * @throws StartupException if the settings of the inter-node listener are invalid
    */
-  public static @Nullable PeerLogin ofNewcomer(NodeConfig config) {
+  public static @Nullable PeerAuthenticator ofJoiningNode(NodeConfig config) {
     KafkaListener listener = config.listeners().betweenNodes();
     try {
       return listener.isSasl()
-          ? SaslConfig.ofNewcomer(listener.name(), config.kafka(), config.plugins())
+          ? SaslConfig.ofJoiningNode(listener.name(), config.kafka(), config.plugins())
           : null;
     } catch (ConfigException wrong) {
-      throw refusal(listener, wrong);
+      throw invalidListener(listener, wrong);
     }
   }
 
-  private static StartupException refusal(KafkaListener listener, ConfigException wrong) {
+  private static StartupException invalidListener(KafkaListener listener, ConfigException wrong) {
     return StartupException.wrongConfiguration(
         "listener %s: %s".formatted(listener.name(), wrong.getMessage()), wrong);
   }

@@ -48,7 +48,8 @@ record Sources(Config merged, Map<String, String> kafka) {
         throw StartupException.wrongConfiguration(
             "configuration file " + path + " does not exist: check --config");
       }
-      sources.add(PropertiesFile.isOne(path) ? properties(path, environment) : parse(path));
+      sources.add(
+          PropertiesFile.isPropertiesFile(path) ? properties(path, environment) : parse(path));
     }
     sources.add(overrides(options));
     Config merged = ConfigFactory.empty();
@@ -60,7 +61,7 @@ record Sources(Config merged, Map<String, String> kafka) {
     for (Config source : sources) {
       kafka.putAll(kafkaSettings(source.resolveWith(merged)));
     }
-    if (options.configFiles().stream().anyMatch(PropertiesFile::isOne)) {
+    if (options.configFiles().stream().anyMatch(PropertiesFile::isPropertiesFile)) {
       if (!kafka.containsKey("listeners") && !kafka.getOrDefault("host.name", "").isBlank()) {
         throw StartupException.wrongConfiguration(
             ("host.name is not supported, so the node would listen on all interfaces: set"

@@ -11,19 +11,20 @@ public final class TransactionSettings {
   public static TransactionConfig of(Map<String, String> values) {
     TransactionConfig otherwise = TransactionConfig.DEFAULT;
     return new TransactionConfig(
-        WholeNumbers.of(values, "transaction.max.timeout.ms", otherwise.timeoutMaxMs()),
-        WholeNumbers.of(values, "transactional.id.expiration.ms", (int) otherwise.idExpirationMs()),
-        WholeNumbers.of(
+        IntegerSettings.of(values, "transaction.max.timeout.ms", otherwise.timeoutMaxMs()),
+        IntegerSettings.of(
+            values, "transactional.id.expiration.ms", (int) otherwise.idExpirationMs()),
+        IntegerSettings.of(
             values,
             "transaction.remove.expired.transaction.cleanup.interval.ms",
             (int) otherwise.idExpiryIntervalMs()),
-        WholeNumbers.of(
+        IntegerSettings.of(
             values, "transaction.state.log.num.partitions", otherwise.topicPartitions()),
-        WholeNumbers.of(
+        IntegerSettings.of(
             values, "transaction.state.log.replication.factor", otherwise.topicReplicationFactor()),
-        WholeNumbers.of(
+        IntegerSettings.of(
             values, "transaction.state.log.min.isr", otherwise.topicMinInSyncReplicas()),
-        WholeNumbers.of(
+        IntegerSettings.of(
             values, "transaction.state.log.segment.bytes", otherwise.topicSegmentBytes()));
   }
 }

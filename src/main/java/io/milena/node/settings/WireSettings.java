@@ -21,7 +21,7 @@ public final class WireSettings {
     try {
       return new WireConfig(
           config.akka().hasPath(THREADS)
-              ? ClusterSettings.whole(config.akka(), THREADS, THREADS_MAX)
+              ? ClusterSettings.readInt(config.akka(), THREADS, THREADS_MAX)
               : defaults.networkThreads(),
           config.kafkaInt("socket.send.buffer.bytes", defaults.sendBufferBytes()),
           config.kafkaInt("socket.receive.buffer.bytes", defaults.receiveBufferBytes()),

@@ -70,7 +70,7 @@ public record Overview(List<WorkerReport> workers) {
    * Returns the worker to send a request to: the one that reported last, which is the most likely
    * to be alive.
    */
-  public Optional<String> workerToAsk() {
+  public Optional<String> workerForRequests() {
     return workers.isEmpty() ? Optional.empty() : Optional.of(workers.getLast().worker());
   }
 
@@ -89,7 +89,7 @@ public record Overview(List<WorkerReport> workers) {
           if (part.worker().equals(report.worker())) {
             known.put(part.name(), part);
           } else {
-            known.putIfAbsent(part.name(), hearsay(part));
+            known.putIfAbsent(part.name(), withWorkerLiveness(part));
           }
         }
       }
@@ -103,7 +103,7 @@ public record Overview(List<WorkerReport> workers) {
    * Corrects a status that another worker reported. Connect continues to report the tasks of a dead
    * worker as running.
    */
-  private Part hearsay(Part part) {
+  private Part withWorkerLiveness(Part part) {
     return has(part.worker())
         ? part
         : new Part(

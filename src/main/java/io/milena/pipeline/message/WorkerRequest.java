@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A request to a worker. The record's key is the worker's ID, and the key of the {@link
- * WorkerAnswer} is the request's ID.
+ * WorkerResponse} is the request's ID.
  *
  * @param subject the name of a pipeline; for a request with files, the directory whose complete
  *     contents they are, or empty
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record WorkerRequest(String id, Action action, String subject, List<PipelineFile> files) {
 
   /** The time to wait for a response. Workers ignore requests that are older than this. */
-  public static final Duration PATIENCE = Duration.ofMinutes(3);
+  public static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /** The actions, which correspond to the commands of the same names. */
   public enum Action {
@@ -35,9 +35,9 @@ public record WorkerRequest(String id, Action action, String subject, List<Pipel
   }
 
   /** Returns the response if the record with this key and value is the response to this request. */
-  public Optional<WorkerAnswer> answerIn(byte @Nullable [] key, byte @Nullable [] value) {
+  public Optional<WorkerResponse> responseIn(byte @Nullable [] key, byte @Nullable [] value) {
     return Arrays.equals(key, id.getBytes(UTF_8))
-        ? Messages.read(value, WorkerAnswer.class)
+        ? Messages.read(value, WorkerResponse.class)
         : Optional.empty();
   }
 

@@ -1,6 +1,6 @@
 package io.milena.raft.core;
 
-import static io.milena.raft.HardState.NOBODY;
+import static io.milena.raft.HardState.NO_NODE;
 
 import io.milena.raft.Message;
 import java.util.Set;
@@ -14,26 +14,26 @@ final class Elections {
    * The retry interval of vote requests. It is short because a voter that did not yet know of the
    * leader's crash will know by then.
    */
-  private static final int ASK_AGAIN_TICKS = 2;
+  private static final int VOTE_RETRY_TICKS = 2;
 
   private final Server server;
-  private final Leading leading;
+  private final LeaderRules leaderRules;
 
-  Elections(Server server, Leading leading) {
+  Elections(Server server, LeaderRules leaderRules) {
     this.server = server;
-    this.leading = leading;
+    this.leaderRules = leaderRules;
   }
 
   /** Handles a tick on a server that is not the leader. */
   void tick() {
-    server.ticksSilent++;
+    server.electionElapsedTicks++;
     if (!server.mayCampaign()) {
       return;
     }
     if (server.isElectionDue()) {
       startPreVote();
-    } else if (server.ticksSilent % ASK_AGAIN_TICKS == 0) {
-      askAgain();
+    } else if (server.electionElapsedTicks % VOTE_RETRY_TICKS == 0) {
+      resendVoteRequests();
     }
   }
 
@@ -47,7 +47,7 @@ final class Elections {
     if (server.log.membership().isSoleVoter(server.self())) {
       campaign(false);
     } else if (server.mayCampaign()) {
-      preVoteInTurn(NOBODY);
+      startStaggeredPreVote(NO_NODE);
     }
   }
 
@@ -62,9 +62,9 @@ final class Elections {
 
   /** Handles the confirmed crash of the leader by starting staggered pre-votes. */
   void leaderGone(int gone) {
-    server.becomeFollower(server.epoch(), NOBODY);
+    server.becomeFollower(server.epoch(), NO_NODE);
     if (server.mayCampaign()) {
-      preVoteInTurn(gone);
+      startStaggeredPreVote(gone);
     }
   }
 
@@ -72,7 +72,7 @@ final class Elections {
    * Starts a pre-vote immediately if this server is the first voter other than {@code gone}, and
    * otherwise after a delay proportional to its rank.
    */
-  private void preVoteInTurn(int gone) {
+  private void startStaggeredPreVote(int gone) {
     int rank = 0;
     for (int voter : server.log.membership().voters()) {
       if (voter == server.self()) {
@@ -109,7 +109,7 @@ final class Elections {
   }
 
   void onVoteRequest(int from, Message.VoteRequest request) {
-    boolean isFree = server.leaderId() == NOBODY && server.votedFor() == NOBODY;
+    boolean isFree = server.leaderId() == NO_NODE && server.votedFor() == NO_NODE;
     boolean isGranted =
         request.epoch() == server.epoch()
             && (isFree || server.votedFor() == from)
@@ -144,7 +144,7 @@ final class Elections {
     return switch (server.role()) {
       case Leader _ -> true;
       case Follower(int leaderId) ->
-          leaderId != NOBODY && server.ticksSilent < server.config.electionTicks();
+          leaderId != NO_NODE && server.electionElapsedTicks < server.config.electionTicks();
       case PreCandidate _, Candidate _ -> false;
     };
   }
@@ -160,7 +160,7 @@ final class Elections {
   private boolean electIfQuorum(Set<Integer> granted) {
     boolean isElected = server.log.membership().isQuorum(granted);
     if (isElected) {
-      leading.start();
+      leaderRules.start();
     }
     return isElected;
   }
@@ -169,7 +169,7 @@ final class Elections {
    * Resends the outstanding vote requests. Requests or responses may have been lost, or a voter may
    * have given up on the previous leader in the meantime.
    */
-  private void askAgain() {
+  private void resendVoteRequests() {
     switch (server.role()) {
       case PreCandidate(var granted) -> {
         for (int voter : server.log.membership().voters()) {

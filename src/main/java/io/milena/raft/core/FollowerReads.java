@@ -13,9 +13,9 @@ import java.util.List;
 final class FollowerReads {
   private static final long UNKNOWN = -1;
 
-  private record Waiting(long readId, long deadlineTick, long index) {}
+  private record PendingRead(long readId, long deadlineTick, long index) {}
 
-  private final LinkedHashMap<Long, Waiting> waiting = new LinkedHashMap<>();
+  private final LinkedHashMap<Long, PendingRead> pending = new LinkedHashMap<>();
   private long nextKey;
 
   FollowerReads(long firstKey) {
@@ -23,33 +23,33 @@ final class FollowerReads {
   }
 
   int size() {
-    return waiting.size();
+    return pending.size();
   }
 
   long add(long readId, long deadlineTick) {
     long key = nextKey++;
-    waiting.put(key, new Waiting(readId, deadlineTick, UNKNOWN));
+    pending.put(key, new PendingRead(readId, deadlineTick, UNKNOWN));
     return key;
   }
 
-  void indexIs(long key, long index) {
-    waiting.computeIfPresent(
-        key, (_, read) -> new Waiting(read.readId(), read.deadlineTick(), index));
+  void setIndex(long key, long index) {
+    pending.computeIfPresent(
+        key, (_, read) -> new PendingRead(read.readId(), read.deadlineTick(), index));
   }
 
   /**
    * Removes a rejected request and returns its read ID, or an empty list if it was no longer
    * pending.
    */
-  List<Long> refused(long key) {
-    Waiting read = waiting.remove(key);
+  List<Long> removeRejected(long key) {
+    PendingRead read = pending.remove(key);
     return read == null ? List.of() : List.of(read.readId());
   }
 
   /** Removes and returns the reads whose index is committed. */
   List<ReadOutcome> takeReady(long commitIndex) {
     var ready = new ArrayList<ReadOutcome>();
-    waiting
+    pending
         .values()
         .removeIf(read -> {
           boolean isReady = read.index() != UNKNOWN && read.index() <= commitIndex;
@@ -64,7 +64,7 @@ final class FollowerReads {
   /** Removes the reads that have timed out and returns their IDs. */
   List<Long> takeExpired(long nowTick) {
     var expired = new ArrayList<Long>();
-    waiting
+    pending
         .values()
         .removeIf(read -> {
           boolean isExpired = read.deadlineTick() <= nowTick;

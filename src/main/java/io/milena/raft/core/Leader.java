@@ -30,7 +30,7 @@ final class Leader implements Role {
   int ticksSinceTransfer;
 
   /** Whether there are new entries or a new commit index to send to the followers. */
-  boolean hasNews;
+  boolean hasUnsentUpdates;
 
   /**
    * The tick of the election, at which this server last had responses from a majority for certain.
@@ -63,8 +63,8 @@ final class Leader implements Role {
    * Returns the latest tick at or after which a majority of voters, counting this server, has
    * responded.
    */
-  long majorityHeardTick(Membership membership, int self, long nowTick) {
-    return ofMajority(membership, self, nowTick, Progress::heardTick, startTick);
+  long majorityContactTick(Membership membership, int self, long nowTick) {
+    return ofMajority(membership, self, nowTick, Progress::lastResponseTick, startTick);
   }
 
   /**

@@ -24,7 +24,7 @@ final class LeaderReads {
   record Pending(int from, long readId, long index, long round) {}
 
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
-  private final Set<Integer> answered = new HashSet<>();
+  private final Set<Integer> responded = new HashSet<>();
   private long round;
   private long confirmedRound;
 
@@ -51,9 +51,9 @@ final class LeaderReads {
   }
 
   /** Records that a server has responded to a heartbeat of the given round. */
-  void answered(int nodeId, long answeredRound) {
+  void responded(int nodeId, long answeredRound) {
     if (answeredRound == round && round > confirmedRound) {
-      answered.add(nodeId);
+      responded.add(nodeId);
     }
   }
 
@@ -66,8 +66,8 @@ final class LeaderReads {
     if (round == confirmedRound) {
       return false;
     }
-    answered.add(self);
-    if (!membership.isQuorum(answered)) {
+    responded.add(self);
+    if (!membership.isQuorum(responded)) {
       return false;
     }
     confirmedRound = round;
@@ -98,6 +98,6 @@ final class LeaderReads {
 
   private void startRound() {
     round++;
-    answered.clear();
+    responded.clear();
   }
 }

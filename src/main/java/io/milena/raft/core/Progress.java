@@ -27,7 +27,7 @@ final class Progress {
   private long next;
 
   /** The tick of the peer's last response, or {@link #NEVER}. */
-  private long heardTick = NEVER;
+  private long lastResponseTick = NEVER;
 
   /**
    * Whether a request (in PROBE) or a chunk (in SNAPSHOT) is in flight. A heartbeat response clears
@@ -60,12 +60,12 @@ final class Progress {
     return next;
   }
 
-  long heardTick() {
-    return heardTick;
+  long lastResponseTick() {
+    return lastResponseTick;
   }
 
-  void heard(long nowTick) {
-    heardTick = nowTick;
+  void recordResponse(long nowTick) {
+    lastResponseTick = nowTick;
   }
 
   boolean isPaused() {
@@ -136,7 +136,7 @@ final class Progress {
   }
 
   void gone() {
-    heardTick = NEVER;
+    lastResponseTick = NEVER;
     if (state == State.REPLICATE) {
       next = match + 1;
       reset(State.PROBE);
@@ -146,7 +146,7 @@ final class Progress {
   /**
    * Handles a heartbeat response. Requests in flight may have been lost, so one more may be sent.
    */
-  void heartbeatAnswered() {
+  void onHeartbeatResponse() {
     waiting = false;
     if (inflight.size() >= inflightMax) {
       inflight.removeFirst();

@@ -1,6 +1,6 @@
 package io.milena.raft.core;
 
-import static io.milena.raft.HardState.NOBODY;
+import static io.milena.raft.HardState.NO_NODE;
 
 import io.milena.raft.DurableState;
 import io.milena.raft.Effects;
@@ -35,8 +35,8 @@ import java.util.Map;
  */
 public final class RaftCore {
   private final Server server;
-  private final Leading leading;
-  private final Following following;
+  private final LeaderRules leaderRules;
+  private final FollowerRules followerRules;
   private final Elections elections;
 
   /**
@@ -55,9 +55,9 @@ public final class RaftCore {
    */
   public RaftCore(RaftConfig config, DurableState durable, long seed) {
     server = new Server(config, durable, seed);
-    leading = new Leading(server);
-    following = new Following(server);
-    elections = new Elections(server, leading);
+    leaderRules = new LeaderRules(server);
+    followerRules = new FollowerRules(server);
+    elections = new Elections(server, leaderRules);
   }
 
   /**
@@ -86,7 +86,7 @@ public final class RaftCore {
     return server.epoch();
   }
 
-  /** Returns the leader of this epoch as known to this server, or {@link HardState#NOBODY}. */
+  /** Returns the leader of this epoch as known to this server, or {@link HardState#NO_NODE}. */
   public int leaderId() {
     return server.leaderId();
   }
@@ -100,8 +100,8 @@ public final class RaftCore {
    * Returns the number of ticks since the leader, which may be this server, was last known to be in
    * contact with a majority.
    */
-  public int ticksSilent() {
-    return server.ticksSilent;
+  public int ticksSinceQuorumContact() {
+    return server.electionElapsedTicks;
   }
 
   /**
@@ -109,8 +109,8 @@ public final class RaftCore {
    * arrives. For a follower with a leader and no pending reads, this is the time until its election
    * timeout. In all other cases it is 0.
    */
-  public int ticksAtRest() {
-    boolean follows = server.role() instanceof Follower && server.leaderId() != HardState.NOBODY;
+  public int idleTicks() {
+    boolean follows = server.role() instanceof Follower && server.leaderId() != HardState.NO_NODE;
     return follows && server.reads.size() == 0 ? server.ticksToElection() : 0;
   }
 
@@ -128,7 +128,7 @@ public final class RaftCore {
    * leadership transfer in progress. Proposals are rejected during a transfer, which lasts at most
    * one election timeout.
    */
-  public boolean takesProposals() {
+  public boolean acceptsProposals() {
     return isLeaderUpToDate()
         && server.role() instanceof Leader leader
         && leader.transferTarget.isEmpty();
@@ -198,17 +198,17 @@ public final class RaftCore {
       case Input.Propose(long proposalId, byte[] data) ->
           server.out.outcome(
               server.role() instanceof Leader leader
-                  ? leading.propose(leader, proposalId, new EntryPayload.Command(data))
+                  ? leaderRules.propose(leader, proposalId, new EntryPayload.Command(data))
                   : notLeader(proposalId));
       case Input.ChangeMembership(long proposalId, MembershipChange change) ->
           server.out.outcome(
               server.role() instanceof Leader leader
-                  ? leading.changeMembership(leader, proposalId, change)
+                  ? leaderRules.changeMembership(leader, proposalId, change)
                   : notLeader(proposalId));
       case Input.ReadIndex(long readId) -> readIndex(readId);
       case Input.TransferLeadership(int target) -> {
         if (server.role() instanceof Leader leader) {
-          leading.transfer(leader, target);
+          leaderRules.transfer(leader, target);
         }
       }
       case Input.SnapshotTaken(long index, byte[] data) -> snapshotTaken(index, data);
@@ -218,8 +218,8 @@ public final class RaftCore {
 
   private Effects finish() {
     if (server.role() instanceof Leader leader) {
-      leading.flush(leader);
-      leading.answerReads(leader);
+      leaderRules.flush(leader);
+      leaderRules.completeReads(leader);
     }
     server.reads.takeReady(server.log.commitIndex()).forEach(server.out::outcome);
     Effects effects = server.out.take(server.log.takeCommitted());
@@ -233,10 +233,10 @@ public final class RaftCore {
   private void tick() {
     server.nowTick++;
     for (long readId : server.reads.takeExpired(server.nowTick)) {
-      server.out.outcome(new ReadOutcome.Refused(readId, server.leaderId()));
+      server.out.outcome(new ReadOutcome.Rejected(readId, server.leaderId()));
     }
     if (server.role() instanceof Leader leader) {
-      leading.tick(leader);
+      leaderRules.tick(leader);
     } else {
       elections.tick();
     }
@@ -247,7 +247,7 @@ public final class RaftCore {
       Unacknowledged durable = unacknowledged.removeFirst();
       // Entries written in an earlier epoch may have been replaced since.
       if (server.role() instanceof Leader leader && durable.epoch() == server.epoch()) {
-        leading.durable(leader, durable.lastIndex());
+        leaderRules.durable(leader, durable.lastIndex());
       }
     }
   }
@@ -255,15 +255,15 @@ public final class RaftCore {
   private void readIndex(long readId) {
     if (server.role() instanceof Leader leader) {
       if (leader.reads.size() >= server.config.pendingReadsMax()) {
-        server.out.outcome(new ReadOutcome.Refused(readId, server.self()));
+        server.out.outcome(new ReadOutcome.Rejected(readId, server.self()));
       } else {
-        leading.readIndex(leader, server.self(), readId);
+        leaderRules.readIndex(leader, server.self(), readId);
       }
       return;
     }
     int leaderId = server.leaderId();
-    if (leaderId == NOBODY || server.reads.size() >= server.config.pendingReadsMax()) {
-      server.out.outcome(new ReadOutcome.Refused(readId, leaderId));
+    if (leaderId == NO_NODE || server.reads.size() >= server.config.pendingReadsMax()) {
+      server.out.outcome(new ReadOutcome.Rejected(readId, leaderId));
       return;
     }
     long key = server.reads.add(readId, server.nowTick + server.config.electionTicks());
@@ -285,7 +285,7 @@ public final class RaftCore {
 
   private void peerGone(int nodeId) {
     if (server.role() instanceof Leader leader) {
-      leading.peerGone(leader, nodeId);
+      leaderRules.peerGone(leader, nodeId);
     } else if (server.leaderId() == nodeId) {
       elections.leaderGone(nodeId);
     }
@@ -301,36 +301,36 @@ public final class RaftCore {
       case Message.VoteRequest request -> elections.onVoteRequest(from, request);
       case Message.VoteResponse response -> elections.onVoteResponse(from, response);
       case Message.TimeoutNow request -> elections.onTimeoutNow(request);
-      case Message.AppendRequest request -> following.onAppendRequest(from, request);
-      case Message.Heartbeat heartbeat -> following.onHeartbeat(from, heartbeat);
-      case Message.SnapshotChunk chunk -> following.onSnapshotChunk(from, chunk);
+      case Message.AppendRequest request -> followerRules.onAppendRequest(from, request);
+      case Message.Heartbeat heartbeat -> followerRules.onHeartbeat(from, heartbeat);
+      case Message.SnapshotChunk chunk -> followerRules.onSnapshotChunk(from, chunk);
       case Message.AppendResponse response -> {
         if (server.role() instanceof Leader leader) {
-          leading.onAppendResponse(leader, from, response);
+          leaderRules.onAppendResponse(leader, from, response);
         }
       }
       case Message.AppendRejected rejected -> {
         if (server.role() instanceof Leader leader) {
-          leading.onAppendRejected(leader, from, rejected);
+          leaderRules.onAppendRejected(leader, from, rejected);
         }
       }
       case Message.HeartbeatResponse response -> {
         if (server.role() instanceof Leader leader) {
-          leading.onHeartbeatResponse(leader, from, response);
+          leaderRules.onHeartbeatResponse(leader, from, response);
         }
       }
       case Message.SnapshotResponse response -> {
         if (server.role() instanceof Leader leader) {
-          leading.onSnapshotResponse(leader, from, response);
+          leaderRules.onSnapshotResponse(leader, from, response);
         }
       }
       case Message.ReadIndexRequest request -> onReadIndexRequest(from, request);
       case Message.ReadIndexResponse(_, long key, long index) -> {
         if (index >= 0) {
-          server.reads.indexIs(key, index);
+          server.reads.setIndex(key, index);
         } else {
-          for (long readId : server.reads.refused(key)) {
-            server.out.outcome(new ReadOutcome.Refused(readId, server.leaderId()));
+          for (long readId : server.reads.removeRejected(key)) {
+            server.out.outcome(new ReadOutcome.Rejected(readId, server.leaderId()));
           }
         }
       }
@@ -340,7 +340,7 @@ public final class RaftCore {
   private void onReadIndexRequest(int from, Message.ReadIndexRequest request) {
     if (server.role() instanceof Leader leader
         && leader.reads.size() < server.config.pendingReadsMax()) {
-      leading.readIndex(leader, from, request.readId());
+      leaderRules.readIndex(leader, from, request.readId());
     } else {
       server.send(from, new Message.ReadIndexResponse(server.epoch(), request.readId(), -1));
     }
@@ -359,7 +359,7 @@ public final class RaftCore {
           if (elections.isSticky() && !request.leadershipTransfer()) {
             yield false;
           }
-          server.becomeFollower(request.epoch(), NOBODY);
+          server.becomeFollower(request.epoch(), NO_NODE);
         }
         yield true;
       }
@@ -375,7 +375,7 @@ public final class RaftCore {
           Message.ReadIndexRequest _,
           Message.ReadIndexResponse _ -> {
         if (message.epoch() > server.epoch()) {
-          server.becomeFollower(message.epoch(), NOBODY);
+          server.becomeFollower(message.epoch(), NO_NODE);
         }
         yield message.epoch() == server.epoch() || message instanceof Message.PreVoteResponse;
       }
@@ -395,7 +395,7 @@ public final class RaftCore {
     }
     boolean isKnown = epoch == server.epoch() && server.leaderId() == from;
     if (isKnown) {
-      server.ticksSilent = 0;
+      server.electionElapsedTicks = 0;
     } else {
       server.becomeFollower(epoch, from);
     }
@@ -403,7 +403,7 @@ public final class RaftCore {
   }
 
   private ProposalOutcome notLeader(long proposalId) {
-    return new ProposalOutcome.Refused(
+    return new ProposalOutcome.Rejected(
         proposalId, ProposalOutcome.Reason.NOT_LEADER, server.leaderId());
   }
 }

@@ -1,6 +1,6 @@
 package io.milena.raft.core;
 
-import static io.milena.raft.HardState.NOBODY;
+import static io.milena.raft.HardState.NO_NODE;
 
 import io.milena.raft.DurableState;
 import io.milena.raft.Entry;
@@ -24,7 +24,7 @@ final class Server {
   final FollowerReads reads;
   private final SplittableRandom random;
   private HardState hardState;
-  private Role role = new Follower(NOBODY);
+  private Role role = new Follower(NO_NODE);
 
   /** The number of ticks since this server started. */
   long nowTick;
@@ -34,7 +34,7 @@ final class Server {
    * other servers, it counts the ticks since the last message from a leader of this epoch that had
    * a majority, the last granted vote or the start of a campaign.
    */
-  int ticksSilent;
+  int electionElapsedTicks;
 
   /** The value of the election timer at which a follower campaigns and a leader resigns. */
   private int electionTimeoutTicks;
@@ -68,7 +68,7 @@ final class Server {
   int leaderId() {
     return switch (role) {
       case Follower(int leaderId) -> leaderId;
-      case PreCandidate _, Candidate _ -> NOBODY;
+      case PreCandidate _, Candidate _ -> NO_NODE;
       case Leader _ -> self();
     };
   }
@@ -91,17 +91,17 @@ final class Server {
 
   /** Returns the number of ticks until the election timeout expires. */
   int ticksToElection() {
-    return Math.max(0, electionTimeoutTicks - ticksSilent);
+    return Math.max(0, electionTimeoutTicks - electionElapsedTicks);
   }
 
   /** Returns whether a peer of this leader has responded within the last election timeout. */
   boolean isActive(Progress peer) {
-    return peer.heardTick() > nowTick - config.electionTicks();
+    return peer.lastResponseTick() > nowTick - config.electionTicks();
   }
 
   /** Restarts the election timer with exactly the given timeout. */
   void electionIn(int ticks) {
-    ticksSilent = 0;
+    electionElapsedTicks = 0;
     electionTimeoutTicks = ticks;
   }
 
@@ -124,9 +124,9 @@ final class Server {
   /** Becomes a follower in the current or a newer epoch. The leader may be unknown. */
   void becomeFollower(int epoch, int leaderId) {
     if (epoch > epoch()) {
-      setHardState(new HardState(epoch, NOBODY));
+      setHardState(new HardState(epoch, NO_NODE));
     }
-    refuseReadsOfLeader();
+    rejectLeaderReads();
     role = new Follower(leaderId);
     drawElectionTimeout();
   }
@@ -145,7 +145,7 @@ final class Server {
 
   void becomeLeader(Leader leader) {
     role = leader;
-    ticksSilent = 0;
+    electionElapsedTicks = 0;
   }
 
   /**
@@ -155,7 +155,7 @@ final class Server {
   void voteFor(int candidate) {
     setHardState(new HardState(epoch(), candidate));
     if (role instanceof PreCandidate) {
-      role = new Follower(NOBODY);
+      role = new Follower(NO_NODE);
     }
     drawElectionTimeout();
   }
@@ -170,11 +170,11 @@ final class Server {
     out.hardState(newHardState);
   }
 
-  private void refuseReadsOfLeader() {
+  private void rejectLeaderReads() {
     if (role instanceof Leader leader) {
       for (LeaderReads.Pending read : leader.reads.takeAll()) {
         if (read.from() == self()) {
-          out.outcome(new ReadOutcome.Refused(read.readId(), NOBODY));
+          out.outcome(new ReadOutcome.Rejected(read.readId(), NO_NODE));
         } else {
           send(read.from(), new Message.ReadIndexResponse(epoch(), read.readId(), -1));
         }

@@ -85,8 +85,8 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private final ReplicaRemoval removal;
   private final LogOpener opener;
   private final ReplicaRoles roles;
-  private final ReplicaChores chores;
-  private @Nullable ActorRef<InSyncActor.Command> inSync;
+  private final ReplicaMaintenance maintenance;
+  private @Nullable ActorRef<IsrActor.Command> inSync;
 
   /**
    * Whether an image has contained the registration of this incarnation of the node. Earlier images
@@ -137,7 +137,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
         new LogOpener(assigned, directories, strays, removal, repairs, failures, clock, openers);
     this.roles =
         new ReplicaRoles(nodeId, incarnation, assigned, configs, repairs, failures, opener);
-    this.chores = new ReplicaChores(assigned, directories, checkpoints);
+    this.maintenance = new ReplicaMaintenance(assigned, directories, checkpoints);
     directories.onFailure(failures::onDirectoryFailed);
   }
 
@@ -146,9 +146,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    *
    * @param spawner spawns the top-level actors
    */
-  public void start(Spawner spawner, InSyncProposals proposals) {
-    ActorRef<InSyncActor.Command> keeper =
-        spawner.spawn(InSyncActor.create(nodeId, assigned, proposals, clock), "in-sync");
+  public void start(Spawner spawner, IsrProposalContext proposals) {
+    ActorRef<IsrActor.Command> keeper =
+        spawner.spawn(IsrActor.create(nodeId, assigned, proposals, clock), "in-sync");
     inSync = keeper;
     failures.reportBy(LogReports.create(nodeId, proposals, io));
     DiskSpace diskSpace =
@@ -168,13 +168,13 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             checkpoints::writeRecoveryPointsSoon,
             diskSpace,
             failures::onOffline,
-            handle -> new InSyncActor.Reporter(handle, keeper));
+            handle -> new IsrActor.Reporter(handle, keeper));
     opener.startActorsBy(
-        spawner.spawn(ReplicaSupervisor.create(chores, intervals, environment), "replicas"));
+        spawner.spawn(ReplicaSupervisor.create(maintenance, intervals, environment), "replicas"));
   }
 
-  ReplicaChores chores() {
-    return chores;
+  ReplicaMaintenance maintenance() {
+    return maintenance;
   }
 
   /** Applies new log cleaner settings. */
@@ -208,14 +208,14 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     strays.onImage(image);
     for (Uuid topicId : delta.topics()) {
       TopicImage topic = image.topic(topicId);
-      if (topic != null && !hasNamesake(topic)) {
+      if (topic != null && !hasDeletedTopicWithSameName(topic)) {
         addPartitions(topic, image);
       }
     }
   }
 
   /** Returns whether replicas of a deleted topic with the same name have yet to be removed. */
-  private boolean hasNamesake(TopicImage topic) {
+  private boolean hasDeletedTopicWithSameName(TopicImage topic) {
     return topic.partitions().stream()
         .map(partition -> assigned.find(new TopicPartition(topic.name(), partition.partition())))
         .anyMatch(present -> present != null && !present.topicId().equals(topic.id()));
@@ -229,18 +229,18 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   public void onImage(MetadataDelta delta, MetadataImage image) {
     if (isCurrent) {
       follow(delta, image);
-    } else if (roles.isOfThisLife(image)) {
+    } else if (roles.isOfThisIncarnation(image)) {
       isCurrent = true;
       opener.nextProducerId(image.next().producerId());
       follow(MetadataReplay.everything(image), image);
-      chores.begin();
+      maintenance.begin();
     }
   }
 
   private void follow(MetadataDelta delta, MetadataImage image) {
-    ActorRef<InSyncActor.Command> keeper = inSync;
+    ActorRef<IsrActor.Command> keeper = inSync;
     if (keeper != null) {
-      keeper.tell(new InSyncActor.Image(delta, image));
+      keeper.tell(new IsrActor.Image(delta, image));
     }
     strays.onImage(image);
     roles.reconfigure(delta, image);
@@ -332,7 +332,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     directories.forgetOtherTopics(partition, topicId);
     ReplicaHandle handle =
         new ReplicaHandle(partition, topicId, setId, () -> directories.offsetsAtStart(partition));
-    LogDirectory noted = directories.noted(partition);
+    LogDirectory noted = directories.checkpointedIn(partition);
     if (noted != null) {
       handle.directory(noted);
     }
@@ -342,10 +342,10 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   /**
    * Fails the pending acks=all appends because this node is isolated and may have lost leadership.
    */
-  public void onCutOff() {
+  public void onIsolated() {
     for (ReplicaHandle handle : assigned.all()) {
       if (handle.view().role() == ReplicaRole.LEADER) {
-        handle.tell(new ReplicaCommand.CutOff());
+        handle.tell(new ReplicaCommand.Isolated());
       }
     }
   }

@@ -2,7 +2,7 @@ package io.milena.replication.actor;
 
 import io.milena.common.Clock;
 import io.milena.log.CleanableLog;
-import io.milena.log.compaction.ThrottledPace;
+import io.milena.log.compaction.ByteRateCompactionThrottle;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
@@ -58,14 +58,14 @@ final class LogCleaner {
   private boolean stopped;
 
   /** Whether the last compaction failed on a full disk, which has been logged. */
-  private boolean withoutSpace;
+  private boolean diskFull;
 
   /** The cleaner's state for one log. */
   private static final class State {
     boolean claimed;
 
     /** The configuration under which compaction failed. */
-    @Nullable ReplicaConfig setAside;
+    @Nullable ReplicaConfig failedConfig;
 
     /** The configuration under which the log was found clean up to {@link #restEndOffset}. */
     @Nullable ReplicaConfig resting;
@@ -74,7 +74,7 @@ final class LogCleaner {
     long restUntilNanos;
   }
 
-  private record Worker(Thread thread, ThrottledPace pace) {}
+  private record Worker(Thread thread, ByteRateCompactionThrottle pace) {}
 
   private record Due(ReplicaHandle handle, ReplicaConfig config, CleanableLog log) {}
 
@@ -115,7 +115,8 @@ final class LogCleaner {
       workers.computeIfAbsent(
           number,
           _ -> {
-            ThrottledPace pace = new ThrottledPace(clock, settings.bytesPerSecondEach());
+            ByteRateCompactionThrottle pace =
+                new ByteRateCompactionThrottle(clock, settings.bytesPerSecondEach());
             return new Worker(
                 Thread.ofPlatform()
                     .daemon()
@@ -144,7 +145,7 @@ final class LogCleaner {
     }
   }
 
-  private void work(int number, ThrottledPace pace) {
+  private void work(int number, ByteRateCompactionThrottle pace) {
     try {
       while (isWanted(number)) {
         boolean found = false;
@@ -181,14 +182,14 @@ final class LogCleaner {
   }
 
   /** Compacts the most urgent log. Returns false if no log was compacted. */
-  private boolean cleanNext(ThrottledPace pace) throws InterruptedException {
+  private boolean cleanNext(ByteRateCompactionThrottle pace) throws InterruptedException {
     IdentityHashMap<CleanableLog, Due> due = new IdentityHashMap<>();
     for (ReplicaHandle handle : replicas.get()) {
       ReplicaConfig config = handle.config();
-      if (config == null || !config.log().compact() || !isWorthALook(handle, config)) {
+      if (config == null || !config.log().compact() || !isCandidate(handle, config)) {
         continue;
       }
-      CleanableLog log = survey(handle, config);
+      CleanableLog log = snapshot(handle, config);
       if (log != null && log.isDue()) {
         due.put(log, new Due(handle, config, log));
       }
@@ -205,7 +206,7 @@ final class LogCleaner {
     }
   }
 
-  private synchronized boolean isWorthALook(ReplicaHandle handle, ReplicaConfig config) {
+  private synchronized boolean isCandidate(ReplicaHandle handle, ReplicaConfig config) {
     if (stopped || !handle.isAttached() || handle.view().role() == ReplicaRole.OFFLINE) {
       return false;
     }
@@ -214,7 +215,7 @@ final class LogCleaner {
         Objects.equals(state.resting, config)
             && state.restEndOffset == handle.view().log().logEndOffset()
             && state.restUntilNanos - clock.monotonicNanos() > 0;
-    return !state.claimed && !Objects.equals(state.setAside, config) && !resting;
+    return !state.claimed && !Objects.equals(state.failedConfig, config) && !resting;
   }
 
   private State state(ReplicaHandle handle) {
@@ -235,7 +236,7 @@ final class LogCleaner {
   }
 
   /** Takes a snapshot of a log for compaction. Returns null if the log is no longer available. */
-  private @Nullable CleanableLog survey(ReplicaHandle handle, ReplicaConfig config)
+  private @Nullable CleanableLog snapshot(ReplicaHandle handle, ReplicaConfig config)
       throws InterruptedException {
     long endOffset = handle.view().log().logEndOffset();
     long nowMs = clock.wallClockMs();
@@ -243,7 +244,7 @@ final class LogCleaner {
     try {
       handle.onActor(log ->
           found[0] =
-              CleanableLog.survey(
+              CleanableLog.snapshot(
                   log, handle.view().lastStableOffset(), handle.view().highWatermark(), nowMs));
     } catch (IOException gone) {
       // The log was deleted or has failed, which the replica reports itself.
@@ -265,7 +266,7 @@ final class LogCleaner {
     state.restUntilNanos = clock.monotonicNanos() + REST_NANOS;
   }
 
-  private boolean clean(Due due, ThrottledPace pace) throws InterruptedException {
+  private boolean clean(Due due, ByteRateCompactionThrottle pace) throws InterruptedException {
     ReplicaHandle handle = due.handle();
     try {
       CleanableLog.Result result =
@@ -306,7 +307,7 @@ final class LogCleaner {
       return;
     }
     synchronized (this) {
-      state(due.handle()).setAside = due.config();
+      state(due.handle()).failedConfig = due.config();
     }
     LOG.error(
         "Failed to compact {}. Compaction of this log is suspended until its topic is"
@@ -317,15 +318,15 @@ final class LogCleaner {
   }
 
   private synchronized void onNoSpace(ReplicaHandle handle) {
-    if (!withoutSpace) {
-      withoutSpace = true;
+    if (!diskFull) {
+      diskFull = true;
       LOG.warn("Cannot compact {} until disk space is available", handle.partition());
     }
   }
 
   /** Discards the state of replicas that have left the node. */
   private synchronized void onCompleted(ReplicaHandle handle) {
-    withoutSpace = false;
+    diskFull = false;
     Set<ReplicaHandle> present = Collections.newSetFromMap(new IdentityHashMap<>());
     present.addAll(replicas.get());
     states.keySet().removeIf(known -> known != handle && !present.contains(known));

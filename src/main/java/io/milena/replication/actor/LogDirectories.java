@@ -153,7 +153,7 @@ public final class LogDirectories {
    * Returns the directory whose startup checkpoints list a partition, without searching for the
    * log.
    */
-  @Nullable LogDirectory noted(TopicPartition partition) {
+  @Nullable LogDirectory checkpointedIn(TopicPartition partition) {
     return usable().stream()
         .filter(directory -> checkpoints(directory).knows(partition))
         .findFirst()
@@ -162,7 +162,7 @@ public final class LogDirectories {
 
   /** Returns the checkpointed offsets of a partition whose log has not been opened yet. */
   ReplicaHandle.Offsets offsetsAtStart(TopicPartition partition) {
-    LogDirectory noted = noted(partition);
+    LogDirectory noted = checkpointedIn(partition);
     return (noted == null ? StartCheckpoints.NONE : checkpoints(noted)).offsets(partition);
   }
 
@@ -184,13 +184,13 @@ public final class LogDirectories {
   }
 
   /** Marks an obsolete log, which must not be open, for deletion. */
-  void setAside(LogDirectory directory, TopicPartition partition) {
-    directory.setAside(partition);
+  void markForDeletion(LogDirectory directory, TopicPartition partition) {
+    directory.markForDeletion(partition);
     forget(partition);
   }
 
   /** Syncs all usable directories, which makes the creation and renaming of logs durable. */
-  void forceNames() {
+  void syncDirectories() {
     for (LogDirectory directory : usable()) {
       try {
         directory.force();

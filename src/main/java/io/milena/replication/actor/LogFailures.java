@@ -69,7 +69,7 @@ final class LogFailures {
     LogReports toGroup = reports;
     if (toGroup != null) {
       boolean isRepairable = failure.isPresent() && handle.isRepairable(failure.get());
-      (isRepairable ? toGroup.damaged() : toGroup.offline()).add(handle);
+      (isRepairable ? toGroup.corrupt() : toGroup.offline()).add(handle);
     }
     LogDirectory directory = handle.directory();
     if (directory != null && failure.isPresent()) {
@@ -103,7 +103,7 @@ final class LogFailures {
     if (saidOffline && !isDamaged && isOpen) {
       io.execute(() -> toGroup.usable().add(handle));
     } else if (!saidOffline && isDamaged) {
-      io.execute(() -> toGroup.damaged().add(handle));
+      io.execute(() -> toGroup.corrupt().add(handle));
     }
   }
 

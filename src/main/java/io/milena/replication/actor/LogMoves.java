@@ -4,7 +4,7 @@ import io.milena.common.Clock;
 import io.milena.log.LogDirectory;
 import io.milena.log.LogMove;
 import io.milena.log.PartitionLog;
-import io.milena.log.compaction.ThrottledPace;
+import io.milena.log.compaction.ByteRateCompactionThrottle;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
@@ -55,11 +55,11 @@ final class LogMoves {
   private static final class Move {
     final ReplicaHandle handle;
     final LogDirectory target;
-    final ThrottledPace pace;
+    final ByteRateCompactionThrottle pace;
     volatile @Nullable LogMove running;
     volatile boolean cancelled;
 
-    Move(ReplicaHandle handle, LogDirectory target, ThrottledPace pace) {
+    Move(ReplicaHandle handle, LogDirectory target, ByteRateCompactionThrottle pace) {
       this.handle = handle;
       this.target = target;
       this.pace = pace;
@@ -106,7 +106,7 @@ final class LogMoves {
     }
     moves.put(
         handle.partition(),
-        new Move(handle, target, new ThrottledPace(clock, (double) bytesPerSecond)));
+        new Move(handle, target, new ByteRateCompactionThrottle(clock, (double) bytesPerSecond)));
     if (thread == null) {
       thread = Thread.ofPlatform().daemon().name("milena-move").start(this::work);
     }
@@ -226,7 +226,7 @@ final class LogMoves {
     return moves.values().iterator().next();
   }
 
-  private synchronized boolean goesOn(Move move) {
+  private synchronized boolean isActive(Move move) {
     return !stopped && !move.cancelled;
   }
 
@@ -238,11 +238,11 @@ final class LogMoves {
     move.running = running;
     boolean moved = false;
     try {
-      for (int attempt = 0; !moved && goesOn(move); attempt++) {
+      for (int attempt = 0; !moved && isActive(move); attempt++) {
         if (attempt == ATTEMPTS_MAX) {
           throw new IOException("it grows faster than it can be copied");
         }
-        moved = running.copy(move.pace) && goesOn(move) && finish(move, running);
+        moved = running.copy(move.pace) && isActive(move) && finish(move, running);
       }
     } finally {
       if (!moved) {
@@ -259,7 +259,7 @@ final class LogMoves {
     if (!checkpoints.writeAll(move.target)) {
       throw new IOException("its checkpoints cannot be written");
     }
-    PartitionLog.LeftBehind[] left = new PartitionLog.LeftBehind[1];
+    PartitionLog.OldFiles[] left = new PartitionLog.OldFiles[1];
     Exception[] failed = new Exception[1];
     handle.onActor(log -> {
       try {
@@ -292,9 +292,9 @@ final class LogMoves {
     return directory == null ? "its directory" : directory.path().toString();
   }
 
-  private void remove(PartitionLog.LeftBehind left) {
+  private void remove(PartitionLog.OldFiles left) {
     try {
-      left.setAside();
+      left.markForDeletion();
     } catch (LogFailedException failure) {
       LOG.warn(
           "Failed to rename a moved log's old directory; the next startup removes it: {}",

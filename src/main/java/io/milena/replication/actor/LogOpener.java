@@ -96,7 +96,7 @@ final class LogOpener {
 
   /** Opens or creates a replica's log asynchronously. Must be called on the image thread. */
   void open(ReplicaHandle handle, ReplicaConfig config) {
-    CompletionStage<Void> removed = removal.underWay(handle.partition());
+    CompletionStage<Void> removed = removal.pendingRemoval(handle.partition());
     if (removed == null) {
       openers.execute(() -> openNow(handle, config));
     } else {
@@ -122,7 +122,7 @@ final class LogOpener {
               && directory != null
               && (found.isPresent() || directory.hasLostTopicId(partition));
       if (directory != null && ofAnother) {
-        strays.removeNamesake(directory, partition);
+        strays.removeConflictingLog(directory, partition);
       }
       if (directory == null) {
         directory = directories.place(handle, replicas.all());
@@ -165,7 +165,7 @@ final class LogOpener {
             clock,
             ownDirectory ? repairs.openState(handle, checkpoints) : OpenState.UNKNOWN);
     recovery.add(opened.report());
-    if (opened.report().cutBytes() > 0 || !opened.report().faults().isEmpty()) {
+    if (opened.report().truncatedBytes() > 0 || !opened.report().faults().isEmpty()) {
       LOG.warn("{}", opened.report().summary());
     }
     settle(handle, opened);

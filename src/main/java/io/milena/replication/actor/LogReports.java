@@ -10,12 +10,12 @@ import java.util.concurrent.Executor;
  * The reports that a node sends to the metadata quorum about its logs.
  *
  * @param offline reports replicas whose logs are unusable
- * @param damaged reports replicas whose logs are unusable and have lost records
+ * @param corrupt reports replicas whose logs are unusable and have lost records
  * @param usable reports replicas of either kind that have recovered
  */
-record LogReports(OfflineReports offline, OfflineReports damaged, OfflineReports usable) {
+record LogReports(OfflineReports offline, OfflineReports corrupt, OfflineReports usable) {
 
-  static LogReports create(int nodeId, InSyncProposals group, Executor io) {
+  static LogReports create(int nodeId, IsrProposalContext group, Executor io) {
     return new LogReports(
         new OfflineReports(
             (epoch, partitions) -> new ReportOffline(nodeId, epoch, partitions, false), group, io),
@@ -31,12 +31,12 @@ record LogReports(OfflineReports offline, OfflineReports damaged, OfflineReports
   CompletionStage<Void> begin() {
     var _ = usable.begin();
     return CompletableFuture.allOf(
-        offline.begin().toCompletableFuture(), damaged.begin().toCompletableFuture());
+        offline.begin().toCompletableFuture(), corrupt.begin().toCompletableFuture());
   }
 
   void stop() {
     offline.stop();
-    damaged.stop();
+    corrupt.stop();
     usable.stop();
   }
 }

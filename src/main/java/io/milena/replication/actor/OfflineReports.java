@@ -39,7 +39,7 @@ final class OfflineReports {
   }
 
   private final Report report;
-  private final InSyncProposals group;
+  private final IsrProposalContext context;
   private final Executor io;
 
   /**
@@ -50,7 +50,7 @@ final class OfflineReports {
 
   private CompletableFuture<Void> allReported = CompletableFuture.completedFuture(null);
   private boolean registered;
-  private boolean underWay;
+  private boolean inFlight;
   private boolean stopped;
 
   /**
@@ -58,9 +58,9 @@ final class OfflineReports {
    *
    * @param io the executor for responses and retries
    */
-  OfflineReports(Report report, InSyncProposals group, Executor io) {
+  OfflineReports(Report report, IsrProposalContext context, Executor io) {
     this.report = report;
-    this.group = group;
+    this.context = context;
     this.io = io;
   }
 
@@ -88,19 +88,19 @@ final class OfflineReports {
   }
 
   private synchronized void next() {
-    if (underWay || stopped || !registered) {
+    if (inFlight || stopped || !registered) {
       return;
     }
     if (waiting.isEmpty()) {
       allReported.complete(null);
       return;
     }
-    underWay = true;
+    inFlight = true;
     List<ReplicaHandle> reported = List.copyOf(waiting);
     var _ =
-        group
+        context
             .metadata()
-            .submit(report.of(group.nodeEpoch().getAsLong(), byTopic(reported)))
+            .submit(report.of(context.nodeEpoch().getAsLong(), byTopic(reported)))
             .whenCompleteAsync((reply, failure) -> onReply(reported, reply, failure), io);
   }
 
@@ -120,7 +120,7 @@ final class OfflineReports {
       List<ReplicaHandle> reported,
       MetadataReply.@Nullable Done reply,
       @Nullable Throwable failure) {
-    underWay = false;
+    inFlight = false;
     if (reply != null && reply.error() == Errors.NONE) {
       waiting.removeAll(reported);
       next();

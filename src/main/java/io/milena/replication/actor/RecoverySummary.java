@@ -17,7 +17,7 @@ final class RecoverySummary {
       checkedLogs++;
     }
     checkedBytes += report.scannedBytes();
-    cutBytes += report.cutBytes();
+    cutBytes += report.truncatedBytes();
     rebuiltIndexes += report.rebuiltIndexes();
   }
 

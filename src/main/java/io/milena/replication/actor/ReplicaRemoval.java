@@ -64,7 +64,7 @@ final class ReplicaRemoval {
   private final Executor io;
 
   /** The removals in progress. */
-  private final Map<TopicPartition, Removed> underWay = new ConcurrentHashMap<>();
+  private final Map<TopicPartition, Removed> pendingRemoval = new ConcurrentHashMap<>();
 
   /** The queue, with at most one entry per former replica. Guarded by this, like the next three. */
   private List<Removed> waiting = new ArrayList<>();
@@ -111,8 +111,8 @@ final class ReplicaRemoval {
    * Returns a stage that completes when the earlier replicas of a partition are removed, or null if
    * no removal is in progress. This method is thread-safe.
    */
-  @Nullable CompletionStage<Void> underWay(TopicPartition partition) {
-    Removed removed = underWay.get(partition);
+  @Nullable CompletionStage<Void> pendingRemoval(TopicPartition partition) {
+    Removed removed = pendingRemoval.get(partition);
     if (removed == null) {
       return null;
     }
@@ -128,7 +128,7 @@ final class ReplicaRemoval {
       moves.cancel(handle.partition());
       repairs.end(handle);
       Removed removed = new Removed(handle);
-      underWay.put(handle.partition(), removed);
+      pendingRemoval.put(handle.partition(), removed);
       CompletableFuture<Optional<PartitionLog>> released = new CompletableFuture<>();
       var _ =
           released.thenAccept(log -> {
@@ -185,10 +185,10 @@ final class ReplicaRemoval {
         areCheckpointsDue = false;
       }
       if (!round.isEmpty()) {
-        takeNames(round);
+        renameLogs(round);
       }
       if (writes || round.stream().anyMatch(removed -> removed.isAwaited)) {
-        forget();
+        removeFromCheckpoints();
       } else if (round.isEmpty()) {
         deleteFiles();
       } else if (!isPausing) {
@@ -207,11 +207,11 @@ final class ReplicaRemoval {
         .execute(this::wantCheckpoints);
   }
 
-  private void takeNames(List<Removed> round) {
+  private void renameLogs(List<Removed> round) {
     for (Removed removed : round) {
       ReplicaHandle handle = removed.handle;
       try {
-        setAside(removed);
+        markForDeletion(removed);
       } catch (RuntimeException failure) { // One failure must not block the others.
         LOG.warn(
             "Failed to remove the directory of deleted partition {}: {}",
@@ -225,10 +225,10 @@ final class ReplicaRemoval {
       }
       noted.add(removed);
     }
-    directories.forceNames();
+    directories.syncDirectories();
   }
 
-  private void setAside(Removed removed) {
+  private void markForDeletion(Removed removed) {
     if (removed.log.isPresent()) {
       PartitionLog log = removed.log.get();
       aside.add(log);
@@ -238,7 +238,7 @@ final class ReplicaRemoval {
     ReplicaHandle handle = removed.handle;
     for (LogDirectory directory : directories.usable()) {
       if (directory.topicId(handle.partition()).equals(Optional.of(handle.topicId()))) {
-        directories.setAside(directory, handle.partition());
+        directories.markForDeletion(directory, handle.partition());
         hasLeftovers = true;
       }
     }
@@ -248,7 +248,7 @@ final class ReplicaRemoval {
    * Removes deleted partitions from the checkpoint files, which are keyed by name. Only then may a
    * topic with the same name open its logs, or it would inherit the old offsets after a crash.
    */
-  private void forget() {
+  private void removeFromCheckpoints() {
     isPausing = false;
     if (noted.isEmpty()) {
       return; // The replica that a caller is waiting for has not been released yet.
@@ -260,7 +260,7 @@ final class ReplicaRemoval {
     }
     for (Removed removed : noted) {
       // Keep the entry if it belongs to a later removal of the same partition name.
-      underWay.remove(removed.handle.partition(), removed);
+      pendingRemoval.remove(removed.handle.partition(), removed);
       removed.gone.complete(null);
     }
     noted.clear();

@@ -101,7 +101,7 @@ final class ReplicaRepairs {
    */
   void settle(ReplicaHandle handle, PartitionLog.Opened opened) {
     PartitionLog log = opened.log();
-    List<RecoveryReport.Damage> damages = opened.report().damages();
+    List<RecoveryReport.CorruptRange> damages = opened.report().corruptRanges();
     Repair repair = repairs.get(handle);
     if (repair != null && repair.source() == RepairSource.LEADER) {
       long lost = damages.isEmpty() ? Long.MAX_VALUE : damages.getFirst().firstOffset();
@@ -115,7 +115,7 @@ final class ReplicaRepairs {
       throw LogFailedException.lostRecords(
           log.directory(), damages.getFirst().toString(), damages.getFirst().firstOffset());
     }
-    damages.forEach(damage -> tellOf(damage, handle.partition()));
+    damages.forEach(damage -> logCorruption(damage, handle.partition()));
     ReplicaHandle.Offsets known = handle.offsets();
     long end = Math.max(known.recoveryPoint(), known.highWatermark());
     boolean isEmpty = log.logStartOffset() == log.logEndOffset();
@@ -141,7 +141,7 @@ final class ReplicaRepairs {
     }
   }
 
-  private static void tellOf(RecoveryReport.Damage damage, TopicPartition partition) {
+  private static void logCorruption(RecoveryReport.CorruptRange damage, TopicPartition partition) {
     LOG.error(
         "Partition {} stays online without some of its records: {}. Consumers get CORRUPT_MESSAGE"
             + " there until they seek to offset {}. If you have a backup of the file, restore it"

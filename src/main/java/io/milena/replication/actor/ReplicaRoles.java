@@ -61,10 +61,10 @@ final class ReplicaRoles {
   void assign(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
     handle.hasOthers(set.replicas().size() > 1);
     handle.othersSuffice(othersSuffice(handle.config(), set));
-    if (isOfThisLife(image)) {
+    if (isOfThisIncarnation(image)) {
       failures.compare(handle, set.offline().contains(nodeId));
     }
-    if (set.offline().contains(nodeId) && isOfThisLife(image)) {
+    if (set.offline().contains(nodeId) && isOfThisIncarnation(image)) {
       ReplicaConfig config = handle.config();
       if (config != null && repairs.begin(handle, set)) {
         handle.reopen();
@@ -74,7 +74,7 @@ final class ReplicaRoles {
       return;
     }
     ReplicaCommand role;
-    if (set.leader() == nodeId && isOfThisLife(image)) {
+    if (set.leader() == nodeId && isOfThisIncarnation(image)) {
       ReplicaConfig config = Objects.requireNonNull(handle.config());
       role =
           new ReplicaCommand.Lead(
@@ -102,7 +102,7 @@ final class ReplicaRoles {
    * previous incarnation. Leadership may have moved since, so acting on them could acknowledge
    * records that are not committed.
    */
-  boolean isOfThisLife(MetadataImage image) {
+  boolean isOfThisIncarnation(MetadataImage image) {
     NodeImage self = image.nodes().get(nodeId);
     return self != null && self.incarnation().equals(incarnation);
   }

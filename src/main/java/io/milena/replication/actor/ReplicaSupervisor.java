@@ -32,18 +32,18 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
       implements Command {}
 
   /** A timer message for a maintenance task. */
-  enum Chore implements Command {
+  enum MaintenanceTask implements Command {
     MAINTAIN,
     CHECKPOINT_HIGH_WATERMARKS,
     CHECKPOINT_RECOVERY_POINTS
   }
 
-  private final ReplicaChores chores;
+  private final ReplicaMaintenance maintenance;
   private final ReplicaActor.Environment environment;
   private long started;
 
   static Behavior<Command> create(
-      ReplicaChores chores,
+      ReplicaMaintenance chores,
       LocalReplicas.Intervals intervals,
       ReplicaActor.Environment environment) {
     return Behaviors.setup(context ->
@@ -54,18 +54,19 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
   private ReplicaSupervisor(
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
-      ReplicaChores chores,
+      ReplicaMaintenance maintenance,
       LocalReplicas.Intervals intervals,
       ReplicaActor.Environment environment) {
     super(context);
-    this.chores = chores;
+    this.maintenance = maintenance;
     this.environment = environment;
-    every(timers, Chore.MAINTAIN, intervals.maintain());
-    every(timers, Chore.CHECKPOINT_HIGH_WATERMARKS, intervals.highWatermarkCheckpoint());
-    every(timers, Chore.CHECKPOINT_RECOVERY_POINTS, intervals.recoveryPointCheckpoint());
+    every(timers, MaintenanceTask.MAINTAIN, intervals.maintain());
+    every(timers, MaintenanceTask.CHECKPOINT_HIGH_WATERMARKS, intervals.highWatermarkCheckpoint());
+    every(timers, MaintenanceTask.CHECKPOINT_RECOVERY_POINTS, intervals.recoveryPointCheckpoint());
   }
 
-  private static void every(TimerScheduler<Command> timers, Chore chore, Duration interval) {
+  private static void every(
+      TimerScheduler<Command> timers, MaintenanceTask chore, Duration interval) {
     timers.startTimerWithFixedDelay(chore, chore, interval);
   }
 
@@ -73,7 +74,7 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
   public Behavior<Command> onMessage(Command command) {
     switch (command) {
       case Start start -> onStart(start);
-      case Chore chore -> onChore(chore);
+      case MaintenanceTask chore -> onMaintenanceTask(chore);
     }
     return this;
   }
@@ -89,11 +90,13 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
     handle.attach(getContext().spawn(actor, handle.partition() + "-" + started, ON_DISPATCHER));
   }
 
-  private void onChore(Chore chore) {
+  private void onMaintenanceTask(MaintenanceTask chore) {
     switch (chore) {
-      case MAINTAIN -> chores.maintain();
-      case CHECKPOINT_HIGH_WATERMARKS -> environment.io().execute(chores::checkpointHighWatermarks);
-      case CHECKPOINT_RECOVERY_POINTS -> environment.io().execute(chores::checkpointRecoveryPoints);
+      case MAINTAIN -> maintenance.maintain();
+      case CHECKPOINT_HIGH_WATERMARKS ->
+          environment.io().execute(maintenance::checkpointHighWatermarks);
+      case CHECKPOINT_RECOVERY_POINTS ->
+          environment.io().execute(maintenance::checkpointRecoveryPoints);
     }
   }
 }

@@ -87,7 +87,7 @@ final class StrayLogs {
    *
    * @throws LogFailedException if the log cannot be renamed
    */
-  void removeNamesake(LogDirectory directory, TopicPartition partition) {
+  void removeConflictingLog(LogDirectory directory, TopicPartition partition) {
     switch (dispose(directory, partition)) {
       case DELETED -> report(directory, List.of(partition), List.of());
       case QUARANTINED -> report(directory, List.of(), List.of(partition));
@@ -104,7 +104,7 @@ final class StrayLogs {
       return Outcome.KEPT;
     }
     if (topicId.isPresent() && isRemovalRecorded(directory, partition, topicId.get())) {
-      directories.setAside(directory, partition);
+      directories.markForDeletion(directory, partition);
       return Outcome.DELETED;
     }
     Path target = directory.quarantine(partition);

@@ -84,15 +84,15 @@ final class AvroToJson implements AvroLogicalType.Input {
     }
     switch (schema.getType()) {
       case NULL -> out.writeNull();
-      case BOOLEAN -> out.writeBoolean(truth());
+      case BOOLEAN -> out.writeBoolean(readBoolean());
       case INT -> out.writeNumber(in.readInt());
       case LONG -> out.writeNumber(in.readLong());
       case FLOAT -> out.writeNumber(in.readFloat());
       case DOUBLE -> out.writeNumber(in.readDouble());
-      case STRING -> out.writeString(paid(text()));
+      case STRING -> out.writeString(charged(text()));
       case BYTES -> bytes(in.readLong());
       case FIXED -> bytes(schema.getFixedSize());
-      case ENUM -> out.writeString(paid(chosen(schema.getEnumSymbols(), in.readEnum())));
+      case ENUM -> out.writeString(charged(chosen(schema.getEnumSymbols(), in.readEnum())));
       case UNION -> branch(schema, chosen(schema.getTypes(), in.readIndex()));
       case RECORD -> record(schema);
       case ARRAY -> array(schema.getElementType());
@@ -147,16 +147,16 @@ final class AvroToJson implements AvroLogicalType.Input {
   }
 
   private void field(String name, Schema schema) throws IOException {
-    out.writeFieldName(paid(name));
+    out.writeFieldName(charged(name));
     value(schema);
   }
 
-  private String paid(String text) {
+  private String charged(String text) {
     budget.spend(text.length());
     return text;
   }
 
-  private boolean truth() throws IOException {
+  private boolean readBoolean() throws IOException {
     return chosen(List.of(false, true), readFixed(1)[0]);
   }
 

@@ -42,7 +42,7 @@ final class JsonToAvro {
       try {
         return decimal.unscaled(value);
       } catch (IllegalArgumentException expected) {
-        throw unfit(value, "$", String.valueOf(expected.getMessage()));
+        throw typeMismatch(value, "$", String.valueOf(expected.getMessage()));
       }
     }
     return isBare && fits(schema, value)
@@ -97,11 +97,11 @@ final class JsonToAvro {
         budget.spend((long) bytes.size() - before);
         return;
       } catch (IllegalArgumentException expected) {
-        throw unfit(value, place, String.valueOf(expected.getMessage()));
+        throw typeMismatch(value, place, String.valueOf(expected.getMessage()));
       }
     }
     if (!fits(schema, value)) {
-      throw unfit(value, place, schema.getFullName());
+      throw typeMismatch(value, place, schema.getFullName());
     }
     switch (schema.getType()) {
       case NULL -> out.writeNull();
@@ -203,7 +203,7 @@ final class JsonToAvro {
     if (named == null) {
       throw refusal != null
           ? refusal
-          : unfit(
+          : typeMismatch(
               value,
               place,
               branches.stream().map(Schema::getFullName).collect(Collectors.joining(" or ")));
@@ -212,7 +212,7 @@ final class JsonToAvro {
     write(branches.get(named), value.elements().next(), place);
   }
 
-  private static InvalidPayloadException unfit(JsonNode value, String place, String type) {
+  private static InvalidPayloadException typeMismatch(JsonNode value, String place, String type) {
     String found = value.isObject() ? "an object" : value.isArray() ? "an array" : value.toString();
     return new InvalidPayloadException("%s: %s expected, not %s".formatted(place, type, found));
   }

@@ -24,7 +24,7 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
       JsonFactory.builder().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
 
   @SuppressWarnings("deprecation") // No other method prints a schema without its references.
-  static AvroSchema parse(String text, List<Referred> referred, boolean isNew)
+  static AvroSchema parse(String text, List<ReferencedSchema> referred, boolean isNew)
       throws InvalidSchemaException {
     // The referenced schemas may have been imported with names that the specification forbids.
     AtomicBoolean checksNames = new AtomicBoolean();
@@ -40,7 +40,7 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
             });
     parser.setValidateDefaults(false);
     try {
-      for (Referred each : referred) {
+      for (ReferencedSchema each : referred) {
         parser.parse(withShortNames(each.text()));
       }
       List<Schema> known = new ArrayList<>(parser.getTypes().values());

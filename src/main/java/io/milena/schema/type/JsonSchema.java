@@ -35,10 +35,10 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
    */
   public record Document(String name, JsonNode root) {}
 
-  static JsonSchema parse(String text, List<Referred> referred, boolean isNew)
+  static JsonSchema parse(String text, List<ReferencedSchema> referred, boolean isNew)
       throws InvalidSchemaException {
     List<Document> documents = new ArrayList<>();
-    for (Referred each : referred) {
+    for (ReferencedSchema each : referred) {
       documents.add(new Document(each.name(), read(each.text())));
     }
     JsonNode root = read(text);

@@ -16,7 +16,7 @@ public sealed interface ParsedSchema permits AvroSchema, JsonSchema, ProtobufSch
    * @param isNew whether to apply the strict checks; existing schemas may have been registered
    *     without them
    */
-  static ParsedSchema of(String type, String text, List<Referred> referred, boolean isNew)
+  static ParsedSchema of(String type, String text, List<ReferencedSchema> referred, boolean isNew)
       throws InvalidSchemaException {
     try {
       return switch (type) {

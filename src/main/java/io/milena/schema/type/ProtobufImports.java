@@ -117,7 +117,7 @@ final class ProtobufImports {
       String source =
           root.referred().stream()
               .filter(each -> each.name().equals(name))
-              .map(Referred::text)
+              .map(ReferencedSchema::text)
               .findFirst()
               .or(() -> builtIn(name).map(ProtoFileElement::toSchema))
               .orElse("syntax = \"proto3\";");

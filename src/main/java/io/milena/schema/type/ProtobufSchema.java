@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 public record ProtobufSchema(
     ProtoFileElement file,
     String text,
-    List<Referred> referred,
+    List<ReferencedSchema> referred,
     List<ProtoFileElement> imported,
     Map<String, TypeElement> types)
     implements ParsedSchema {
@@ -55,7 +55,7 @@ public record ProtobufSchema(
               + "|\"(?:[^\"\\\\]++|\\\\.)*+\"?|'(?:[^'\\\\]++|\\\\.)*+'?",
           Pattern.DOTALL);
 
-  static ProtobufSchema parse(String text, List<Referred> referred, boolean isNew)
+  static ProtobufSchema parse(String text, List<ReferencedSchema> referred, boolean isNew)
       throws InvalidSchemaException {
     ProtobufSchema plain =
         ofSource(source(text, ExtensionRegistry.getEmptyRegistry()), referred, isNew);
@@ -65,11 +65,11 @@ public record ProtobufSchema(
         : ofSource(source(text, new ProtobufImports(plain).options()), referred, false);
   }
 
-  private static ProtobufSchema ofSource(String source, List<Referred> referred, boolean isNew)
-      throws InvalidSchemaException {
+  private static ProtobufSchema ofSource(
+      String source, List<ReferencedSchema> referred, boolean isNew) throws InvalidSchemaException {
     ProtoFileElement file = read(source);
     List<ProtoFileElement> registered = new ArrayList<>();
-    for (Referred each : referred) {
+    for (ReferencedSchema each : referred) {
       registered.add(read(source(each.text(), ExtensionRegistry.getEmptyRegistry())));
     }
     Map<String, ProtoFileElement> builtIn = new TreeMap<>();
@@ -239,7 +239,7 @@ public record ProtobufSchema(
   }
 
   private void check() throws InvalidSchemaException {
-    Set<String> names = referred.stream().map(Referred::name).collect(Collectors.toSet());
+    Set<String> names = referred.stream().map(ReferencedSchema::name).collect(Collectors.toSet());
     for (String each : imports(file)) {
       if (!names.contains(each) && !ProtobufImports.isBuiltIn(each)) {
         throw new InvalidSchemaException(each + " is imported, but not among the references");
@@ -323,7 +323,7 @@ public record ProtobufSchema(
   @Override
   public String whole() {
     Stream<String> lines =
-        Stream.concat(file.toSchema().lines(), referred.stream().map(Referred::text));
+        Stream.concat(file.toSchema().lines(), referred.stream().map(ReferencedSchema::text));
     return lines
         .filter(line -> !line.isBlank() && !line.strip().startsWith("//"))
         .collect(Collectors.joining("\n"));

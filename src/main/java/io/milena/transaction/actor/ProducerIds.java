@@ -37,8 +37,8 @@ public final class ProducerIds {
   // The fields below are guarded by lock.
   private final Queue<CompletableFuture<Long>> waiting = new ArrayDeque<>();
   private Block current = Block.EMPTY;
-  private Block following = Block.EMPTY;
-  private boolean asking;
+  private Block nextBlock = Block.EMPTY;
+  private boolean requestInFlight;
   private Set<Long> excluded = Set.of();
 
   /**
@@ -79,7 +79,7 @@ public final class ProducerIds {
 
   /** Requests the first block, so that the first producer does not have to wait. */
   public void prefetch() {
-    askIfLow();
+    requestBlockIfLow();
   }
 
   /**
@@ -105,7 +105,7 @@ public final class ProducerIds {
     } else if (refused) {
       result.completeExceptionally(noBlock());
     }
-    askIfLow();
+    requestBlockIfLow();
     return result;
   }
 
@@ -120,8 +120,8 @@ public final class ProducerIds {
 
   private long takeFromBlocks() {
     if (current.isEmpty()) {
-      current = following;
-      following = Block.EMPTY;
+      current = nextBlock;
+      nextBlock = Block.EMPTY;
     }
     if (current.isEmpty()) {
       return -1;
@@ -131,12 +131,12 @@ public final class ProducerIds {
     return id;
   }
 
-  private void askIfLow() {
+  private void requestBlockIfLow() {
     synchronized (lock) {
-      if (asking || !following.isEmpty() || !current.runsLow()) {
+      if (requestInFlight || !nextBlock.isEmpty() || !current.runsLow()) {
         return;
       }
-      asking = true;
+      requestInFlight = true;
     }
     metadata
         .submit(new MetadataCommand.AllocateProducerIds(nodeId, nodeEpoch.getAsLong()))
@@ -151,9 +151,9 @@ public final class ProducerIds {
     Queue<Runnable> completions = new ArrayDeque<>();
     boolean granted = reply != null && reply.error() == Errors.NONE;
     synchronized (lock) {
-      asking = false;
+      requestInFlight = false;
       if (reply != null && granted) {
-        following =
+        nextBlock =
             new Block(
                 reply.firstProducerId(), reply.firstProducerId() + reply.count(), reply.count());
       }
@@ -169,7 +169,7 @@ public final class ProducerIds {
     }
     completions.forEach(Runnable::run);
     if (granted) {
-      askIfLow();
+      requestBlockIfLow();
     }
   }
 

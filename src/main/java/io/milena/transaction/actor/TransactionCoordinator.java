@@ -58,13 +58,13 @@ public final class TransactionCoordinator {
   }
 
   /**
-   * Sends a request to a transactional ID; see {@link Coordinator#ask}. An empty transactional ID
-   * is rejected with INVALID_REQUEST.
+   * Sends a request to a transactional ID; see {@link Coordinator#submit}. An empty transactional
+   * ID is rejected with INVALID_REQUEST.
    */
-  public <A extends Message> CompletionStage<A> ask(TransactionRequest<A> request) {
+  public <A extends Message> CompletionStage<A> submit(TransactionRequest<A> request) {
     return request.transactionalId().isEmpty()
-        ? CompletableFuture.completedFuture(request.refusal(Errors.INVALID_REQUEST))
-        : coordinator.ask(request);
+        ? CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_REQUEST))
+        : coordinator.submit(request);
   }
 
   /** Initializes a transactional producer that is starting or recovering from an error. */
@@ -91,20 +91,20 @@ public final class TransactionCoordinator {
   private <A extends Message> CompletionStage<A> withProducerId(
       boolean needed, LongFunction<TransactionRequest<A>> request) {
     if (!needed) {
-      return ask(request.apply(NO_PRODUCER_ID));
+      return submit(request.apply(NO_PRODUCER_ID));
     }
     return producerIds
         .next()
         .handle((producerId, failure) -> {
           if (failure == null) {
-            return ask(request.apply(producerId));
+            return submit(request.apply(producerId));
           }
           Throwable cause =
               failure instanceof CompletionException && failure.getCause() != null
                   ? failure.getCause()
                   : failure;
           return CompletableFuture.completedFuture(
-              request.apply(NO_PRODUCER_ID).refusal(Errors.forException(cause)));
+              request.apply(NO_PRODUCER_ID).errorResponse(Errors.forException(cause)));
         })
         .thenCompose(answer -> answer);
   }

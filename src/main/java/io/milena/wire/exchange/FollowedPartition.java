@@ -26,23 +26,23 @@ final class FollowedPartition {
   int handle = NO_HANDLE;
 
   /** Whether a position has been sent on this connection. The following fields hold it. */
-  boolean told;
+  boolean positionSent;
 
   byte version;
-  int toldLeaderEpoch;
-  long toldLogStartOffset;
-  long toldLogEndOffset;
-  int toldNewestEpoch;
-  long toldKeptEndOffset;
+  int sentLeaderEpoch;
+  long sentLogStartOffset;
+  long sentLogEndOffset;
+  int sentNewestEpoch;
+  long sentDurableEndOffset;
 
   /**
    * The number of responses that the replica is still processing, during which its next position is
    * unknown.
    */
-  int answers;
+  int pendingResponses;
 
   /** Whether the leader is waiting for a position, even an unchanged one. */
-  boolean mustTell;
+  boolean mustSendPosition;
 
   /** Whether the partition is backing off, during which no position is sent. */
   boolean pausing;
@@ -57,8 +57,8 @@ final class FollowedPartition {
   /** Resets the per-connection state. */
   void forgetConnection() {
     handle = NO_HANDLE;
-    told = false;
-    mustTell = false;
+    positionSent = false;
+    mustSendPosition = false;
   }
 
   @Override

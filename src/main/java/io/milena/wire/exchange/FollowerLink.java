@@ -2,7 +2,7 @@ package io.milena.wire.exchange;
 
 import io.milena.log.segment.CompactionState;
 import io.milena.replication.DivergingEpoch;
-import io.milena.replication.LeaderAnswer;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.wire.NetworkLoop;
@@ -36,18 +36,18 @@ import org.slf4j.LoggerFactory;
  * being read and of at most one earlier response that a slow replica still needs. While it does,
  * the records of further responses are copied, so that each slow replica holds only its own.
  */
-final class FollowerLink implements KeptConnection.User, Runnable {
+final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
   /** While replicas hold this many bytes of copied records, the link sends no poll. */
   private static final long COPIED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
 
   /** The connection is closed if the leader sends nothing for this long beyond the maximum wait. */
-  private static final long SILENCE_MS_MAX = 3_000;
+  private static final long RESPONSE_GRACE_MS = 3_000;
 
   /**
    * The allowance in a response, beyond the requested bytes, for the entries and one oversized
    * batch.
    */
-  private static final long ANSWER_OVERHEAD_BYTES = 128L * 1024 * 1024;
+  private static final long RESPONSE_OVERHEAD_BYTES = 128L * 1024 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(FollowerLink.class);
 
@@ -57,7 +57,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   private final Set<FollowedPartition> partitions = new HashSet<>();
   private final ConcurrentLinkedQueue<FollowedPartition> marked = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
-  private final ExchangeRequestWriter request = new ExchangeRequestWriter();
+  private final ReplicaFetchRequestWriter request = new ReplicaFetchRequestWriter();
 
   /** The partitions of the current connection, indexed by handle. */
   private final ArrayList<@Nullable FollowedPartition> byHandle = new ArrayList<>();
@@ -70,18 +70,18 @@ final class FollowerLink implements KeptConnection.User, Runnable {
    */
   private final BitSet freedHandles = new BitSet();
 
-  private final KeptConnection kept;
+  private final ReconnectingConnection reconnecting;
 
   /** The connection while it is open. */
   private @Nullable PeerConnection connection;
 
   /** The version that the current connection uses. */
-  private short formatVersion = ExchangeFormat.VERSION;
+  private short formatVersion = ReplicaFetchFormat.VERSION;
 
   /** Whether the leader has just rejected the newest version, as the previous release does. */
   private boolean fallsBack;
 
-  private boolean saidHello;
+  private boolean helloSent;
   private boolean polling;
   private boolean closed;
   private int lastPoll;
@@ -110,14 +110,15 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     this.links = links;
     this.leaderId = leaderId;
     this.loop = loop;
-    this.kept =
-        new KeptConnection(
+    this.reconnecting =
+        new ReconnectingConnection(
             leaderId,
             loop,
             links.clock(),
             () -> links.address(leaderId),
-            (int) Math.min(Integer.MAX_VALUE, links.settings().maxBytes() + ANSWER_OVERHEAD_BYTES),
-            links.settings().maxWaitMs() + SILENCE_MS_MAX,
+            (int)
+                Math.min(Integer.MAX_VALUE, links.settings().maxBytes() + RESPONSE_OVERHEAD_BYTES),
+            links.settings().maxWaitMs() + RESPONSE_GRACE_MS,
             this);
   }
 
@@ -132,7 +133,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
         partition.added = true;
         partitions.add(partition);
         mark(partition);
-        kept.open();
+        reconnecting.open();
       }
     });
   }
@@ -143,7 +144,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     loop.execute(() -> {
       if (partitions.remove(partition)) {
         if (partitions.isEmpty()) {
-          kept.close("no partitions are fetched from it any more");
+          reconnecting.close("no partitions are fetched from it any more");
         } else {
           mark(partition);
         }
@@ -156,7 +157,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
    * called from any thread.
    */
   void nodeChanged() {
-    loop.execute(kept::retryNow);
+    loop.execute(reconnecting::retryNow);
   }
 
   /** Schedules a check of a partition whose view has changed. May be called from any thread. */
@@ -174,7 +175,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     loop.execute(() -> {
       closed = true;
       partitions.clear();
-      kept.close("this node is shutting down");
+      reconnecting.close("this node is shutting down");
     });
   }
 
@@ -182,27 +183,27 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   @Override
   public void run() {
     scheduled.set(false);
-    say();
+    sendRequest();
   }
 
   @Override
   public void connected(PeerConnection open) {
     connection = open;
     // Any later connection tries the newest version again: the leader may have been upgraded.
-    formatVersion = fallsBack ? ExchangeFormat.OLDEST_VERSION : ExchangeFormat.VERSION;
+    formatVersion = fallsBack ? ReplicaFetchFormat.OLDEST_VERSION : ReplicaFetchFormat.VERSION;
     fallsBack = false;
-    say();
+    sendRequest();
   }
 
   @Override
   public void drained() {
-    say();
+    sendRequest();
   }
 
   @Override
   public void disconnected() {
     connection = null;
-    saidHello = false;
+    helloSent = false;
     polling = false;
     // This includes removed partitions, because the next connection assigns handles afresh.
     for (FollowedPartition known : byHandle) {
@@ -217,7 +218,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   }
 
   /** Sends a poll if none is in flight, or else an update if anything has changed. */
-  private void say() {
+  private void sendRequest() {
     PeerConnection open = connection;
     if (open == null || open.hasUnsent() || !deliveries.isEmpty()) {
       return;
@@ -227,18 +228,18 @@ final class FollowerLink implements KeptConnection.User, Runnable {
       return;
     }
     long nodeEpoch = links.nodeEpoch();
-    if (saidHello) {
+    if (helloSent) {
       request.begin(nodeEpoch);
     } else {
       request.beginWithHello(links.clusterId(), leaderId, links.nodeId(), nodeEpoch);
     }
-    ExchangeSettings settings = links.settings();
+    ReplicaFetchSettings settings = links.settings();
     if (poll) {
       request.poll(settings.maxWaitMs(), settings.maxBytes(), settings.partitionMaxBytes());
     }
     for (FollowedPartition next = marked.poll(); next != null; next = marked.poll()) {
       next.marked.set(false);
-      tell(next);
+      addChanges(next);
     }
     if (poll) {
       polling = true;
@@ -246,7 +247,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     } else if (request.entries() == 0) {
       return;
     }
-    saidHello = true;
+    helloSent = true;
     open.send(
         poll ? PrivateApi.EXCHANGE : PrivateApi.EXCHANGE_UPDATE,
         formatVersion,
@@ -255,7 +256,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   }
 
   /** Adds the changes to a partition since its last report to the request. */
-  private void tell(FollowedPartition partition) {
+  private void addChanges(FollowedPartition partition) {
     ReplicaView view = partition.replica.view();
     if (partition.removed
         || view.role() != ReplicaRole.FOLLOWER
@@ -264,7 +265,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
       leave(partition);
       return;
     }
-    if (partition.answers > 0 || partition.pausing) {
+    if (partition.pendingResponses > 0 || partition.pausing) {
       return;
     }
     long delayMs =
@@ -279,23 +280,23 @@ final class FollowerLink implements KeptConnection.User, Runnable {
           partition.handle, partition.replica.topicId(), partition.replica.partition().partition());
     }
     long end = view.log().logEndOffset();
-    long keptEnd = Math.min(view.keptEndOffset(), end);
+    long keptEnd = Math.min(view.durableEndOffset(), end);
     int newestEpoch = view.log().latestLeaderEpoch();
     long start = view.log().logStartOffset();
-    if (!partition.told
-        || partition.mustTell
-        || end != partition.toldLogEndOffset
-        || newestEpoch != partition.toldNewestEpoch
-        || start != partition.toldLogStartOffset
-        || view.leaderEpoch() != partition.toldLeaderEpoch) {
-      partition.told = true;
-      partition.mustTell = false;
+    if (!partition.positionSent
+        || partition.mustSendPosition
+        || end != partition.sentLogEndOffset
+        || newestEpoch != partition.sentNewestEpoch
+        || start != partition.sentLogStartOffset
+        || view.leaderEpoch() != partition.sentLeaderEpoch) {
+      partition.positionSent = true;
+      partition.mustSendPosition = false;
       partition.version++;
-      partition.toldLeaderEpoch = view.leaderEpoch();
-      partition.toldLogEndOffset = end;
-      partition.toldNewestEpoch = newestEpoch;
-      partition.toldLogStartOffset = start;
-      partition.toldKeptEndOffset = keptEnd;
+      partition.sentLeaderEpoch = view.leaderEpoch();
+      partition.sentLogEndOffset = end;
+      partition.sentNewestEpoch = newestEpoch;
+      partition.sentLogStartOffset = start;
+      partition.sentDurableEndOffset = keptEnd;
       request.position(
           partition.handle,
           partition.version,
@@ -304,9 +305,9 @@ final class FollowerLink implements KeptConnection.User, Runnable {
           end,
           newestEpoch,
           keptEnd);
-    } else if (keptEnd != partition.toldKeptEndOffset) {
-      partition.toldKeptEndOffset = keptEnd;
-      request.kept(partition.handle, keptEnd);
+    } else if (keptEnd != partition.sentDurableEndOffset) {
+      partition.sentDurableEndOffset = keptEnd;
+      request.durable(partition.handle, keptEnd);
     }
   }
 
@@ -332,14 +333,15 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   }
 
   @Override
-  public void answered(int correlationId, ByteBuffer body, ReceivedBytes memory) {
-    if (ServedVersions.isRefusal(lastPoll, correlationId)) {
-      fallsBack = formatVersion == ExchangeFormat.VERSION;
-      kept.refuse(ServedVersions.describe(body, "replication", formatVersion));
+  public void onResponse(int correlationId, ByteBuffer body, ReceivedBytes memory) {
+    if (ServedVersions.isRejection(lastPoll, correlationId)) {
+      fallsBack = formatVersion == ReplicaFetchFormat.VERSION;
+      reconnecting.disconnect(ServedVersions.describe(body, "replication", formatVersion));
       return;
     }
     if (!polling || correlationId != lastPoll) {
-      kept.refuse("the response is for poll " + correlationId + " instead of " + lastPoll);
+      reconnecting.disconnect(
+          "the response is for poll " + correlationId + " instead of " + lastPoll);
       return;
     }
     polling = false;
@@ -348,7 +350,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     loop.execute(() -> settle(memory));
     try {
       Errors error =
-          ExchangeAnswerReader.read(
+          ReplicaFetchResponseReader.read(
               body,
               (handle,
                   version,
@@ -359,7 +361,7 @@ final class FollowerLink implements KeptConnection.User, Runnable {
                   diverging,
                   compaction,
                   records) ->
-                  take(
+                  deliver(
                       handle,
                       version,
                       epoch,
@@ -370,20 +372,20 @@ final class FollowerLink implements KeptConnection.User, Runnable {
                       compaction,
                       records));
       if (error != Errors.NONE) {
-        kept.refuse("it rejected this node with " + error);
+        reconnecting.disconnect("it rejected this node with " + error);
         return;
       }
     } catch (MalformedFrameException e) {
-      kept.refuse("it sent a malformed response: " + e.getMessage());
+      reconnecting.disconnect("it sent a malformed response: " + e.getMessage());
       return;
     }
     freeHandles.or(freedHandles);
     freedHandles.clear();
-    kept.works();
-    links.heard(leaderId);
+    reconnecting.resetBackoff();
+    links.peerActivity(leaderId);
   }
 
-  private void take(
+  private void deliver(
       int handle,
       byte version,
       int leaderEpoch,
@@ -397,16 +399,17 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     if (partition == null
         || partition.removed
         || partition.version != version
-        || partition.toldLeaderEpoch != leaderEpoch) {
+        || partition.sentLeaderEpoch != leaderEpoch) {
       return;
     }
     // Any of these consumes the position, and the leader then waits for the next one.
-    partition.mustTell |= records.hasRemaining() || diverging != null || error != Errors.NONE;
-    partition.answers++;
+    partition.mustSendPosition |=
+        records.hasRemaining() || diverging != null || error != Errors.NONE;
+    partition.pendingResponses++;
     if (records.hasRemaining()) {
       links
           .throttle()
-          .taken(partition.replica, records.remaining(), links.clock().monotonicNanos());
+          .received(partition.replica, records.remaining(), links.clock().monotonicNanos());
     }
     boolean isCopied = holders > 0 && records.hasRemaining();
     ByteBuffer own =
@@ -417,11 +420,11 @@ final class FollowerLink implements KeptConnection.User, Runnable {
     CompletableFuture<Void> done =
         partition
             .replica
-            .onLeaderAnswer(
-                new LeaderAnswer(
+            .onLeaderResponse(
+                new LeaderResponse(
                     leaderEpoch,
-                    partition.toldLogEndOffset,
-                    partition.toldNewestEpoch,
+                    partition.sentLogEndOffset,
+                    partition.sentNewestEpoch,
                     error,
                     highWatermark,
                     logStartOffset,
@@ -437,14 +440,14 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   private void settle(ReceivedBytes memory) {
     for (Delivery delivery : deliveries) {
       if (delivery.done.isDone()) {
-        taken(delivery.partition, failure(delivery.done));
+        onApplied(delivery.partition, failure(delivery.done));
       } else {
         await(delivery, memory);
       }
     }
     deliveries.clear();
     memory.release();
-    say();
+    sendRequest();
   }
 
   private void await(Delivery delivery, ReceivedBytes memory) {
@@ -460,8 +463,8 @@ final class FollowerLink implements KeptConnection.User, Runnable {
       loop.execute(() -> {
         holders -= delivery.isHolder ? 1 : 0;
         copiedBytes -= delivery.copiedBytes;
-        taken(delivery.partition, failure(delivery.done));
-        say();
+        onApplied(delivery.partition, failure(delivery.done));
+        sendRequest();
       });
     });
   }
@@ -471,13 +474,13 @@ final class FollowerLink implements KeptConnection.User, Runnable {
   }
 
   /** Called when the replica has applied a response or failed to. */
-  private void taken(FollowedPartition partition, @Nullable Throwable failure) {
-    partition.answers--;
-    if (failure == null && partition.answers > 0) {
+  private void onApplied(FollowedPartition partition, @Nullable Throwable failure) {
+    partition.pendingResponses--;
+    if (failure == null && partition.pendingResponses > 0) {
       // A later response may have brought records that the replica has not appended yet.
       return;
     }
-    if (failure == null && (hasMoved(partition) || !partition.mustTell)) {
+    if (failure == null && (hasMoved(partition) || !partition.mustSendPosition)) {
       partition.failing = false;
       mark(partition);
       return;
@@ -511,9 +514,9 @@ final class FollowerLink implements KeptConnection.User, Runnable {
 
   private static boolean hasMoved(FollowedPartition partition) {
     ReplicaView view = partition.replica.view();
-    return view.log().logEndOffset() != partition.toldLogEndOffset
-        || view.log().latestLeaderEpoch() != partition.toldNewestEpoch
-        || view.leaderEpoch() != partition.toldLeaderEpoch
+    return view.log().logEndOffset() != partition.sentLogEndOffset
+        || view.log().latestLeaderEpoch() != partition.sentNewestEpoch
+        || view.leaderEpoch() != partition.sentLeaderEpoch
         || view.role() != ReplicaRole.FOLLOWER;
   }
 }

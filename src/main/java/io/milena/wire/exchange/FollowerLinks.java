@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * metadata images, so it must be subscribed after the replicas, and it learns their leaders from
  * their views. This class is thread-safe.
  *
- * <p>Only a replica whose replica set is led by another node has a {@link Watch}. A node without
- * followers therefore has no links and no listeners.
+ * <p>Only a replica whose replica set is led by another node has a {@link ReplicaViewListener}. A
+ * node without followers therefore has no links and no listeners.
  */
 public final class FollowerLinks implements MetadataService.MetadataListener {
 
@@ -42,9 +42,9 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
   private final MetadataService metadata;
   private final ReplicaDirectory replicas;
   private final List<NetworkLoop> loops;
-  private final ExchangeSettings settings;
+  private final ReplicaFetchSettings settings;
   private final ReplicationThrottle throttle;
-  private final IntConsumer heard;
+  private final IntConsumer peerActivity;
   private final Clock clock;
 
   private final Map<Integer, FollowerLink> byLeader = new ConcurrentHashMap<>();
@@ -58,7 +58,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
   private static final class Watched {
     final Replica replica;
     final int setId;
-    @Nullable Watch watch;
+    @Nullable ReplicaViewListener watch;
 
     Watched(Replica replica, int setId) {
       this.replica = replica;
@@ -71,7 +71,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
    *
    * @param nodeEpoch supplies the current epoch of this node's registration
    * @param loops the network loops over which the links are distributed
-   * @param heard called with the leader's node ID for every response
+   * @param peerActivity called with the leader's node ID for every response
    */
   public FollowerLinks(
       int nodeId,
@@ -80,9 +80,9 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
       MetadataService metadata,
       ReplicaDirectory replicas,
       List<NetworkLoop> loops,
-      ExchangeSettings settings,
+      ReplicaFetchSettings settings,
       ReplicationThrottle throttle,
-      IntConsumer heard,
+      IntConsumer peerActivity,
       Clock clock) {
     this.nodeId = nodeId;
     this.clusterId = clusterId;
@@ -92,7 +92,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     this.loops = List.copyOf(loops);
     this.settings = settings;
     this.throttle = throttle;
-    this.heard = heard;
+    this.peerActivity = peerActivity;
     this.clock = clock;
   }
 
@@ -108,7 +108,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     return nodeEpoch.getAsLong();
   }
 
-  ExchangeSettings settings() {
+  ReplicaFetchSettings settings() {
     return settings;
   }
 
@@ -116,8 +116,8 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     return throttle;
   }
 
-  void heard(int leader) {
-    heard.accept(leader);
+  void peerActivity(int leader) {
+    peerActivity.accept(leader);
   }
 
   Clock clock() {
@@ -207,9 +207,9 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
             && set.leader() != ReplicaSetImage.NO_LEADER
             && set.leader() != nodeId
             && set.replicas().contains(nodeId);
-    Watch watch = watched.watch;
+    ReplicaViewListener watch = watched.watch;
     if (follows && watch == null) {
-      watch = new Watch(this, watched.replica);
+      watch = new ReplicaViewListener(this, watched.replica);
       watched.watch = watch;
       watch.begin();
     } else if (!follows && watch != null) {
@@ -225,7 +225,7 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
           ofSet.remove(watched);
           return ofSet.isEmpty() ? null : ofSet;
         });
-    Watch watch = watched.watch;
+    ReplicaViewListener watch = watched.watch;
     if (watch != null) {
       watched.watch = null;
       watch.end();

@@ -9,10 +9,10 @@ import io.milena.replication.FollowerPosition;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
-import io.milena.wire.exchange.ServedPartition.Owed;
+import io.milena.wire.exchange.ServedPartition.Pending;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.MalformedFrameException;
-import io.milena.wire.handler.PrivateAnswer;
+import io.milena.wire.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Set;
@@ -32,56 +32,56 @@ import org.slf4j.LoggerFactory;
  * network thread; other threads that publish views only mark the partition.
  *
  * <p>A poll completes as soon as there are records, a diverging epoch or an error to send. A high
- * watermark change alone is delayed by {@link #NEWS_DELAY_MS}, so that records can accompany it.
- * Partitions are served in the order in which they became ready, and one that does not fit into a
- * response keeps its position in the queue. A partition that was served gets nothing more until the
- * follower sends its new position. Nothing runs between polls, and each partition is marked at most
- * once. A session's memory is therefore bounded by its partitions and by one response, which holds
- * the requested bytes plus one batch.
+ * watermark change alone is delayed by {@link #OFFSET_UPDATE_DELAY_MS}, so that records can
+ * accompany it. Partitions are served in the order in which they became ready, and one that does
+ * not fit into a response keeps its position in the queue. A partition that was served gets nothing
+ * more until the follower sends its new position. Nothing runs between polls, and each partition is
+ * marked at most once. A session's memory is therefore bounded by its partitions and by one
+ * response, which holds the requested bytes plus one batch.
  *
  * <p>Records are read by a {@link PartitionRead} for each partition. A response contains the reads
  * that have finished, so a read that blocks delays only its own partition.
  */
 final class LeaderSession
-    implements ConnectionContext.Attachment, ExchangeRequestReader.Sink, Runnable {
+    implements ConnectionContext.Attachment, ReplicaFetchRequestReader.Sink, Runnable {
 
   /**
    * How long a high watermark change is delayed in the hope of sending it together with records.
    */
-  static final long NEWS_DELAY_MS = 5;
+  static final long OFFSET_UPDATE_DELAY_MS = 5;
 
   /** The upper bound for the requested response size. Only a single larger batch can exceed it. */
-  static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
+  static final int RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
   private static final int WAIT_MS_MAX = 30_000;
   private static final int UNKNOWN_NODE = -1;
   private static final Logger LOG = LoggerFactory.getLogger(LeaderSession.class);
 
-  private final LeaderExchange exchange;
+  private final ReplicaFetchServer exchange;
   private final ConnectionContext connection;
   private final ServedPartitions partitions = new ServedPartitions();
   private final ConcurrentLinkedQueue<ServedPartition> marked = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
-  private final ArrayDeque<ServedPartition> owedRecords = new ArrayDeque<>();
-  private final ArrayDeque<ServedPartition> owedAnswers = new ArrayDeque<>();
-  private final ArrayDeque<ServedPartition> owedNews = new ArrayDeque<>();
-  private final ExchangeAnswer answer = new ExchangeAnswer();
+  private final ArrayDeque<ServedPartition> pendingReads = new ArrayDeque<>();
+  private final ArrayDeque<ServedPartition> pendingResponses = new ArrayDeque<>();
+  private final ArrayDeque<ServedPartition> pendingOffsetUpdates = new ArrayDeque<>();
+  private final ReplicaFetchResponse response = new ReplicaFetchResponse();
 
   private final short version;
 
   private int follower = UNKNOWN_NODE;
   private long nodeEpoch;
-  private Errors refusal = Errors.NONE;
+  private Errors sessionError = Errors.NONE;
   private int maxWaitMs;
   private int maxBytes;
   private int partitionMaxBytes;
   private boolean closed;
 
   /** The pending poll, or null. The following fields are its timers. */
-  private @Nullable CompletableFuture<PrivateAnswer> held;
+  private @Nullable CompletableFuture<PrivateResponse> held;
 
   private ConnectionContext.@Nullable TimerTask waitTimer;
-  private ConnectionContext.@Nullable TimerTask newsTimer;
+  private ConnectionContext.@Nullable TimerTask offsetUpdateTimer;
 
   /** Whether a poll is pending, in which case marking a partition wakes the session. */
   private volatile boolean polled;
@@ -93,49 +93,49 @@ final class LeaderSession
    *     that request
    * @param version the version of the connection's first request, which all responses use
    */
-  LeaderSession(LeaderExchange exchange, ConnectionContext connection, short version) {
+  LeaderSession(ReplicaFetchServer exchange, ConnectionContext connection, short version) {
     this.version = version;
     this.exchange = exchange;
     this.connection = connection;
   }
 
-  CompletionStage<PrivateAnswer> onPoll(ByteBuffer body) throws MalformedFrameException {
+  CompletionStage<PrivateResponse> onPoll(ByteBuffer body) throws MalformedFrameException {
     if (held != null) {
       throw new MalformedFrameException("a poll arrived while another one is pending");
     }
-    ExchangeRequestReader.read(body, true, this);
-    if (refusal != Errors.NONE) {
-      return CompletableFuture.completedFuture(refused(refusal));
+    ReplicaFetchRequestReader.read(body, true, this);
+    if (sessionError != Errors.NONE) {
+      return CompletableFuture.completedFuture(errorResponse(sessionError));
     }
-    exchange.heard(follower);
+    exchange.peerActivity(follower);
     polled = true;
-    lookAtMarked();
-    if (!owedAnswers.isEmpty() || (maxWaitMs == 0 && owedRecords.isEmpty())) {
-      return CompletableFuture.completedFuture(nextAnswer());
+    checkMarked();
+    if (!pendingResponses.isEmpty() || (maxWaitMs == 0 && pendingReads.isEmpty())) {
+      return CompletableFuture.completedFuture(nextResponse());
     }
-    CompletableFuture<PrivateAnswer> waiting = new CompletableFuture<>();
+    CompletableFuture<PrivateResponse> waiting = new CompletableFuture<>();
     held = waiting;
-    waitTimer = connection.schedule(maxWaitMs, this::answerHeld);
+    waitTimer = connection.schedule(maxWaitMs, this::completePoll);
     startReads();
-    awaitNews();
+    scheduleOffsetUpdate();
     return waiting;
   }
 
-  private ExchangeAnswer refused(Errors error) {
-    refusal = error;
+  private ReplicaFetchResponse errorResponse(Errors error) {
+    sessionError = error;
     LOG.debug(
         "Rejected replica fetch from node {} (epoch {}) at {}: {}",
         follower,
         nodeEpoch,
         connection.clientAddress(),
         error);
-    answer.refuse(error);
-    return answer;
+    response.reject(error);
+    return response;
   }
 
   void onUpdate(ByteBuffer body) throws MalformedFrameException {
-    ExchangeRequestReader.read(body, false, this);
-    if (refusal == Errors.NONE) {
+    ReplicaFetchRequestReader.read(body, false, this);
+    if (sessionError == Errors.NONE) {
       run();
     }
   }
@@ -158,12 +158,12 @@ final class LeaderSession
    */
   void nodesChanged() {
     connection.execute(() -> {
-      CompletableFuture<PrivateAnswer> waiting = held;
+      CompletableFuture<PrivateResponse> waiting = held;
       if (waiting == null || exchange.checkRegistration(follower, nodeEpoch) == Errors.NONE) {
         return;
       }
       endWait();
-      waiting.complete(refused(exchange.checkRegistration(follower, nodeEpoch)));
+      waiting.complete(errorResponse(exchange.checkRegistration(follower, nodeEpoch)));
     });
   }
 
@@ -184,13 +184,13 @@ final class LeaderSession
     if (closed) {
       return;
     }
-    lookAtMarked();
+    checkMarked();
     if (held != null) {
-      if (!owedAnswers.isEmpty()) {
-        answerHeld();
+      if (!pendingResponses.isEmpty()) {
+        completePoll();
       } else {
         startReads();
-        awaitNews();
+        scheduleOffsetUpdate();
       }
     }
   }
@@ -198,12 +198,12 @@ final class LeaderSession
   /** Starts to read about as many bytes as fit into one response. */
   private void startReads() {
     long bytesLeft = maxBytes;
-    while (bytesLeft > 0 && !owedRecords.isEmpty()) {
-      ServedPartition partition = owedRecords.remove();
-      if (partition.owed != Owed.RECORDS) {
+    while (bytesLeft > 0 && !pendingReads.isEmpty()) {
+      ServedPartition partition = pendingReads.remove();
+      if (partition.pending != Pending.RECORDS) {
         continue;
       }
-      partition.owed = Owed.NOTHING;
+      partition.pending = Pending.NOTHING;
       Replica replica = partition.replica;
       ReplicaView view = replica == null ? null : leaderView(partition, replica);
       if (replica == null
@@ -223,20 +223,20 @@ final class LeaderSession
     }
   }
 
-  private void awaitNews() {
-    if (!owedNews.isEmpty() && newsTimer == null) {
-      newsTimer = connection.schedule(NEWS_DELAY_MS, this::answerHeld);
+  private void scheduleOffsetUpdate() {
+    if (!pendingOffsetUpdates.isEmpty() && offsetUpdateTimer == null) {
+      offsetUpdateTimer = connection.schedule(OFFSET_UPDATE_DELAY_MS, this::completePoll);
     }
   }
 
-  private void answerHeld() {
-    CompletableFuture<PrivateAnswer> waiting = held;
+  private void completePoll() {
+    CompletableFuture<PrivateResponse> waiting = held;
     if (waiting == null || closed) {
       return;
     }
-    PrivateAnswer next;
+    PrivateResponse next;
     try {
-      next = nextAnswer();
+      next = nextResponse();
     } catch (RuntimeException failure) {
       // This closes the connection, and the follower starts a new session.
       waiting.completeExceptionally(failure);
@@ -253,35 +253,37 @@ final class LeaderSession
       waitTimer.cancel();
       waitTimer = null;
     }
-    if (newsTimer != null) {
-      newsTimer.cancel();
-      newsTimer = null;
+    if (offsetUpdateTimer != null) {
+      offsetUpdateTimer.cancel();
+      offsetUpdateTimer = null;
     }
   }
 
-  private ExchangeAnswer nextAnswer() {
+  private ReplicaFetchResponse nextResponse() {
     endWait();
-    answer.begin();
-    for (int left = owedAnswers.size(); left > 0 && answer.recordsBytes() < maxBytes; left--) {
-      ServedPartition partition = owedAnswers.remove();
-      partition.owed = Owed.NOTHING;
+    response.begin();
+    for (int left = pendingResponses.size();
+        left > 0 && response.recordsBytes() < maxBytes;
+        left--) {
+      ServedPartition partition = pendingResponses.remove();
+      partition.pending = Pending.NOTHING;
       serve(partition);
     }
-    for (int left = owedNews.size(); left > 0; left--) {
-      ServedPartition partition = owedNews.remove();
-      if (partition.owed == Owed.NEWS) {
-        partition.owed = Owed.NOTHING;
+    for (int left = pendingOffsetUpdates.size(); left > 0; left--) {
+      ServedPartition partition = pendingOffsetUpdates.remove();
+      if (partition.pending == Pending.OFFSET_UPDATE) {
+        partition.pending = Pending.NOTHING;
         serve(partition);
       }
     }
-    return answer;
+    return response;
   }
 
-  private void lookAtMarked() {
+  private void checkMarked() {
     for (ServedPartition next = marked.poll(); next != null; next = marked.poll()) {
       next.marked.set(false);
       try {
-        lookAt(next);
+        check(next);
       } catch (RuntimeException failure) {
         LOG.error("Failed to check partition {} for follower node {}", next, follower, failure);
       }
@@ -291,7 +293,7 @@ final class LeaderSession
   /**
    * Reports the follower's position to the replica, and determines what to send to the follower.
    */
-  private void lookAt(ServedPartition partition) {
+  private void check(ServedPartition partition) {
     Replica replica = partition.replica;
     ReplicaView view = replica == null ? null : leaderView(partition, replica);
     if (replica == null || view == null) {
@@ -302,7 +304,7 @@ final class LeaderSession
         return;
       }
       if (divergence(partition, view) != Divergence.None.NONE) {
-        owe(partition, Owed.ANSWER);
+        enqueue(partition, Pending.RESPONSE);
         return;
       }
       partition.agrees = true;
@@ -323,11 +325,11 @@ final class LeaderSession
     boolean isBelowStart = partition.logEndOffset < log.logStartOffset();
     if (partition.logEndOffset < log.logEndOffset() || isBelowStart) {
       if (!isPostponed(partition, replica)) {
-        owe(partition, read != null || isBelowStart ? Owed.ANSWER : Owed.RECORDS);
+        enqueue(partition, read != null || isBelowStart ? Pending.RESPONSE : Pending.RECORDS);
       }
-    } else if (view.highWatermark() != partition.toldHighWatermark
-        || log.logStartOffset() != partition.toldLogStartOffset) {
-      owe(partition, Owed.NEWS);
+    } else if (view.highWatermark() != partition.sentHighWatermark
+        || log.logStartOffset() != partition.sentLogStartOffset) {
+      enqueue(partition, Pending.OFFSET_UPDATE);
     }
   }
 
@@ -355,13 +357,13 @@ final class LeaderSession
     return true;
   }
 
-  private void owe(ServedPartition partition, Owed owed) {
-    if (owed.compareTo(partition.owed) > 0) {
-      partition.owed = owed;
+  private void enqueue(ServedPartition partition, Pending owed) {
+    if (owed.compareTo(partition.pending) > 0) {
+      partition.pending = owed;
       switch (owed) {
-        case ANSWER -> owedAnswers.add(partition);
-        case RECORDS -> owedRecords.add(partition);
-        case NEWS, NOTHING -> owedNews.add(partition);
+        case RESPONSE -> pendingResponses.add(partition);
+        case RECORDS -> pendingReads.add(partition);
+        case OFFSET_UPDATE, NOTHING -> pendingOffsetUpdates.add(partition);
       }
     }
   }
@@ -374,7 +376,7 @@ final class LeaderSession
             partition.leaderEpoch,
             partition.logStartOffset,
             partition.logEndOffset,
-            partition.keptEndOffset,
+            partition.durableEndOffset,
             exchange.clock().monotonicNanos()));
   }
 
@@ -454,9 +456,9 @@ final class LeaderSession
     // The state must describe the log that the records were read from.
     CompactionState compaction = (read == null ? view : read.view).log().compaction();
     boolean reportsCompaction =
-        version > ExchangeFormat.OLDEST_VERSION
+        version > ReplicaFetchFormat.OLDEST_VERSION
             && partition.logEndOffset < compaction.compactedOffset();
-    answer.add(
+    response.add(
         partition.handle,
         partition.version,
         view.leaderEpoch(),
@@ -469,10 +471,10 @@ final class LeaderSession
     if (error != Errors.NONE || diverging != null || records != null) {
       partition.positioned = false;
     } else {
-      partition.toldNews = true;
+      partition.sentOffsetUpdate = true;
     }
-    partition.toldHighWatermark = view.highWatermark();
-    partition.toldLogStartOffset = view.log().logStartOffset();
+    partition.sentHighWatermark = view.highWatermark();
+    partition.sentLogStartOffset = view.log().logStartOffset();
   }
 
   @Override
@@ -485,7 +487,7 @@ final class LeaderSession
       throw new MalformedFrameException("invalid follower node ID " + askingNodeId);
     }
     follower = askingNodeId;
-    refusal = exchange.checkHello(clusterId, askedNodeId);
+    sessionError = exchange.checkHello(clusterId, askedNodeId);
   }
 
   @Override
@@ -494,15 +496,15 @@ final class LeaderSession
       throw new MalformedFrameException("the first request has no hello");
     }
     nodeEpoch = epoch;
-    if (refusal == Errors.NONE) {
-      refusal = exchange.checkRegistration(follower, epoch);
+    if (sessionError == Errors.NONE) {
+      sessionError = exchange.checkRegistration(follower, epoch);
     }
   }
 
   @Override
   public void poll(int newMaxWaitMs, int newMaxBytes, int newPartitionMaxBytes) {
     maxWaitMs = Math.min(newMaxWaitMs, WAIT_MS_MAX);
-    maxBytes = Math.clamp(newMaxBytes, 1, ANSWER_BYTES_MAX);
+    maxBytes = Math.clamp(newMaxBytes, 1, RESPONSE_BYTES_MAX);
     partitionMaxBytes = Math.max(1, newPartitionMaxBytes);
   }
 
@@ -515,7 +517,7 @@ final class LeaderSession
   public void added(int handle, Uuid topicId, int partition) throws MalformedFrameException {
     ServedPartition added = new ServedPartition(this, handle, topicId, partition);
     partitions.add(added);
-    if (refusal == Errors.NONE) {
+    if (sessionError == Errors.NONE) {
       resolve(added);
     }
   }
@@ -531,22 +533,23 @@ final class LeaderSession
       long keptEndOffset)
       throws MalformedFrameException {
     ServedPartition partition = partitions.get(handle);
-    partition.stand(version, leaderEpoch, logStartOffset, logEndOffset, newestEpoch, keptEndOffset);
-    if (refusal == Errors.NONE) {
+    partition.updatePosition(
+        version, leaderEpoch, logStartOffset, logEndOffset, newestEpoch, keptEndOffset);
+    if (sessionError == Errors.NONE) {
       resolve(partition);
       mark(partition);
     }
   }
 
   @Override
-  public void kept(int handle, long keptEndOffset) throws MalformedFrameException {
+  public void durable(int handle, long keptEndOffset) throws MalformedFrameException {
     ServedPartition partition = partitions.get(handle);
     if (keptEndOffset > partition.logEndOffset) {
       throw new MalformedFrameException(
           "the follower's durable offset %d for %s exceeds its log end offset %d"
               .formatted(keptEndOffset, partition, partition.logEndOffset));
     }
-    partition.keptEndOffset = keptEndOffset;
+    partition.durableEndOffset = keptEndOffset;
     partition.unacknowledged = true;
     mark(partition);
   }

@@ -121,7 +121,7 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
   }
 
   /** Records bytes that a local follower has received. */
-  void taken(Replica follower, long bytes, long nowNanos) {
+  void received(Replica follower, long bytes, long nowNanos) {
     if (isThrottled(following, follower, nodeId)) {
       following.quota.record(bytes, nowNanos);
     }

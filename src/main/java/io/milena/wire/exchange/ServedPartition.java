@@ -13,17 +13,17 @@ import org.jspecify.annotations.Nullable;
 final class ServedPartition implements Runnable {
 
   /** The kinds of data pending for the follower, in increasing order of urgency. */
-  enum Owed {
+  enum Pending {
     NOTHING,
     /** The high watermark or log start offset has changed, which is not urgent. */
-    NEWS,
+    OFFSET_UPDATE,
     /** Records, which have not been read yet. */
     RECORDS,
     /** Records that have been read, a divergence or an error. */
-    ANSWER
+    RESPONSE
   }
 
-  static final long NOT_TOLD = -1;
+  static final long NOT_SENT = -1;
 
   private final LeaderSession session;
   final int handle;
@@ -46,10 +46,10 @@ final class ServedPartition implements Runnable {
   long logStartOffset;
   long logEndOffset;
   int newestEpoch;
-  long keptEndOffset;
+  long durableEndOffset;
 
-  /** The offset from which records were last sent, or {@link #NOT_TOLD}. */
-  long sentFrom = NOT_TOLD;
+  /** The offset from which records were last sent, or {@link #NOT_SENT}. */
+  long sentFrom = NOT_SENT;
 
   /** Whether the position has been verified not to diverge from the leader's log. */
   boolean agrees;
@@ -66,16 +66,16 @@ final class ServedPartition implements Runnable {
   @Nullable PartitionRead read;
 
   /** Determines which of the session's queues it is in. */
-  Owed owed = Owed.NOTHING;
+  Pending pending = Pending.NOTHING;
 
-  long toldHighWatermark = NOT_TOLD;
-  long toldLogStartOffset = NOT_TOLD;
+  long sentHighWatermark = NOT_SENT;
+  long sentLogStartOffset = NOT_SENT;
 
   /**
    * Whether a response to the current position carried only the high watermark and log start
    * offset.
    */
-  boolean toldNews;
+  boolean sentOffsetUpdate;
 
   ServedPartition(LeaderSession session, int handle, Uuid topicId, int partition) {
     this.session = session;
@@ -85,31 +85,31 @@ final class ServedPartition implements Runnable {
   }
 
   /** Records the follower's new position, which must then be checked again. */
-  void stand(
+  void updatePosition(
       byte newVersion,
       int newLeaderEpoch,
       long newLogStartOffset,
       long newLogEndOffset,
       int newNewestEpoch,
       long newKeptEndOffset) {
-    if (toldNews) {
+    if (sentOffsetUpdate) {
       // The follower discards that response if it crossed with this position, so send it again.
-      toldNews = false;
-      toldHighWatermark = NOT_TOLD;
+      sentOffsetUpdate = false;
+      sentHighWatermark = NOT_SENT;
     }
     Replica current = replica;
     if (newLogEndOffset == sentFrom && current != null) {
       current.suspect(
           newLogEndOffset); // The follower could not append the records from this offset.
     }
-    sentFrom = NOT_TOLD;
+    sentFrom = NOT_SENT;
     positioned = true;
     version = newVersion;
     leaderEpoch = newLeaderEpoch;
     logStartOffset = newLogStartOffset;
     logEndOffset = newLogEndOffset;
     newestEpoch = newNewestEpoch;
-    keptEndOffset = newKeptEndOffset;
+    durableEndOffset = newKeptEndOffset;
     agrees = false;
     unacknowledged = true;
   }

@@ -2,9 +2,9 @@
  * The fetch protocol between replicas. Followers pull records from their leaders with inter-node
  * requests on the Kafka listener, in one session per pair of nodes.
  *
- * <p>{@link io.milena.wire.exchange.LeaderExchange} is the server, and {@link
+ * <p>{@link io.milena.wire.exchange.ReplicaFetchServer} is the server, and {@link
  * io.milena.wire.exchange.FollowerLinks} is the client. Both learn of changes through listeners on
- * replica views, and send only what has changed. {@link io.milena.wire.exchange.ExchangeFormat}
+ * replica views, and send only what has changed. {@link io.milena.wire.exchange.ReplicaFetchFormat}
  * defines the wire format.
  */
 @NullMarked

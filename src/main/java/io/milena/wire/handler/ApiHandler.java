@@ -47,7 +47,7 @@ public interface ApiHandler {
    * connection. Only ApiVersions has such a response, which clients use to discover the supported
    * versions (KIP-511).
    */
-  default @Nullable ApiMessage answerToUnsupportedVersion() {
+  default @Nullable ApiMessage unsupportedVersionResponse() {
     return null;
   }
 }

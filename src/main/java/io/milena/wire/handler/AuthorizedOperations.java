@@ -12,7 +12,7 @@ import org.apache.kafka.common.resource.ResourceType;
 public final class AuthorizedOperations {
 
   /** The value of the field when the client did not request it. */
-  public static final int NOT_ASKED = Integer.MIN_VALUE;
+  public static final int NOT_REQUESTED = Integer.MIN_VALUE;
 
   private static final List<AclOperation> ON_TOPIC =
       List.of(

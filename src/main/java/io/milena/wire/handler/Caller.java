@@ -54,7 +54,7 @@ public interface Caller {
     if (allows(operation, type, name)) {
       return Errors.NONE;
     }
-    authorizer().refused(principal(), clientAddress().getAddress(), operation, type, name);
+    authorizer().logDenied(principal(), clientAddress().getAddress(), operation, type, name);
     return switch (type) {
       case TOPIC -> Errors.TOPIC_AUTHORIZATION_FAILED;
       case GROUP -> Errors.GROUP_AUTHORIZATION_FAILED;

@@ -36,7 +36,7 @@ public final class LeaderLookup {
   private final int nodeId;
   private final MetadataService metadata;
   private final ReplicaDirectory replicas;
-  private final BooleanSupplier isCutOff;
+  private final BooleanSupplier isIsolated;
   private final Traffic traffic = new Traffic(Clock.system());
 
   /** Creates a lookup for a node that is never isolated from the metadata quorum. */
@@ -48,15 +48,15 @@ public final class LeaderLookup {
    * Creates a lookup.
    *
    * @param nodeId the ID of this node
-   * @param isCutOff whether the node has been out of contact with the metadata leader for so long
+   * @param isIsolated whether the node has been out of contact with the metadata leader for so long
    *     that other nodes may have taken over its partitions
    */
   public LeaderLookup(
-      int nodeId, MetadataService metadata, ReplicaDirectory replicas, BooleanSupplier isCutOff) {
+      int nodeId, MetadataService metadata, ReplicaDirectory replicas, BooleanSupplier isIsolated) {
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.replicas = replicas;
-    this.isCutOff = isCutOff;
+    this.isIsolated = isIsolated;
   }
 
   /** Returns the counters of client produce and fetch traffic on this node's replicas. */
@@ -65,8 +65,8 @@ public final class LeaderLookup {
   }
 
   /** Returns whether the node has been out of contact with the metadata leader for a long time. */
-  public boolean isCutOff() {
-    return isCutOff.getAsBoolean();
+  public boolean isIsolated() {
+    return isIsolated.getAsBoolean();
   }
 
   /** Returns the latest metadata image. */
@@ -176,7 +176,7 @@ public final class LeaderLookup {
    * isolated from the metadata leader.
    */
   public boolean mayHaveBeenReplaced(String topic, int partition) {
-    if (!isCutOff.getAsBoolean()) {
+    if (!isIsolated.getAsBoolean()) {
       return false;
     }
     ReplicaSetImage set = leadership(topic, partition);

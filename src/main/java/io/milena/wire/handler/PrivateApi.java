@@ -53,27 +53,29 @@ public interface PrivateApi {
    * Peer discovery between nodes that do not belong to a cluster yet; see {@link
    * io.milena.wire.PrivateServer}.
    */
-  short NEWCOMER = 0x4D06;
+  short PEER_DISCOVERY = 0x4D06;
 
   /** Returns the reasons why replicas on the node are stalled. */
-  short HINDRANCES = 0x4D07;
+  short REPLICA_STALLS = 0x4D07;
 
   /** Exchanges the identities and current addresses of two nodes. */
-  short WHEREABOUTS = 0x4D08;
+  short NODE_ADDRESS = 0x4D08;
 
   /**
    * Returns the open transactions and the partitions in which they block read_committed consumers.
    */
   short PRODUCER_REPORT = 0x4D09;
 
-  /** Authenticates a node as a member of the cluster; see {@link io.milena.wire.NodeProof}. */
+  /**
+   * Authenticates a node as a member of the cluster; see {@link io.milena.wire.NodeAuthentication}.
+   */
   short NODE_PROOF = 0x4D0A;
 
   /** Requests admission to a secured cluster. */
   short JOIN = 0x4D0B;
 
   /** Returns the clients with the highest quota utilization on the node. */
-  short QUOTA_USES = 0x4D0C;
+  short QUOTA_UTILIZATION = 0x4D0C;
 
   /** Appends records to the schema registry's log; see the package {@code wire.schema}. */
   short SCHEMA_APPEND = 0x4D0D;
@@ -105,7 +107,7 @@ public interface PrivateApi {
   short maxVersion();
 
   /** The kinds of callers that an API can be open to. */
-  enum Asker {
+  enum AccessLevel {
     /** Nodes of the cluster only. */
     NODE,
     /** Nodes, and clients with the DESCRIBE permission on the cluster. */
@@ -119,14 +121,14 @@ public interface PrivateApi {
      * Any client that has access to the listener, because a joining node does not have the cluster
      * secret yet.
      */
-    NEWCOMER,
+    JOINING_NODE,
     /** Any client, even before authentication. The request carries its own credentials. */
     ANYBODY
   }
 
   /** Returns which callers may use this API. */
-  default Asker askedBy() {
-    return Asker.NODE;
+  default AccessLevel accessLevel() {
+    return AccessLevel.NODE;
   }
 
   /**
@@ -155,6 +157,6 @@ public interface PrivateApi {
    * @throws MalformedFrameException if the body is not a valid request of this API; the connection
    *     is closed and one line is logged
    */
-  CompletionStage<? extends PrivateAnswer> handle(
+  CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException;
 }

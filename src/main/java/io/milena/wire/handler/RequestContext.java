@@ -23,7 +23,7 @@ public interface RequestContext extends ConnectionContext, Caller {
   /**
    * Returns the connection's SASL authentication state, or null if the listener does not use SASL.
    */
-  default @Nullable SaslLogin login() {
+  default @Nullable SaslAuthentication saslAuthentication() {
     return null;
   }
 

@@ -26,5 +26,5 @@ sealed interface Outcome {
    * @param message the error message for the client, or null for the generic one
    * @param reason the log message, which names the user, the problem and the remedy
    */
-  record Refused(@Nullable String message, String reason) implements Outcome {}
+  record Rejected(@Nullable String message, String reason) implements Outcome {}
 }

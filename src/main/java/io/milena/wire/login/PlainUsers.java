@@ -71,7 +71,7 @@ final class PlainUsers implements Users {
   }
 
   @Override
-  public @Nullable String answer(@Nullable String user, Callback callback)
+  public @Nullable String handleCallback(@Nullable String user, Callback callback)
       throws IOException, UnsupportedCallbackException {
     if (!(callback instanceof PlainAuthenticateCallback claim) || user == null) {
       throw new UnsupportedCallbackException(callback);
@@ -89,11 +89,11 @@ final class PlainUsers implements Users {
       for (Map.Entry<ScramMechanism, Users> users : scramUsers.entrySet()) {
         ScramMechanism mechanism = users.getKey();
         ScramCredentialCallback lookup = new ScramCredentialCallback();
-        var _ = users.getValue().answer(user, lookup);
+        var _ = users.getValue().handleCallback(user, lookup);
         ScramCredential credential = lookup.scramCredential();
         if (credential != null && !claim.authenticated()) {
           isKnown = true;
-          claim.authenticated(isRight(mechanism, credential, user, password));
+          claim.authenticated(verifyPassword(mechanism, credential, user, password));
         }
       }
       if (!isKnown) {
@@ -103,7 +103,7 @@ final class PlainUsers implements Users {
     return claim.authenticated() ? null : SaslExchange.WRONG_PASSWORD;
   }
 
-  private boolean isRight(
+  private boolean verifyPassword(
       ScramMechanism mechanism, ScramCredential credential, String user, String password) {
     if (password.length() > PASSWORD_CHARACTERS_MAX) {
       return false;

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 record PluginUsers(AuthenticateCallbackHandler handler, ServerPlugins plugins) implements Users {
 
   @Override
-  public @Nullable String answer(@Nullable String user, Callback callback)
+  public @Nullable String handleCallback(@Nullable String user, Callback callback)
       throws IOException, UnsupportedCallbackException {
-    return answerAll(user, new NameCallback("username", user), callback);
+    return handleCallbacks(user, new NameCallback("username", user), callback);
   }
 
   @Override
-  public synchronized @Nullable String answerAll(@Nullable String user, Callback... callbacks)
+  public synchronized @Nullable String handleCallbacks(@Nullable String user, Callback... callbacks)
       throws IOException, UnsupportedCallbackException {
     try {
       return plugins.call(() -> {

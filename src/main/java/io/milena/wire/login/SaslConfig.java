@@ -90,7 +90,7 @@ public final class SaslConfig {
    * @param settings the node's settings, under their Kafka names
    * @throws ConfigException if a setting is invalid or missing; the message contains no secrets
    */
-  public static Logins logins(
+  public static ListenerAuthenticator authenticator(
       String listener,
       Map<String, String> settings,
       Credentials credentials,
@@ -100,7 +100,7 @@ public final class SaslConfig {
     config.checkApplicable();
     Map<String, Users> users = new LinkedHashMap<>();
     config.mechanisms().forEach(mechanism -> users.put(mechanism, config.users(mechanism)));
-    return logins(config, users, PrincipalPlugin.of(listener, settings, plugins), clock);
+    return authenticator(config, users, PrincipalPlugin.of(listener, settings, plugins), clock);
   }
 
   /**
@@ -109,9 +109,9 @@ public final class SaslConfig {
    *
    * @param isSasl whether the listener for clients uses SASL; if not, unsigned tokens are rejected
    * @param principals the custom principal builder of the listener for clients, if any
-   * @throws ConfigException as {@link #logins} does
+   * @throws ConfigException as {@link #authenticator} does
    */
-  public static RequestLogins ofRequests(
+  public static RequestAuthenticator ofRequests(
       String listener,
       boolean isSasl,
       Map<String, String> settings,
@@ -125,10 +125,10 @@ public final class SaslConfig {
     if (config.mechanisms().contains(OAUTHBEARER) && (isSasl || config.verifiesTokens())) {
       users.put(OAUTHBEARER, config.users(OAUTHBEARER));
     }
-    return new RequestLogins(logins(config, users, principals, clock));
+    return new RequestAuthenticator(authenticator(config, users, principals, clock));
   }
 
-  private static Logins logins(
+  private static ListenerAuthenticator authenticator(
       SaslConfig config,
       Map<String, Users> users,
       @Nullable PrincipalPlugin principals,
@@ -140,8 +140,8 @@ public final class SaslConfig {
           mechanism,
           number(config.of(mechanism), BrokerSecurityConfigs.CONNECTIONS_MAX_REAUTH_MS_CONFIG, 0));
     }
-    LoginRules rules =
-        new LoginRules(
+    AuthenticationSettings rules =
+        new AuthenticationSettings(
             mechanisms,
             sessionMaxMs,
             number(config.settings, FAILURE_DELAY, FAILURE_DELAY_MS_DEFAULT),
@@ -150,7 +150,7 @@ public final class SaslConfig {
                     config.settings,
                     BrokerSecurityConfigs.SASL_SERVER_MAX_RECEIVE_SIZE_CONFIG,
                     BrokerSecurityConfigs.DEFAULT_SASL_SERVER_MAX_RECEIVE_SIZE));
-    return new Logins(rules, users, principals, clock);
+    return new ListenerAuthenticator(rules, users, principals, clock);
   }
 
   /**
@@ -159,7 +159,7 @@ public final class SaslConfig {
    *
    * @throws ConfigException if the mechanism is not supported between nodes
    */
-  public static PeerLogin ofNewcomer(
+  public static PeerAuthenticator ofJoiningNode(
       String listener, Map<String, String> settings, ServerPlugins plugins) {
     SaslConfig config =
         new SaslConfig(new ListenerName(listener), settings, Credentials.NONE, plugins);
@@ -174,7 +174,8 @@ public final class SaslConfig {
       Map<String, String> own = config.of(mechanism);
       Optional.ofNullable(own.get(SaslConfigs.SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL))
           .ifPresent(SaslConfig::allow);
-      return new PeerLogin(new OAuthLogin(own, config.jaasOfBearers(), plugins, Clock.system()));
+      return new PeerAuthenticator(
+          new OAuthLogin(own, config.jaasOfBearers(), plugins, Clock.system()));
     }
     if (!isByPassword(mechanism)) {
       throw new ConfigException(
@@ -182,7 +183,7 @@ public final class SaslConfig {
               .formatted(
                   BrokerSecurityConfigs.SASL_MECHANISM_INTER_BROKER_PROTOCOL_CONFIG, mechanism));
     }
-    return login(mechanism, config.jaas(mechanism), config.jaasName(mechanism));
+    return peerAuthenticator(mechanism, config.jaas(mechanism), config.jaasName(mechanism));
   }
 
   /**
@@ -191,14 +192,14 @@ public final class SaslConfig {
    *
    * @throws ConfigException if {@code sasl.jaas.config} cannot be parsed
    */
-  public static PeerLogin ofClient(Map<String, String> settings) {
+  public static PeerAuthenticator ofClient(Map<String, String> settings) {
     String mechanism = settings.getOrDefault(SaslConfigs.SASL_MECHANISM, "");
     String jaas = settings.get(SaslConfigs.SASL_JAAS_CONFIG);
     if (jaas == null || !isByPassword(mechanism)) {
-      return new PeerLogin(mechanism, null, null, SaslConfigs.SASL_JAAS_CONFIG);
+      return new PeerAuthenticator(mechanism, null, null, SaslConfigs.SASL_JAAS_CONFIG);
     }
     try {
-      return login(
+      return peerAuthenticator(
           mechanism,
           JaasContext.loadClientContext(Map.of(SaslConfigs.SASL_JAAS_CONFIG, new Password(jaas)))
               .configurationEntries(),
@@ -208,7 +209,7 @@ public final class SaslConfig {
     }
   }
 
-  private static PeerLogin login(
+  private static PeerAuthenticator peerAuthenticator(
       String mechanism, List<AppConfigurationEntry> jaas, String setting) {
     String user = null;
     String password = null;
@@ -219,7 +220,7 @@ public final class SaslConfig {
         password = secret;
       }
     }
-    return new PeerLogin(mechanism, user, password, setting);
+    return new PeerAuthenticator(mechanism, user, password, setting);
   }
 
   private static boolean isByPassword(String mechanism) {
@@ -315,9 +316,9 @@ public final class SaslConfig {
     Users ofPlain = users(PLAIN);
     // SCRAM comes first, because a custom PLAIN handler may reject unknown users with an exception.
     return (user, callback) ->
-        !scram.isEmpty() && ofScram.answer(user, callback) == null
+        !scram.isEmpty() && ofScram.handleCallback(user, callback) == null
             ? null
-            : ofPlain.answer(user, callback);
+            : ofPlain.handleCallback(user, callback);
   }
 
   private Users plainUsers() {

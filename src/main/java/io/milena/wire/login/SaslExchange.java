@@ -91,11 +91,11 @@ final class SaslExchange implements AuthenticateCallbackHandler {
       byte[] next = answer == null ? new byte[0] : answer;
       return server.isComplete() ? accepted(next) : new Outcome.Challenge(next);
     } catch (SaslAuthenticationException refused) {
-      return new Outcome.Refused(refused.getMessage(), reason(refused));
+      return new Outcome.Rejected(refused.getMessage(), reason(refused));
     } catch (SaslException | RuntimeException | StackOverflowError refused) {
       // Only a SaslAuthenticationException has a message for the client. Malformed tokens cause the
       // unchecked exceptions.
-      return new Outcome.Refused(null, reason(refused));
+      return new Outcome.Rejected(null, reason(refused));
     }
   }
 
@@ -131,14 +131,14 @@ final class SaslExchange implements AuthenticateCallbackHandler {
       why = user == null ? "malformed SASL message for this mechanism" : WRONG_PASSWORD;
     }
     return "%s failed to authenticate with %s: %s"
-        .formatted(user == null ? "the client" : shown(user), server.getMechanismName(), why);
+        .formatted(user == null ? "the client" : sanitize(user), server.getMechanismName(), why);
   }
 
   /**
    * Sanitizes client-supplied text for the log by quoting it, replacing control characters and
    * limiting its length.
    */
-  static String shown(String text) {
+  static String sanitize(String text) {
     String start =
         text.length() > SHOWN_CHARACTERS_MAX
             ? text.substring(0, SHOWN_CHARACTERS_MAX) + "..."
@@ -154,7 +154,7 @@ final class SaslExchange implements AuthenticateCallbackHandler {
       }
     }
     try {
-      String wrong = users.answerAll(user, callbacks);
+      String wrong = users.handleCallbacks(user, callbacks);
       reason = wrong == null ? reason : wrong;
     } catch (IOException failure) {
       reason = failure.getMessage();

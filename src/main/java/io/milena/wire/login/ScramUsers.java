@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record ScramUsers(ScramMechanism mechanism, Credentials credentials) implements Users {
 
   @Override
-  public @Nullable String answer(@Nullable String user, Callback callback)
+  public @Nullable String handleCallback(@Nullable String user, Callback callback)
       throws UnsupportedCallbackException {
     String name = String.valueOf(user);
     switch (callback) {

@@ -17,7 +17,7 @@ record TokenUsers(JwtValidator validator) implements Users {
   private static final int REASON_CHARACTERS_MAX = 500;
 
   @Override
-  public @Nullable String answer(@Nullable String user, Callback callback)
+  public @Nullable String handleCallback(@Nullable String user, Callback callback)
       throws UnsupportedCallbackException {
     switch (callback) {
       case OAuthBearerValidatorCallback claim -> {

@@ -19,15 +19,17 @@ interface Users {
    * @return the problem with the client's credentials and its remedy, as a clause for the log that
    *     contains no secrets; or null if there is none or only the SASL server can detect it
    */
-  @Nullable String answer(@Nullable String user, Callback callback)
+  @Nullable String handleCallback(@Nullable String user, Callback callback)
       throws IOException, UnsupportedCallbackException;
 
-  /** Handles the callbacks of one step of an exchange; returns the same as {@link #answer}. */
-  default @Nullable String answerAll(@Nullable String user, Callback... callbacks)
+  /**
+   * Handles the callbacks of one step of an exchange; returns the same as {@link #handleCallback}.
+   */
+  default @Nullable String handleCallbacks(@Nullable String user, Callback... callbacks)
       throws IOException, UnsupportedCallbackException {
     String reason = null;
     for (Callback callback : callbacks) {
-      String wrong = callback instanceof NameCallback ? null : answer(user, callback);
+      String wrong = callback instanceof NameCallback ? null : handleCallback(user, callback);
       reason = wrong == null ? reason : wrong;
     }
     return reason;

@@ -75,7 +75,7 @@ public final class LocalCall implements RequestContext {
    * Invokes a handler. The returned stage completes on an executor thread with the handler's
    * response or failure.
    */
-  public <T extends ApiMessage> CompletionStage<T> ask(
+  public <T extends ApiMessage> CompletionStage<T> invoke(
       ApiHandler handler, ApiMessage request, Class<T> answer) {
     CompletableFuture<T> result = new CompletableFuture<>();
     execute(() -> {

@@ -91,8 +91,8 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
         result.complete(
             answer.cast(
                 peer(nodeId)
-                    .ask(
-                        client.speakingFor(caller),
+                    .call(
+                        client.identityFrame(caller),
                         new RequestHeader(api, version, clientId, correlations.incrementAndGet()),
                         request,
                         System.nanoTime() + timeout.toNanos())));
@@ -178,7 +178,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       this.address = InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port());
     }
 
-    ApiMessage ask(byte[] asking, RequestHeader header, ApiMessage request, long deadlineNanos)
+    ApiMessage call(byte[] asking, RequestHeader header, ApiMessage request, long deadlineNanos)
         throws IOException, InterruptedException {
       if (!free.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
         throw new SocketTimeoutException("all connections to it are in use");
@@ -187,7 +187,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       boolean fine = false;
       try {
         socket = take();
-        ApiMessage answer = socket.ask(asking, header, request, deadlineNanos);
+        ApiMessage answer = socket.call(asking, header, request, deadlineNanos);
         fine = true;
         return answer;
       } finally {
@@ -216,7 +216,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
               client.connect(
                   new InetSocketAddress(address.getHostString(), address.getPort()),
                   CONNECT_TIMEOUT_MS),
-              client.speakingFor(null));
+              client.identityFrame(null));
       open.add(fresh);
       if (ended) {
         open.remove(fresh);

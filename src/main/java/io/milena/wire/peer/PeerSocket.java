@@ -18,7 +18,7 @@ import org.apache.kafka.common.requests.ResponseHeader;
 /** A blocking connection to a node's Kafka listener that carries one request at a time. */
 final class PeerSocket implements AutoCloseable {
 
-  private static final int ANSWER_BYTES_MAX = 128 * 1024 * 1024;
+  private static final int RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
 
   private final Socket socket;
 
@@ -26,17 +26,17 @@ final class PeerSocket implements AutoCloseable {
   volatile long usedNanos;
 
   /** The last frame sent that identifies the principal on whose behalf requests are made. */
-  private byte[] speaker;
+  private byte[] identityFrame;
 
   /**
    * Wraps a connected socket.
    *
-   * @param speaker the connection's initial identity; see {@link
-   *     io.milena.wire.PrivateClient#speakingFor}
+   * @param identityFrame the connection's initial identity; see {@link
+   *     io.milena.wire.PrivateClient#identityFrame}
    */
-  PeerSocket(Socket socket, byte[] speaker) {
+  PeerSocket(Socket socket, byte[] identityFrame) {
     this.socket = socket;
-    this.speaker = speaker;
+    this.identityFrame = identityFrame;
   }
 
   /**
@@ -46,14 +46,14 @@ final class PeerSocket implements AutoCloseable {
    * @throws IOException if the connection closes or the deadline passes. The request's outcome is
    *     then unknown, and the connection is unusable.
    */
-  ApiMessage ask(byte[] asking, RequestHeader header, ApiMessage request, long deadlineNanos)
+  ApiMessage call(byte[] asking, RequestHeader header, ApiMessage request, long deadlineNanos)
       throws IOException {
     ByteBuffer body =
         RequestUtils.serialize(header.data(), header.headerVersion(), request, header.apiVersion());
-    byte[] first = Arrays.equals(asking, speaker) ? new byte[0] : asking;
+    byte[] first = Arrays.equals(asking, identityFrame) ? new byte[0] : asking;
     byte[] frame = new byte[first.length + Integer.BYTES + body.remaining()];
     ByteBuffer.wrap(frame).put(first).putInt(body.remaining()).put(body);
-    speaker = asking;
+    identityFrame = asking;
     socket.getOutputStream().write(frame);
     ByteBuffer answer = receive(deadlineNanos);
     usedNanos = System.nanoTime();
@@ -71,7 +71,7 @@ final class PeerSocket implements AutoCloseable {
     byte[] size = new byte[Integer.BYTES];
     readFully(size, deadlineNanos);
     int sizeBytes = ByteBuffer.wrap(size).getInt();
-    if (sizeBytes < Integer.BYTES || sizeBytes > ANSWER_BYTES_MAX) {
+    if (sizeBytes < Integer.BYTES || sizeBytes > RESPONSE_BYTES_MAX) {
       throw new IOException("invalid response size of " + sizeBytes + " bytes");
     }
     byte[] body = new byte[sizeBytes];

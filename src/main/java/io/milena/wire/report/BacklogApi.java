@@ -1,11 +1,11 @@
 package io.milena.wire.report;
 
-import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Backlog.Position;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.MalformedFrameException;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -48,9 +48,9 @@ public final class BacklogApi implements PrivateApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateAnswer> handle(
+  public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    List<Place> places;
+    List<Position> places;
     try {
       places = BacklogFrames.places(body);
     } catch (IOException wrong) {
@@ -58,7 +58,7 @@ public final class BacklogApi implements PrivateApi {
     }
     // Old batches may have to be read from disk, which must not block the network thread.
     return CompletableFuture.supplyAsync(
-        () -> PrivateAnswer.of(BacklogFrames.answer(places, reader.read(places))),
+        () -> PrivateResponse.of(BacklogFrames.response(places, reader.read(places))),
         BacklogReader.THREADS);
   }
 }

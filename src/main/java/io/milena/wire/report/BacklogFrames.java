@@ -1,7 +1,7 @@
 package io.milena.wire.report;
 
 import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Backlog.Position;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -29,11 +29,11 @@ final class BacklogFrames {
 
   private BacklogFrames() {}
 
-  static ByteBuffer request(List<Place> places) {
+  static ByteBuffer request(List<Position> places) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       out.writeInt(places.size());
-      for (Place place : places) {
+      for (Position place : places) {
         out.writeUTF(place.partition().topic());
         out.writeInt(place.partition().partition());
         out.writeLong(place.committed());
@@ -49,19 +49,19 @@ final class BacklogFrames {
    *
    * @throws IOException if the bytes are malformed
    */
-  static List<Place> places(ByteBuffer request) throws IOException {
+  static List<Position> places(ByteBuffer request) throws IOException {
     try (DataInputStream in = input(request)) {
-      List<Place> places = new ArrayList<>();
+      List<Position> places = new ArrayList<>();
       for (int left = in.readInt(); left > 0; left--) {
-        places.add(new Place(new TopicPartition(in.readUTF(), in.readInt()), in.readLong()));
+        places.add(new Position(new TopicPartition(in.readUTF(), in.readInt()), in.readLong()));
       }
       return places;
     }
   }
 
-  static byte[] answer(List<Place> places, Map<Place, Backlog> known) {
+  static byte[] response(List<Position> places, Map<Position, Backlog> known) {
     ByteBuffer bytes = ByteBuffer.allocate(places.size() * 2 * Long.BYTES);
-    for (Place place : places) {
+    for (Position place : places) {
       Backlog backlog = known.getOrDefault(place, new Backlog(UNKNOWN, Backlog.NONE));
       bytes.putLong(backlog.records()).putLong(backlog.oldestMs());
     }
@@ -69,15 +69,16 @@ final class BacklogFrames {
   }
 
   /**
-   * Decodes the output of {@link #answer}.
+   * Decodes the output of {@link #response}.
    *
    * @param places the committed offsets that were in the request
    * @throws IOException if the bytes are malformed
    */
-  static Map<Place, Backlog> backlogs(List<Place> places, ByteBuffer answer) throws IOException {
+  static Map<Position, Backlog> backlogs(List<Position> places, ByteBuffer answer)
+      throws IOException {
     try (DataInputStream in = input(answer)) {
-      Map<Place, Backlog> known = HashMap.newHashMap(places.size());
-      for (Place place : places) {
+      Map<Position, Backlog> known = HashMap.newHashMap(places.size());
+      for (Position place : places) {
         Backlog backlog = new Backlog(in.readLong(), in.readLong());
         if (backlog.records() != UNKNOWN) {
           known.put(place, backlog);

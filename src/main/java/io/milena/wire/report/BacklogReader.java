@@ -4,7 +4,7 @@ import io.milena.common.ElasticExecutor;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.RegionReader;
 import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Backlog.Position;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -50,9 +50,9 @@ final class BacklogReader {
    * Reads the backlogs in the partitions that this node leads. An offset beyond the log end has
    * none: the consumer will reset its position, so its lag is unknown.
    */
-  Map<Place, Backlog> read(List<Place> places) {
-    Map<Place, Backlog> found = HashMap.newHashMap(places.size());
-    for (Place place : places) {
+  Map<Position, Backlog> read(List<Position> places) {
+    Map<Position, Backlog> found = HashMap.newHashMap(places.size());
+    for (Position place : places) {
       Replica replica = replicas.find(place.partition());
       if (replica != null
           && replica.view().role() == ReplicaRole.LEADER
@@ -63,7 +63,7 @@ final class BacklogReader {
     return found;
   }
 
-  private static Backlog read(ReplicaView view, Place place) {
+  private static Backlog read(ReplicaView view, Position place) {
     long next = Math.max(place.committed(), view.log().logStartOffset());
     long records = Math.max(0, view.highWatermark() - next);
     try {

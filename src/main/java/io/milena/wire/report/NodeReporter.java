@@ -15,8 +15,8 @@ import io.milena.replication.ReplicaView;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.LeaderLookup;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import io.milena.wire.handler.nodes.LogDirectories;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -78,7 +78,7 @@ public final class NodeReporter implements PrivateApi {
     samples.add(
         now(replicas.all().stream().mapToLong(each -> each.view().log().sizeBytes()).sum()));
     history =
-        List.copyOf(samples.subList(Math.max(0, samples.size() - Sample.KEPT), samples.size()));
+        List.copyOf(samples.subList(Math.max(0, samples.size() - Sample.RETAINED), samples.size()));
   }
 
   private Sample now(long logBytes) {
@@ -98,7 +98,7 @@ public final class NodeReporter implements PrivateApi {
       ReplicaView view = replica.view();
       long sizeBytes = view.log().sizeBytes();
       logBytes += sizeBytes;
-      isWithoutSpace |= replica.isWithoutSpace();
+      isWithoutSpace |= replica.isDiskFull();
       if (view.role() == ReplicaRole.LEADER) {
         led.add(
             new NodeReport.Partition(
@@ -147,8 +147,8 @@ public final class NodeReporter implements PrivateApi {
   }
 
   /** Returns whether this node has been out of contact with the metadata quorum for a long time. */
-  public boolean isCutOff() {
-    return lookup.isCutOff();
+  public boolean isIsolated() {
+    return lookup.isIsolated();
   }
 
   /** Creates a client that queries all nodes, including this one. The caller must close it. */
@@ -177,9 +177,9 @@ public final class NodeReporter implements PrivateApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateAnswer> handle(
+  public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) {
     return CompletableFuture.supplyAsync(
-        () -> PrivateAnswer.of(NodeReportCodec.encode(report())), BacklogReader.THREADS);
+        () -> PrivateResponse.of(NodeReportCodec.encode(report())), BacklogReader.THREADS);
   }
 }

@@ -6,7 +6,7 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Place;
+import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.NodeReport;
 import io.milena.monitor.NodeReportCodec;
 import io.milena.wire.PrivateClient;
@@ -47,8 +47,8 @@ public final class ReportClient implements AutoCloseable {
    */
   private static final int PLACES_MAX = 5_000;
 
-  private interface Question<A> {
-    A ask(int node, Socket connection) throws IOException;
+  private interface Query<A> {
+    A run(int node, Socket connection) throws IOException;
   }
 
   private final int nodeId;
@@ -62,7 +62,7 @@ public final class ReportClient implements AutoCloseable {
    * Nodes that failed to respond. They are skipped until the next round of reports, because each
    * attempt could take the full timeout.
    */
-  private final Set<Integer> silent = ConcurrentHashMap.newKeySet();
+  private final Set<Integer> unresponsive = ConcurrentHashMap.newKeySet();
 
   ReportClient(
       int nodeId,
@@ -79,13 +79,13 @@ public final class ReportClient implements AutoCloseable {
 
   /** Returns the report of each node, by node ID. */
   public Map<Integer, NodeReport> reports() {
-    silent.clear();
+    unresponsive.clear();
     Map<Integer, NodeReport> reports = new HashMap<>();
     reports.put(nodeId, ownReport.get());
-    askOthers(
+    queryOthers(
             metadata.image().nodes().keySet(),
             (_, connection) ->
-                PrivateClient.ask(
+                PrivateClient.call(
                     connection,
                     PrivateApi.NODE_REPORT,
                     NodeReporter.VERSION,
@@ -100,14 +100,14 @@ public final class ReportClient implements AutoCloseable {
    * Returns the lag that the leaders report for committed offsets. Leaderless partitions are
    * omitted.
    */
-  public Map<Place, Backlog> backlogs(Collection<Place> places) {
+  public Map<Position, Backlog> backlogs(Collection<Position> places) {
     MetadataImage image = metadata.image();
-    Map<Integer, List<Place>> byLeader =
+    Map<Integer, List<Position>> byLeader =
         places.stream().collect(Collectors.groupingBy(place -> leader(image, place.partition())));
-    List<Place> own = byLeader.getOrDefault(nodeId, List.of());
-    Map<Place, Backlog> all =
+    List<Position> own = byLeader.getOrDefault(nodeId, List.of());
+    Map<Position, Backlog> all =
         CompletableFuture.supplyAsync(() -> ownBacklogs.read(own), BacklogReader.THREADS).join();
-    askOthers(
+    queryOthers(
             byLeader.keySet(),
             (node, connection) -> backlogs(connection, byLeader.getOrDefault(node, List.of())))
         .values()
@@ -115,15 +115,15 @@ public final class ReportClient implements AutoCloseable {
     return all;
   }
 
-  private static Map<Place, Backlog> backlogs(Socket connection, List<Place> places)
+  private static Map<Position, Backlog> backlogs(Socket connection, List<Position> places)
       throws IOException {
-    Map<Place, Backlog> told = HashMap.newHashMap(places.size());
+    Map<Position, Backlog> told = HashMap.newHashMap(places.size());
     for (int from = 0; from < places.size(); from += PLACES_MAX) {
-      List<Place> some = places.subList(from, Math.min(places.size(), from + PLACES_MAX));
+      List<Position> some = places.subList(from, Math.min(places.size(), from + PLACES_MAX));
       told.putAll(
           BacklogFrames.backlogs(
               some,
-              PrivateClient.ask(
+              PrivateClient.call(
                   connection,
                   PrivateApi.BACKLOGS,
                   BacklogApi.VERSION,
@@ -140,20 +140,20 @@ public final class ReportClient implements AutoCloseable {
         : image.replicaSetOf(topic.partitions().get(partition.partition())).leader();
   }
 
-  private <A> Map<Integer, A> askOthers(Set<Integer> nodes, Question<A> question) {
+  private <A> Map<Integer, A> queryOthers(Set<Integer> nodes, Query<A> question) {
     Map<Integer, A> answers = new ConcurrentHashMap<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int id : nodes) {
         NodeImage node = metadata.image().nodes().get(id);
         if (node == null || node.fenced()) {
           disconnect(id);
-        } else if (id != nodeId && !silent.contains(id)) {
+        } else if (id != nodeId && !unresponsive.contains(id)) {
           threads.execute(() -> {
             try {
-              answers.put(id, question.ask(id, connection(node)));
+              answers.put(id, question.run(id, connection(node)));
             } catch (IOException failure) {
               LOG.debug("Failed to get a report from node {}: {}", id, failure.toString());
-              silent.add(id);
+              unresponsive.add(id);
               disconnect(id);
             }
           });

@@ -64,10 +64,10 @@ final class ProduceValidation implements BatchInspector {
    */
   @Override
   public boolean wants(TopicPartition partition) {
-    return !asked(partition).isEmpty() || last.containsKey(partition);
+    return !validationsOf(partition).isEmpty() || last.containsKey(partition);
   }
 
-  private List<SchemaValidation> asked(TopicPartition partition) {
+  private List<SchemaValidation> validationsOf(TopicPartition partition) {
     return SchemaValidation.of(
         metadata
             .image()
@@ -81,10 +81,10 @@ final class ProduceValidation implements BatchInspector {
     CompletableFuture<Void> passed = new CompletableFuture<>();
     CompletableFuture<Void> before = last.put(partition, passed);
     (before == null ? CompletableFuture.completedFuture(null) : before)
-        .thenComposeAsync(_ -> refusal(partition, records, deadlineNanos, false), threads)
+        .thenComposeAsync(_ -> validate(partition, records, deadlineNanos, false), threads)
         .whenComplete((refusal, failure) -> {
           try {
-            then.accept(failure == null ? refusal.orElse(null) : sendAgain());
+            then.accept(failure == null ? refusal.orElse(null) : retriableRejection());
           } finally {
             last.remove(partition, passed);
             passed.complete(null);
@@ -98,21 +98,21 @@ final class ProduceValidation implements BatchInspector {
    * @param isCurrent whether the registry includes every schema that was registered before the
    *     batch arrived
    */
-  private CompletableFuture<Optional<Rejected>> refusal(
+  private CompletableFuture<Optional<Rejected>> validate(
       TopicPartition partition, MemoryRecords records, long deadlineNanos, boolean isCurrent) {
-    List<SchemaValidation> asked = asked(partition);
+    List<SchemaValidation> asked = validationsOf(partition);
     long beginNanos = clock.monotonicNanos();
     if (asked.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     if (beginNanos - deadlineNanos > 0 && !isCurrent) {
-      return CompletableFuture.completedFuture(Optional.of(sendAgain()));
+      return CompletableFuture.completedFuture(Optional.of(retriableRejection()));
     }
     SchemaStore schemas = store.get();
     if (schemas.isLoaded()) {
       SchemaRule rule = new SchemaRule(schemas.known(), schemas.codecs(), partition.topic(), asked);
       Rejected refusal =
-          RecordInspection.refusal(
+          RecordInspection.validate(
               records, rule, () -> clock.monotonicNanos() - beginNanos > WORK_NANOS_MAX);
       if (isCurrent || !rule.hasMissedSchemas()) {
         return CompletableFuture.completedFuture(Optional.ofNullable(refusal));
@@ -122,14 +122,14 @@ final class ProduceValidation implements BatchInspector {
     return schemas
         .current()
         .orTimeout(deadlineNanos - beginNanos, TimeUnit.NANOSECONDS)
-        .thenComposeAsync(_ -> refusal(partition, records, deadlineNanos, true), threads);
+        .thenComposeAsync(_ -> validate(partition, records, deadlineNanos, true), threads);
   }
 
   /**
    * Returns NOT_ENOUGH_REPLICAS, which makes every client retry the batch without looking for
    * another leader.
    */
-  private static Rejected sendAgain() {
+  private static Rejected retriableRejection() {
     return new Rejected(
         Errors.NOT_ENOUGH_REPLICAS,
         "the records cannot be validated now: _schemas is unavailable, or too many batches are"

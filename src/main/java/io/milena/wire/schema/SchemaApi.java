@@ -5,13 +5,13 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.Schemas;
-import io.milena.schema.type.Referred;
+import io.milena.schema.type.ReferencedSchema;
 import io.milena.wire.PrivateClient;
 import io.milena.wire.handler.Caller;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.MalformedFrameException;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles SCHEMA, which gives {@code bin/milena produce} and {@code consume} access to the registry
- * through the listener and credentials that they already use. The {@link Question} and {@link
- * Answer} are encoded as JSON.
+ * through the listener and credentials that they already use. The {@link SchemaRequest} and {@link
+ * SchemaResponse} are encoded as JSON.
  */
 public final class SchemaApi implements PrivateApi {
 
   private static final short VERSION = 0;
-  private static final int QUESTION_BYTES_MAX = 4 << 20;
+  private static final int REQUEST_BYTES_MAX = 4 << 20;
 
   private final Supplier<SchemaStore> store;
 
@@ -40,7 +40,7 @@ public final class SchemaApi implements PrivateApi {
    * A request for the schema with a GUID or, if the GUID is null, for the schema selected for a
    * topic.
    */
-  public record Question(String topic, SchemaChoice choice, @Nullable UUID guid) {}
+  public record SchemaRequest(String topic, SchemaChoice choice, @Nullable UUID guid) {}
 
   /**
    * A schema with all the schemas that it references.
@@ -48,12 +48,12 @@ public final class SchemaApi implements PrivateApi {
    * @param version the subject version, or -1 if the schema was requested by GUID
    * @param refusal the error message, or null on success
    */
-  public record Answer(
+  public record SchemaResponse(
       int id,
       int version,
       String type,
       String text,
-      List<Referred> referred,
+      List<ReferencedSchema> referred,
       @Nullable String refusal) {}
 
   /** Holds the mapper, so that it is created on first use rather than at startup. */
@@ -72,13 +72,13 @@ public final class SchemaApi implements PrivateApi {
     this.store = store;
   }
 
-  /** Sends a request to a node using {@link PrivateClient#ask}. */
-  public static Answer ask(
-      PrivateClient client, InetSocketAddress node, Question question, int timeoutMs)
+  /** Sends a request to a node using {@link PrivateClient#call}. */
+  public static SchemaResponse call(
+      PrivateClient client, InetSocketAddress node, SchemaRequest question, int timeoutMs)
       throws IOException {
     ByteBuffer body = ByteBuffer.wrap(Json.MAPPER.writeValueAsBytes(question));
     return Json.MAPPER.readValue(
-        Utils.toArray(client.ask(node, SCHEMA, VERSION, body, timeoutMs)), Answer.class);
+        Utils.toArray(client.call(node, SCHEMA, VERSION, body, timeoutMs)), SchemaResponse.class);
   }
 
   @Override
@@ -92,8 +92,8 @@ public final class SchemaApi implements PrivateApi {
   }
 
   @Override
-  public Asker askedBy() {
-    return Asker.USER;
+  public AccessLevel accessLevel() {
+    return AccessLevel.USER;
   }
 
   @Override
@@ -107,17 +107,17 @@ public final class SchemaApi implements PrivateApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateAnswer> handle(
+  public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    if (body.remaining() > QUESTION_BYTES_MAX) {
+    if (body.remaining() > REQUEST_BYTES_MAX) {
       throw new MalformedFrameException(
-          "the SCHEMA request exceeds the limit of " + QUESTION_BYTES_MAX + " bytes");
+          "the SCHEMA request exceeds the limit of " + REQUEST_BYTES_MAX + " bytes");
     }
     byte[] question = Utils.toArray(body);
     return CompletableFuture.completedFuture((Caller) context)
-        .thenComposeAsync(caller -> answer(caller, question))
+        .thenComposeAsync(caller -> respond(caller, question))
         .exceptionally(failure ->
-            new Answer(
+            new SchemaResponse(
                 -1,
                 -1,
                 "",
@@ -125,13 +125,13 @@ public final class SchemaApi implements PrivateApi {
                 List.of(),
                 String.valueOf(Errors.maybeUnwrapException(failure).getMessage())))
         .thenApply(
-            answer -> PrivateAnswer.of(Utils.utf8(Json.MAPPER.valueToTree(answer).toString())));
+            answer -> PrivateResponse.of(Utils.utf8(Json.MAPPER.valueToTree(answer).toString())));
   }
 
-  private CompletionStage<Answer> answer(Caller caller, byte[] json) {
-    Question question;
+  private CompletionStage<SchemaResponse> respond(Caller caller, byte[] json) {
+    SchemaRequest question;
     try {
-      question = Json.MAPPER.readValue(json, Question.class);
+      question = Json.MAPPER.readValue(json, SchemaRequest.class);
     } catch (IOException wrong) {
       return CompletableFuture.failedFuture(wrong);
     }
@@ -140,16 +140,16 @@ public final class SchemaApi implements PrivateApi {
         ? question
             .choice()
             .resolve(store.get(), caller, question.topic())
-            .thenApply(found -> answer(found.id(), found.version(), found.content()))
+            .thenApply(found -> respond(found.id(), found.version(), found.content()))
         : store
             .get()
             .read(registry ->
-                new SubjectRights(caller, registry).visible(registry.schema(guid), guid))
-            .thenApply(found -> answer(found.id(), -1, found.content()));
+                new SubjectPermissions(caller, registry).visible(registry.schema(guid), guid))
+            .thenApply(found -> respond(found.id(), -1, found.content()));
   }
 
-  private Answer answer(int id, int version, SchemaContent content) {
-    return new Answer(
+  private SchemaResponse respond(int id, int version, SchemaContent content) {
+    return new SchemaResponse(
         id,
         version,
         content.type(),

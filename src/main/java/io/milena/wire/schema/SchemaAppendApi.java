@@ -9,8 +9,8 @@ import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.MalformedFrameException;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -90,7 +90,7 @@ final class SchemaAppendApi implements PrivateApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateAnswer> handle(
+  public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
     if (body.remaining() <= Long.BYTES) {
       throw new MalformedFrameException("the SCHEMA_APPEND request contains no records");
@@ -98,7 +98,7 @@ final class SchemaAppendApi implements PrivateApi {
     long expectedEnd = body.getLong();
     ByteBuffer batch = ByteBuffer.allocate(body.remaining()).put(body).flip();
     return inTurn(expectedEnd, MemoryRecords.readableRecords(batch))
-        .thenApply(outcome -> PrivateAnswer.of(outcome.toBytes()));
+        .thenApply(outcome -> PrivateResponse.of(outcome.toBytes()));
   }
 
   synchronized CompletableFuture<Outcome> inTurn(long expectedEnd, MemoryRecords records) {

@@ -47,16 +47,16 @@ public record SchemaChoice(
     }
     return store
         .work(registry -> {
-          new SubjectRights(caller, registry).requireReferred(Subjects.ALL, sent);
-          return registry.meant(subject(topic, () -> codec(store, registry, sent).name()));
+          new SubjectPermissions(caller, registry).requireReferred(Subjects.ALL, sent);
+          return registry.resolveAlias(subject(topic, () -> codec(store, registry, sent).name()));
         })
-        .thenCompose(
-            named -> store.register(caller, named, new Registration.Sent(sent, -1, -1, false)));
+        .thenCompose(named ->
+            store.register(caller, named, new Registration.Submission(sent, -1, -1, false)));
   }
 
   private SchemaVersion byVersion(Registry registry, Caller caller, String topic) {
     String named =
-        registry.meant(
+        registry.resolveAlias(
             subject(
                 topic,
                 () -> {
@@ -66,7 +66,7 @@ public record SchemaChoice(
                           + strategy
                           + " the subject depends on the schema: specify the schema or its ID");
                 }));
-    new SubjectRights(caller, registry).require(AclOperation.DESCRIBE, named, null);
+    new SubjectPermissions(caller, registry).require(AclOperation.DESCRIBE, named, null);
     return registry.version(named, Integer.toString(version), false);
   }
 
@@ -76,13 +76,15 @@ public record SchemaChoice(
    */
   private SchemaVersion byId(SchemaStore store, Registry registry, Caller caller, String topic) {
     String context = subject == null ? Subjects.DEFAULT_CONTEXT : Subjects.context(subject);
-    Registry.Known known =
-        new SubjectRights(caller, registry).visible(registry.schema(context, id), id);
+    Registry.RegisteredSchema known =
+        new SubjectPermissions(caller, registry).visible(registry.schema(context, id), id);
     String named = subject(topic, () -> codec(store, registry, known.content()).name());
     Stream<String> others =
-        subject == null ? known.places().stream().map(Registry.Place::subject) : Stream.empty();
+        subject == null
+            ? known.places().stream().map(Registry.SubjectVersion::subject)
+            : Stream.empty();
     return Stream.concat(Stream.of(named), others)
-        .filter(each -> new SubjectRights(caller, registry).isVisible(each))
+        .filter(each -> new SubjectPermissions(caller, registry).isVisible(each))
         .flatMap(each -> registry.versionOf(each, known).stream())
         .findFirst()
         .orElseThrow(() ->

@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An in-memory copy of the {@code _schemas} topic, kept current by one long-polling fetch from its
- * leader. It can be read from any thread, and is updated only on the thread of {@link Leaders}.
+ * leader. It can be read from any thread, and is updated only on the thread of {@link
+ * PartitionLeaderClient}.
  */
 final class SchemaLog implements MetadataService.MetadataListener {
 
@@ -49,11 +50,11 @@ final class SchemaLog implements MetadataService.MetadataListener {
   private static final int PAUSE_MS = 100;
   private static final int WAIT_MS = 30_000;
   private static final int FETCH_BYTES = 1024 * 1024;
-  private static final int PATIENCE_MS = 10_000;
+  private static final int TIMEOUT_MS = 10_000;
   private static final int NO_SESSION = -1;
   private static final long LATEST = -1;
 
-  private final Leaders leaders;
+  private final PartitionLeaderClient leaders;
   private final MetadataService metadata;
 
   /** Futures that complete when the log has been applied up to their offset. */
@@ -68,7 +69,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
   /** Shared by all callers that wait for the next end offset query, or null if there are none. */
   private @Nullable CompletableFuture<Long> nextEnd;
 
-  private boolean isAskingForEnd;
+  private boolean isEndQueryInFlight;
 
   private Source source = Source.NONE;
 
@@ -89,7 +90,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
   }
 
   /** Starts reading the log. */
-  SchemaLog(Leaders leaders, MetadataService metadata) {
+  SchemaLog(PartitionLeaderClient leaders, MetadataService metadata) {
     this.leaders = leaders;
     this.metadata = metadata;
     metadata.subscribe(this);
@@ -106,13 +107,13 @@ final class SchemaLog implements MetadataService.MetadataListener {
 
   /** Returns a future that completes after the initial load, or fails on a timeout. */
   CompletableFuture<Void> loaded() {
-    return loaded.isDone() ? loaded : patiently(loaded);
+    return loaded.isDone() ? loaded : withTimeout(loaded);
   }
 
-  private static CompletableFuture<Void> patiently(CompletableFuture<Void> awaited) {
+  private static CompletableFuture<Void> withTimeout(CompletableFuture<Void> awaited) {
     return awaited
         .copy()
-        .orTimeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
+        .orTimeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .exceptionally(_ -> {
           throw new LeaderNotAvailableException(
               PARTITION + " is unavailable: check the cluster with bin/milena cluster, then retry");
@@ -126,11 +127,11 @@ final class SchemaLog implements MetadataService.MetadataListener {
   CompletableFuture<Void> reaches(long offset) {
     CompletableFuture<Void> reached =
         awaited.computeIfAbsent(offset, _ -> new CompletableFuture<>());
-    tellWaiting();
-    return patiently(reached);
+    completeWaiters();
+    return withTimeout(reached);
   }
 
-  private void tellWaiting() {
+  private void completeWaiters() {
     Map<Long, CompletableFuture<Void>> done = awaited.headMap(state.position(), true);
     for (Long offset : List.copyOf(done.keySet())) {
       CompletableFuture<Void> reached = awaited.remove(offset);
@@ -145,7 +146,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
     if (metadata.image().topic(PARTITION.topic()) == null) {
       return CompletableFuture.completedFuture(null);
     }
-    return patiently(end().thenCompose(this::reaches));
+    return withTimeout(end().thenCompose(this::reaches));
   }
 
   /**
@@ -154,26 +155,26 @@ final class SchemaLog implements MetadataService.MetadataListener {
   private synchronized CompletableFuture<Long> end() {
     CompletableFuture<Long> end = nextEnd == null ? new CompletableFuture<>() : nextEnd;
     nextEnd = end;
-    if (!isAskingForEnd) {
-      askForNextEnd();
+    if (!isEndQueryInFlight) {
+      queryNextEnd();
     }
     return end;
   }
 
-  private synchronized void askForNextEnd() {
+  private synchronized void queryNextEnd() {
     CompletableFuture<Long> end = nextEnd;
     nextEnd = null;
-    isAskingForEnd = end != null;
+    isEndQueryInFlight = end != null;
     if (end != null) {
-      askForEnd()
+      queryEnd()
           .whenComplete((offset, failure) -> {
-            askForNextEnd();
+            queryNextEnd();
             var _ = failure == null ? end.complete(offset) : end.completeExceptionally(failure);
           });
     }
   }
 
-  private CompletionStage<Long> askForEnd() {
+  private CompletionStage<Long> queryEnd() {
     ListOffsetsRequestData.ListOffsetsTopic topic =
         new ListOffsetsRequestData.ListOffsetsTopic()
             .setName(PARTITION.topic())
@@ -183,7 +184,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
                         .setPartitionIndex(PARTITION.partition())
                         .setTimestamp(LATEST)));
     return leaders
-        .ask(
+        .call(
             PARTITION,
             new ListOffsetsRequestData()
                 .setReplicaId(-1)
@@ -248,7 +249,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
             .setSessionEpoch(NO_SESSION)
             .setTopics(List.of(topic));
     leaders
-        .ask(PARTITION, request, FetchResponseData.class)
+        .call(PARTITION, request, FetchResponseData.class)
         .thenAccept(answer -> take(from, position, answer))
         .whenComplete((_, failure) -> {
           if (failure == null) {
@@ -285,7 +286,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
       next = Math.max(next, batch.nextOffset());
     }
     state = new State(from.topicId(), next, registry);
-    tellWaiting();
+    completeWaiters();
     if (next >= data.lastStableOffset()) {
       loaded.complete(null);
     }

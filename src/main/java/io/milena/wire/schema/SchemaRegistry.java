@@ -77,7 +77,8 @@ public final class SchemaRegistry implements AutoCloseable {
         throw new LeaderNotAvailableException("this node is shutting down: use another node");
       }
       opened =
-          new SchemaStore(metadata, new Leaders(nodeId, metadata, nodes, apis, appends), clock);
+          new SchemaStore(
+              metadata, new PartitionLeaderClient(nodeId, metadata, nodes, apis, appends), clock);
       store = opened;
     }
     return opened;

@@ -72,18 +72,18 @@ public final class SchemaStore {
   private static final String OTHERS_GROUP = "schema-registry";
 
   private final MetadataService metadata;
-  private final Leaders leaders;
+  private final PartitionLeaderClient leaders;
   private final Clock clock;
   private final SchemaLog log;
   private final Codecs codecs;
 
   /** Runs queries. Comparing schemas can take seconds, so it must not use shared threads. */
-  private final Executor questions = threads("schemas", THREADS, WAITING_MAX);
+  private final Executor queries = threads("schemas", THREADS, WAITING_MAX);
 
   /** Runs changes one at a time, because concurrent changes would only conflict. */
   private final Executor changes = threads("schema-changes", 1, WAITING_MAX);
 
-  SchemaStore(MetadataService metadata, Leaders leaders, Clock clock) {
+  SchemaStore(MetadataService metadata, PartitionLeaderClient leaders, Clock clock) {
     this.metadata = metadata;
     this.leaders = leaders;
     this.clock = clock;
@@ -150,7 +150,7 @@ public final class SchemaStore {
   /** Works like {@link #read}, but on a pool thread, for slow queries such as parsing schemas. */
   public <T> CompletionStage<T> work(Function<Registry, T> question) {
     return on(
-        questions,
+        queries,
         () -> {
           log.loaded().join();
           try {
@@ -169,8 +169,8 @@ public final class SchemaStore {
 
   /** Works like {@link #change} for a change that adds settings, and enforces their heap limit. */
   public <T> CompletionStage<T> set(Function<Registry, Decision<T>> decide) {
-    return change(
-        registry -> withRoom(registry.settingsLength() * SETTINGS_WEIGHT, decide.apply(registry)));
+    return change(registry ->
+        withinHeapLimit(registry.settingsLength() * SETTINGS_WEIGHT, decide.apply(registry)));
   }
 
   /**
@@ -190,19 +190,20 @@ public final class SchemaStore {
    * write to the subject and to see the schema's references.
    */
   public CompletionStage<SchemaVersion> register(
-      Caller caller, String subject, Registration.Sent sent) {
+      Caller caller, String subject, Registration.Submission sent) {
     return changeUnlessKnown(registry -> {
-      SubjectRights rights = new SubjectRights(caller, registry);
+      SubjectPermissions rights = new SubjectPermissions(caller, registry);
       rights.require(AclOperation.WRITE, subject, sent.content());
       rights.requireReferred(subject, sent.content());
-      return withRoom(registry.textLength(), new Registration(registry).register(subject, sent));
+      return withinHeapLimit(
+          registry.textLength(), new Registration(registry).register(subject, sent));
     });
   }
 
   /**
    * Rejects a change if the heap limit is exceeded, because every node holds all schemas in memory.
    */
-  private static <T> Decision<T> withRoom(long takenBytes, Decision<T> decision) {
+  private static <T> Decision<T> withinHeapLimit(long takenBytes, Decision<T> decision) {
     if (!decision.changes().isEmpty()
         && takenBytes > Runtime.getRuntime().maxMemory() / HEAP_PART) {
       throw new RegistryException(
@@ -311,7 +312,7 @@ public final class SchemaStore {
             groups.name(), Utils.abs(OTHERS_GROUP.hashCode()) % groups.partitions().size());
     boolean isAtWork =
         leaders
-            .ask(
+            .call(
                 partition,
                 new DescribeGroupsRequestData().setGroups(List.of(OTHERS_GROUP)),
                 DescribeGroupsResponseData.class)

@@ -21,7 +21,7 @@ public final class BufferPool {
   public static final int CLASS_BYTES_MIN = 1024;
 
   /** The size of the largest pooled buffer. Larger buffers are rare, and are freed on release. */
-  public static final int KEPT_BYTES_MAX = 2 * 1024 * 1024;
+  public static final int POOLED_BYTES_MAX = 2 * 1024 * 1024;
 
   /** The maximum free memory retained for reuse. Buffers released beyond it are freed. */
   public static final long FREE_BYTES_MAX = 32L * 1024 * 1024;
@@ -35,7 +35,7 @@ public final class BufferPool {
 
   public BufferPool(long budgetBytes) {
     this.budgetBytes = budgetBytes;
-    for (int size = CLASS_BYTES_MIN; size <= KEPT_BYTES_MAX; size *= 2) {
+    for (int size = CLASS_BYTES_MIN; size <= POOLED_BYTES_MAX; size *= 2) {
       free.add(new ArrayDeque<>());
     }
   }
@@ -75,7 +75,7 @@ public final class BufferPool {
    */
   public synchronized PooledBuffer acquireUncharged(int sizeBytes) {
     outstanding++;
-    if (sizeBytes > KEPT_BYTES_MAX) {
+    if (sizeBytes > POOLED_BYTES_MAX) {
       Arena arena = Arena.ofShared();
       return new PooledBuffer(this, arena.allocate(sizeBytes).asByteBuffer(), arena);
     }
@@ -115,7 +115,7 @@ public final class BufferPool {
     task.run();
   }
 
-  public void giveBack(PooledBuffer buffer) {
+  public void recycle(PooledBuffer buffer) {
     List<Runnable> ready = List.of();
     synchronized (this) {
       outstanding--;

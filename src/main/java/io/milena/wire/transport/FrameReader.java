@@ -38,7 +38,7 @@ public final class FrameReader {
   private @Nullable PooledBuffer memory;
 
   /** Whether {@link #memory} is a dedicated buffer rather than the event loop's shared one. */
-  private boolean isKept;
+  private boolean isDedicated;
 
   private int next;
   private int end;
@@ -77,7 +77,7 @@ public final class FrameReader {
    *
    * @param frameBytesMax the maximum frame size, excluding the size field
    */
-  public static FrameReader ofAnswers(BufferPool pool, int frameBytesMax) {
+  public static FrameReader ofResponses(BufferPool pool, int frameBytesMax) {
     return new FrameReader(pool, frameBytesMax, "this node", false);
   }
 
@@ -87,14 +87,14 @@ public final class FrameReader {
    * @param pool the separate pool for unauthenticated clients
    * @param frameBytesMax {@code sasl.server.max.receive.size}, excluding the size field
    */
-  public static FrameReader beforeLogin(BufferPool pool, int frameBytesMax) {
+  public static FrameReader beforeAuthentication(BufferPool pool, int frameBytesMax) {
     return new FrameReader(pool, frameBytesMax, "sasl.server.max.receive.size", true);
   }
 
   /**
    * Switches to the pool and size limit of {@link #ofRequests} after the client has authenticated.
    */
-  public void loggedIn(BufferPool pool, int frameBytesMax) {
+  public void onAuthenticated(BufferPool pool, int frameBytesMax) {
     this.pool = pool;
     this.frameBytesMax = largest(frameBytesMax);
     this.limitName = "socket.request.max.bytes";
@@ -150,7 +150,7 @@ public final class FrameReader {
 
   private void moveTo(PooledBuffer shared, int to) {
     memory = shared;
-    isKept = false;
+    isDedicated = false;
     next = 0;
     end = to;
   }
@@ -232,13 +232,13 @@ public final class FrameReader {
     int count = end - next;
     int wholeBytes = count < SIZE_FIELD_BYTES ? 0 : SIZE_FIELD_BYTES + frameBytes();
     int neededBytes = Math.max(count, wholeBytes);
-    if (isKept && next + neededBytes <= from.bytes.capacity()) {
+    if (isDedicated && next + neededBytes <= from.bytes.capacity()) {
       return true;
     }
     PooledBuffer own = isBudgeted ? pool.tryAcquire(neededBytes) : pool.acquire(neededBytes);
     boolean hasRoom = own != null;
     if (own == null) {
-      if (isKept) {
+      if (isDedicated) {
         return false;
       }
       // Do not charge this buffer, or waiting connections could exhaust the budget permanently.
@@ -247,13 +247,13 @@ public final class FrameReader {
     own.bytes.put(0, from.bytes, next, count);
     drop();
     memory = own;
-    isKept = true;
+    isDedicated = true;
     end = count;
     return hasRoom;
   }
 
   /** Describes the incomplete frame at the end of the stream, for an error message. */
-  public String begun() {
+  public String describePartialFrame() {
     int count = end - next;
     return count < SIZE_FIELD_BYTES
         ? "only %d of the 4 bytes of a frame's size field".formatted(count)
@@ -262,9 +262,9 @@ public final class FrameReader {
 
   /** Discards the unprocessed bytes and releases the dedicated buffer. */
   public void drop() {
-    PooledBuffer held = isKept ? memory : null;
+    PooledBuffer held = isDedicated ? memory : null;
     memory = null;
-    isKept = false;
+    isDedicated = false;
     next = 0;
     end = 0;
     following = null;

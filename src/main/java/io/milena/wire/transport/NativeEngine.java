@@ -35,7 +35,7 @@ final class NativeEngine implements AutoCloseable {
    * engine, which needs neither file descriptors nor native memory.
    */
   static Optional<NativeEngine> open(SSLContext context) {
-    if (!FileBudget.ofProcess().hasRoomForConnection() || !FREE.tryAcquire()) {
+    if (!FileBudget.ofProcess().hasCapacityForConnection() || !FREE.tryAcquire()) {
       return Optional.empty();
     }
     try {

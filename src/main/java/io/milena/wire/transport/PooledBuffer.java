@@ -43,7 +43,7 @@ public final class PooledBuffer implements ReceivedBytes {
   public void release() {
     int left = holders.decrementAndGet();
     if (left == 0) {
-      pool.giveBack(this);
+      pool.recycle(this);
     } else if (left < 0) {
       throw new IllegalStateException("Released more often than retained");
     }

@@ -42,7 +42,7 @@ public final class TlsContext {
       List.of(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG);
 
   /** Part of Kafka's error message for a listener that does not trust its own certificate. */
-  private static final String OWN_CERTIFICATE_REFUSED = "can't connect to a server SSLEngine";
+  private static final String OWN_CERTIFICATE_REJECTED = "can't connect to a server SSLEngine";
 
   /**
    * The ALPN protocol (RFC 7301) that a node offers in its ClientHello, so that a listener without
@@ -287,7 +287,7 @@ public final class TlsContext {
       remedy =
           "the new certificate has a different subject or fewer alternative names: set"
               + " ssl.allow.dn.changes=true or ssl.allow.san.changes=true to allow that";
-    } else if (all.indexOf(OWN_CERTIFICATE_REFUSED) >= 0 || said.contains("certification path")) {
+    } else if (all.indexOf(OWN_CERTIFICATE_REJECTED) >= 0 || said.contains("certification path")) {
       remedy =
           "nodes connect to each other through this listener, and would not accept its certificate:"
               + " add the issuing CA to ssl.truststore.* first, and on a running node wait a few"

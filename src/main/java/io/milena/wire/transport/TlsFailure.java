@@ -13,12 +13,12 @@ public final class TlsFailure {
   /**
    * A known failure.
    *
-   * @param said a pattern that matches part of the JDK's or BoringSSL's message
+   * @param pattern a pattern that matches part of the JDK's or BoringSSL's message
    * @param meaning the problem with the peer, and the remedy
    */
-  private record Known(Pattern said, String meaning) {
-    Known(String said, String meaning) {
-      this(Pattern.compile(said), meaning);
+  private record Known(Pattern pattern, String meaning) {
+    Known(String pattern, String meaning) {
+      this(Pattern.compile(pattern), meaning);
     }
   }
 
@@ -104,7 +104,7 @@ public final class TlsFailure {
       said.append(each.getMessage()).append("; ");
     }
     return known.stream()
-        .filter(each -> each.said().matcher(said).find())
+        .filter(each -> each.pattern().matcher(said).find())
         .findFirst()
         .map(each -> each.meaning() + " [" + gist(failure) + "]")
         .orElseGet(() -> "its TLS handshake failed: " + gist(failure));

@@ -92,7 +92,7 @@ public final class TlsTransport implements Transport {
   private @Nullable ByteBuffer toCompute;
 
   /** The failure from unwrapping that record. */
-  private @Nullable SSLException objection;
+  private @Nullable SSLException computeFailure;
 
   /** Whether any TLS data has been received. */
   private boolean isBegun;
@@ -174,8 +174,8 @@ public final class TlsTransport implements Transport {
   Awaited handshake() throws IOException {
     try {
       while (true) {
-        if (objection != null) {
-          throw objection;
+        if (computeFailure != null) {
+          throw computeFailure;
         }
         if (toCompute != null) {
           return Awaited.TASK;
@@ -202,7 +202,7 @@ public final class TlsTransport implements Transport {
         }
       }
     } catch (SSLException refused) {
-      sayWhy();
+      sendAlert();
       throw refused;
     }
   }
@@ -240,7 +240,7 @@ public final class TlsTransport implements Transport {
       try {
         engine.unwrap(record, EMPTY);
       } catch (SSLException refused) {
-        objection = refused;
+        computeFailure = refused;
       }
     }
     for (Runnable task = engine.getDelegatedTask();
@@ -282,8 +282,8 @@ public final class TlsTransport implements Transport {
       throw isBegun ? new EOFException("it closed the connection") : new EOFException();
     }
     try {
-      refuseForeign(source);
-      refuseOversized(source);
+      rejectNonTls(source);
+      rejectOversized(source);
       chooseContext(source);
       if (ofNative != null
           && isWhole(source, 0, source.limit())
@@ -322,7 +322,7 @@ public final class TlsTransport implements Transport {
    * Rejects a peer that does not use TLS. No alert is sent, because the peer would read it as a
    * response size.
    */
-  private void refuseForeign(ByteBuffer source) throws IOException {
+  private void rejectNonTls(ByteBuffer source) throws IOException {
     if (!isBegun && source.remaining() >= Integer.BYTES) {
       if (source.get(0) != HANDSHAKE_RECORD && source.get(0) != ALERT_RECORD) {
         throw new NoTlsException("it sent no TLS" + ForeignProtocol.hintOfPlain(source.getInt(0)));
@@ -335,7 +335,7 @@ public final class TlsTransport implements Transport {
    * Rejects an oversized record. BoringSSL would wait for the rest of it, which does not fit into
    * the buffer.
    */
-  private void refuseOversized(ByteBuffer source) throws SSLException {
+  private void rejectOversized(ByteBuffer source) throws SSLException {
     if (ofNative != null
         && source.remaining() >= RECORD_HEADER_BYTES
         && recordBytes(source, source.position()) > RECORD_HEADER_BYTES + RECORD_BYTES_MAX) {
@@ -344,7 +344,7 @@ public final class TlsTransport implements Transport {
   }
 
   /** Sends the alert that ended the handshake, if the socket accepts it. */
-  private void sayWhy() throws IOException {
+  private void sendAlert() throws IOException {
     ByteBuffer target = packets().toSend().clear();
     try {
       engine.closeOutbound();
@@ -380,13 +380,13 @@ public final class TlsTransport implements Transport {
     try {
       boolean isDone = false;
       while (!isDone && source.hasRemaining()) {
-        refuseOversized(source);
+        rejectOversized(source);
         SSLEngineResult result = engine.unwrap(source, targets);
         count += result.bytesProduced();
         isDone =
             switch (result.getStatus()) {
               case OK -> {
-                answerHandshake(result.getHandshakeStatus());
+                handlePostHandshake(result.getHandshakeStatus());
                 yield result.bytesConsumed() == 0;
               }
               case BUFFER_UNDERFLOW -> true;
@@ -439,7 +439,7 @@ public final class TlsTransport implements Transport {
    * Responds to a TLS 1.3 key update. Any other handshake message is a TLS 1.2 renegotiation, which
    * is rejected because it is expensive for the server and Kafka clients do not need it.
    */
-  private void answerHandshake(HandshakeStatus status) throws IOException {
+  private void handlePostHandshake(HandshakeStatus status) throws IOException {
     if (status == HandshakeStatus.NEED_TASK || status == HandshakeStatus.NEED_UNWRAP) {
       throw new SSLException("it requested TLS renegotiation, which is not supported");
     } else if (status == HandshakeStatus.NEED_WRAP && unsent == null) {

@@ -30,8 +30,8 @@ class DeadLettersTest {
           new PipelineStatus("a", "sink", "", List.of(), "a-errors", 1, Map.of(), "", List.of());
       try (DeadLetters first = new DeadLetters(workers, status);
           DeadLetters second = new DeadLetters(workers, status)) {
-        first.takeOut(_ -> true, _ -> true);
-        assertThatThrownBy(() -> second.takeOut(_ -> true, _ -> true))
+        first.remove(_ -> true, _ -> true);
+        assertThatThrownBy(() -> second.remove(_ -> true, _ -> true))
             .hasMessageContaining("removed concurrently");
       }
     }
@@ -55,7 +55,7 @@ class DeadLettersTest {
               CommandLine.populateCommand(new Workers(), "--bootstrap", node.bootstrap()),
               new PipelineStatus(
                   "a", "sink", "", List.of(), "a-errors", 2, Map.of(), "", List.of()))) {
-        Predicate<Letter> outdated = letters.outdated(_ -> true);
+        Predicate<DeadLetterRecord> outdated = letters.outdated(_ -> true);
         List<Boolean> verdicts = new ArrayList<>();
         letters.forEach(letter -> verdicts.add(outdated.test(letter)));
         assertThat(verdicts).containsExactly(false, true);

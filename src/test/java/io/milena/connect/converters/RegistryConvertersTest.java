@@ -315,7 +315,7 @@ class RegistryConvertersTest {
     assertThatThrownBy(() -> converter.fromConnectData("altered", after.schema(), after))
         .isInstanceOf(DataException.class)
         .satisfies(failure ->
-            assertThat(Causes.sentence(failure))
+            assertThat(Causes.summary(failure))
                 .contains("altered-value", "'after.must' is in only one", "compatibility to NONE")
                 .doesNotContain("errors.tolerance"));
   }

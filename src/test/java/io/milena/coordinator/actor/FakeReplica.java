@@ -5,7 +5,7 @@ import io.milena.log.batch.AppendOutcome;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.replication.FollowerPosition;
-import io.milena.replication.LeaderAnswer;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
@@ -66,7 +66,7 @@ public final class FakeReplica implements Replica {
   }
 
   /** Flips a bit in the newest batch. */
-  public synchronized void damageLastBatch() {
+  public synchronized void corruptLastBatch() {
     byte[] last = batches.getLast();
     last[last.length - 1] ^= 1;
   }
@@ -157,7 +157,7 @@ public final class FakeReplica implements Replica {
   }
 
   @Override
-  public CompletionStage<Void> onLeaderAnswer(LeaderAnswer answer) {
+  public CompletionStage<Void> onLeaderResponse(LeaderResponse answer) {
     throw new UnsupportedOperationException();
   }
 

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
-import io.milena.coordinator.Notice;
+import io.milena.coordinator.CoordinatorEvent;
 import io.milena.group.GroupKind;
 import io.milena.group.GroupRequest;
 import io.milena.group.actor.CoordinatorFixture;
@@ -47,25 +47,25 @@ class PartitionActorTest {
   @Test
   void stoppedPartitionRejectsRequests() {
     ActorRef<PartitionActor.Command> partition = startPartition();
-    CoordinatedActor.Serve<DescribedGroup> late = describe();
+    StateMachineActor.Serve<DescribedGroup> late = describe();
     partition.tell(PartitionActor.Stop.INSTANCE);
     partition.tell(new PartitionActor.Route(late));
-    assertThat(Errors.forCode(get(late.answer()).errorCode())).isEqualTo(Errors.NOT_COORDINATOR);
+    assertThat(Errors.forCode(get(late.future()).errorCode())).isEqualTo(Errors.NOT_COORDINATOR);
     kit.createTestProbe().expectTerminated(partition, CoordinatorFixture.DEADLINE);
   }
 
   @Test
   void stoppedGroupRejectsRequests() {
     ActorRef<PartitionActor.Command> partition = startPartition();
-    CoordinatedActor.Serve<DescribedGroup> first = describe();
+    StateMachineActor.Serve<DescribedGroup> first = describe();
     until(() -> !routes.listings().isEmpty());
     partition.tell(new PartitionActor.Route(first));
-    get(first.answer());
-    ActorRef<CoordinatedActor.Command> group = Objects.requireNonNull(routes.actor("g"));
-    CoordinatedActor.Serve<DescribedGroup> late = describe();
-    group.tell(CoordinatedActor.Stop.INSTANCE);
+    get(first.future());
+    ActorRef<StateMachineActor.Command> group = Objects.requireNonNull(routes.actor("g"));
+    StateMachineActor.Serve<DescribedGroup> late = describe();
+    group.tell(StateMachineActor.Stop.INSTANCE);
     group.tell(late);
-    assertThat(Errors.forCode(get(late.answer()).errorCode())).isEqualTo(Errors.NOT_COORDINATOR);
+    assertThat(Errors.forCode(get(late.future()).errorCode())).isEqualTo(Errors.NOT_COORDINATOR);
   }
 
   @Test
@@ -77,12 +77,13 @@ class PartitionActorTest {
     until(() -> routes.listings().isEmpty());
     replica.setLagging(true);
     ActorRef<PartitionActor.Command> partition = startPartition();
-    partition.tell(new PartitionActor.Heed(new Notice.TopicsDeleted(Set.of("topic"))));
+    partition.tell(
+        new PartitionActor.DeliverEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic"))));
     until(() -> replica.listenerCount() == 1);
     // Once this message is handled, all earlier messages have been handled too.
-    CoordinatedActor.Serve<DescribedGroup> refused = describe();
+    StateMachineActor.Serve<DescribedGroup> refused = describe();
     partition.tell(new PartitionActor.Route(refused));
-    assertThat(Errors.forCode(get(refused.answer()).errorCode()))
+    assertThat(Errors.forCode(get(refused.future()).errorCode()))
         .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
     replica.setLagging(false);
     until(() -> !routes.listings().isEmpty());
@@ -94,11 +95,12 @@ class PartitionActorTest {
     ActorRef<PartitionActor.Command> partition = startPartition();
     until(() -> !routes.listings().isEmpty());
     commit(partition);
-    ActorRef<CoordinatedActor.Command> group = Objects.requireNonNull(routes.actor("g"));
+    ActorRef<StateMachineActor.Command> group = Objects.requireNonNull(routes.actor("g"));
     // Send both together, so that the group is retired or retiring when the topic deletion reaches
     // it.
     partition.tell(new PartitionActor.Idle("g", group));
-    partition.tell(new PartitionActor.Heed(new Notice.TopicsDeleted(Set.of("topic"))));
+    partition.tell(
+        new PartitionActor.DeliverEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic"))));
     until(() -> committed(partition) == -1);
   }
 
@@ -112,17 +114,18 @@ class PartitionActorTest {
       get(told);
       throw new IllegalStateException("as the test wants it");
     });
-    CoordinatedActor.Serve<OffsetCommitResponseData> breaking = commitRequest();
+    StateMachineActor.Serve<OffsetCommitResponseData> breaking = commitRequest();
     partition.tell(new PartitionActor.Route(breaking));
-    partition.tell(new PartitionActor.Heed(new Notice.TopicsDeleted(Set.of("topic"))));
+    partition.tell(
+        new PartitionActor.DeliverEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic"))));
     // A response from another group shows that the partition has handled all earlier messages.
-    CoordinatedActor.Serve<DescribedGroup> other =
-        new CoordinatedActor.Serve<>(
+    StateMachineActor.Serve<DescribedGroup> other =
+        new StateMachineActor.Serve<>(
             new GroupRequest.Describe("other", (short) 6), new CompletableFuture<>());
     partition.tell(new PartitionActor.Route(other));
-    get(other.answer());
+    get(other.future());
     told.complete(null);
-    get(breaking.answer());
+    get(breaking.future());
     replica.beforeAppends(() -> {});
     until(() -> committed(partition) == -1);
   }
@@ -145,7 +148,7 @@ class PartitionActorTest {
     until(() -> !routes.listings().isEmpty());
     commit(earlier);
     commit(earlier, 43);
-    replica.damageLastBatch();
+    replica.corruptLastBatch();
     ActorRef<PartitionActor.Command> partition = startPartition();
     until(() -> committed(partition) == 42);
   }
@@ -155,17 +158,17 @@ class PartitionActorTest {
   }
 
   private static void commit(ActorRef<PartitionActor.Command> partition, long offset) {
-    CoordinatedActor.Serve<OffsetCommitResponseData> serve = commitRequest(offset);
+    StateMachineActor.Serve<OffsetCommitResponseData> serve = commitRequest(offset);
     partition.tell(new PartitionActor.Route(serve));
-    assertThat(get(serve.answer()).topics().getFirst().partitions().getFirst().errorCode())
+    assertThat(get(serve.future()).topics().getFirst().partitions().getFirst().errorCode())
         .isEqualTo(Errors.NONE.code());
   }
 
-  private static CoordinatedActor.Serve<OffsetCommitResponseData> commitRequest() {
+  private static StateMachineActor.Serve<OffsetCommitResponseData> commitRequest() {
     return commitRequest(42);
   }
 
-  private static CoordinatedActor.Serve<OffsetCommitResponseData> commitRequest(long offset) {
+  private static StateMachineActor.Serve<OffsetCommitResponseData> commitRequest(long offset) {
     OffsetCommitRequestData data =
         new OffsetCommitRequestData()
             .setGroupId("g")
@@ -178,7 +181,7 @@ class PartitionActorTest {
                                 new OffsetCommitRequestPartition()
                                     .setPartitionIndex(0)
                                     .setCommittedOffset(offset)))));
-    return new CoordinatedActor.Serve<>(
+    return new StateMachineActor.Serve<>(
         new GroupRequest.CommitOffsets(data, (short) 9), new CompletableFuture<>());
   }
 
@@ -192,11 +195,11 @@ class PartitionActorTest {
                     new OffsetFetchRequestTopics()
                         .setName("topic")
                         .setPartitionIndexes(List.of(0))));
-    CoordinatedActor.Serve<OffsetFetchResponseGroup> serve =
-        new CoordinatedActor.Serve<>(
+    StateMachineActor.Serve<OffsetFetchResponseGroup> serve =
+        new StateMachineActor.Serve<>(
             new GroupRequest.FetchOffsets(asked, false), new CompletableFuture<>());
     partition.tell(new PartitionActor.Route(serve));
-    OffsetFetchResponseGroup answer = get(serve.answer());
+    OffsetFetchResponseGroup answer = get(serve.future());
     return answer.errorCode() == Errors.COORDINATOR_LOAD_IN_PROGRESS.code()
         ? LOADING
         : answer.topics().getFirst().partitions().getFirst().committedOffset();
@@ -210,8 +213,8 @@ class PartitionActorTest {
             routes));
   }
 
-  private static CoordinatedActor.Serve<DescribedGroup> describe() {
-    return new CoordinatedActor.Serve<>(
+  private static StateMachineActor.Serve<DescribedGroup> describe() {
+    return new StateMachineActor.Serve<>(
         new GroupRequest.Describe("g", (short) 6), new CompletableFuture<>());
   }
 }

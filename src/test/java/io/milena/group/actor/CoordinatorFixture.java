@@ -159,13 +159,13 @@ public final class CoordinatorFixture implements AutoCloseable {
     }
   }
 
-  <R extends Message> R ask(GroupRequest<R> request) {
-    return get(coordinator.ask(request));
+  <R extends Message> R send(GroupRequest<R> request) {
+    return get(coordinator.submit(request));
   }
 
   java.util.concurrent.CompletionStage<OffsetFetchResponseGroup> fetch(
       String groupId, String topic) {
-    return coordinator.ask(
+    return coordinator.submit(
         new GroupRequest.FetchOffsets(
             new OffsetFetchRequestGroup()
                 .setGroupId(groupId)
@@ -201,7 +201,7 @@ public final class CoordinatorFixture implements AutoCloseable {
                                     .setPartitionIndex(0)
                                     .setCommittedOffset(offset)))));
     return Errors.forCode(
-        ask(new GroupRequest.CommitOffsets(data, (short) 9))
+        send(new GroupRequest.CommitOffsets(data, (short) 9))
             .topics()
             .getFirst()
             .partitions()
@@ -218,7 +218,7 @@ public final class CoordinatorFixture implements AutoCloseable {
             .setSessionTimeoutMs(sessionTimeoutMs)
             .setRebalanceTimeoutMs(sessionTimeoutMs);
     data.protocols().add(new JoinGroupRequestProtocol().setName("range").setMetadata(new byte[0]));
-    return ask(
+    return send(
         new GroupRequest.Join(
             data, (short) 9, "client", "/127.0.0.1", GroupCoordinator.newMemberId("client")));
   }

@@ -117,7 +117,7 @@ class GroupCoordinatorTest {
     JoinGroupResponseData joined = it.join("g", memberId, 5_000);
     assertThat(joined.generationId()).isEqualTo(1);
     SyncGroupResponseData synced =
-        it.ask(
+        it.send(
             new GroupRequest.Sync(
                 new SyncGroupRequestData()
                     .setGroupId("g")
@@ -131,7 +131,7 @@ class GroupCoordinatorTest {
     assertThat(synced.assignment()).containsExactly(1);
     assertThat(stateOf("g")).isEqualTo("Stable");
     assertThat(
-            it.ask(
+            it.send(
                     new GroupRequest.Heartbeat(
                         new HeartbeatRequestData()
                             .setGroupId("g")
@@ -169,7 +169,7 @@ class GroupCoordinatorTest {
   private void stableGroupOfOne(int sessionTimeoutMs) {
     String memberId = it.join("g", "", sessionTimeoutMs).memberId();
     it.join("g", memberId, sessionTimeoutMs);
-    it.ask(
+    it.send(
         new GroupRequest.Sync(
             new SyncGroupRequestData().setGroupId("g").setMemberId(memberId).setGenerationId(1)));
   }
@@ -183,7 +183,7 @@ class GroupCoordinatorTest {
 
   /** Describes a group. An empty group without offsets is removed at the next expiration check. */
   private DescribedGroup describe(String groupId) {
-    return it.ask(new GroupRequest.Describe(groupId, (short) 6));
+    return it.send(new GroupRequest.Describe(groupId, (short) 6));
   }
 
   @Test
@@ -200,8 +200,8 @@ class GroupCoordinatorTest {
             .setRebalanceTimeoutMs(60_000);
     data.protocols().add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("range"));
     CompletionStage<JoinGroupResponseData> parked =
-        it.coordinator.ask(new GroupRequest.Join(data, (short) 9, "c", "/h", "unused"));
-    it.ask(new GroupRequest.Describe("g", (short) 6));
+        it.coordinator.submit(new GroupRequest.Join(data, (short) 9, "c", "/h", "unused"));
+    it.send(new GroupRequest.Describe("g", (short) 6));
     assertThat(parked.toCompletableFuture()).isNotDone();
     it.replicaOf("g").become(ReplicaRole.FOLLOWER, 1);
     assertThat(Errors.forCode(get(parked).errorCode())).isEqualTo(Errors.NOT_COORDINATOR);
@@ -237,7 +237,7 @@ class GroupCoordinatorTest {
   @Test
   void deletedGroupIsRemovedImmediately() {
     assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
-    assertThat(it.ask(new GroupRequest.Delete("g")).errorCode()).isEqualTo(Errors.NONE.code());
+    assertThat(it.send(new GroupRequest.Delete("g")).errorCode()).isEqualTo(Errors.NONE.code());
     assertThat(stateOf("g")).isEqualTo("absent");
     assertThat(it.committed("g", "topic")).isEqualTo(-1);
     assertThat(it.commit("g", "topic", 1)).isEqualTo(Errors.NONE);

@@ -29,8 +29,8 @@ class ConsumerInstanceTest {
 
   private final Queue<CompletableFuture<Void>> commits = new ConcurrentLinkedQueue<>();
 
-  private final ConsumerInstance.Surroundings surroundings =
-      new ConsumerInstance.Surroundings() {
+  private final ConsumerInstance.Context surroundings =
+      new ConsumerInstance.Context() {
         @Override
         public Uuid topicId(String topic) {
           return Uuid.ONE_UUID;

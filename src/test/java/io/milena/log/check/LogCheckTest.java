@@ -135,7 +135,7 @@ class LogCheckTest {
   void validLogHasNoFindings() throws Exception {
     LogCondition found = LogCheck.check(directory);
     assertThat(found.findings()).isEmpty();
-    assertThat(found.sound()).isTrue();
+    assertThat(found.isValid()).isTrue();
     assertThat(found.batches()).isEqualTo(BATCHES);
     assertThat(found.records()).isEqualTo(END);
     assertThat(found.startOffset()).isZero();
@@ -159,7 +159,7 @@ class LogCheckTest {
     assertThat(LogRepair.repair(found, false)).isEmpty();
     assertThat(LogCheck.check(directory)).isEqualTo(found);
     assertThat(LogRepair.repair(found, true)).hasSize(1).first().asString().contains("truncated ");
-    assertThat(LogCheck.check(directory).sound()).isTrue();
+    assertThat(LogCheck.check(directory).isValid()).isTrue();
     assertHoldsFirst(reopen(), END - RECORDS);
   }
 
@@ -170,7 +170,7 @@ class LogCheckTest {
     Path last = file(baseOffsets().getLast(), LogFiles.LOG);
     cutFile(last, 10);
     LogCondition found = LogCheck.check(directory);
-    assertThat(found.sound()).isTrue();
+    assertThat(found.isValid()).isTrue();
     assertFound(found, Kind.NOTE, last.getFileName().toString(), "automatically truncates");
     assertHoldsFirst(open(new OpenState(baseOffsets().getLast(), 0, false)).log(), END - RECORDS);
   }
@@ -201,7 +201,7 @@ class LogCheckTest {
       assertThat(found.knownEndOffset()).as(where).isEqualTo(END);
       LogRepair.repair(found, true);
       LogCondition after = LogCheck.check(directory);
-      assertThat(after.sound()).as(where + ": " + after.findings()).isTrue();
+      assertThat(after.isValid()).as(where + ": " + after.findings()).isTrue();
       assertThat(after.endOffset()).as(where).isEqualTo(expectedEnd);
       assertHoldsFirst(reopen(), expectedEnd);
     }
@@ -239,7 +239,7 @@ class LogCheckTest {
         Kind.LOST,
         "",
         "offsets " + bases.get(1) + " to " + (bases.get(2) - 1) + " are missing");
-    assertThat(middle.sound()).isFalse();
+    assertThat(middle.isValid()).isFalse();
     assertThat(LogRepair.repair(middle, true)).as("nothing brings them back").isEmpty();
 
     Files.delete(file(bases.getLast(), LogFiles.LOG));
@@ -254,10 +254,10 @@ class LogCheckTest {
   void aCompactedLogMayHaveGaps() throws Exception {
     Files.delete(file(baseOffsets().get(1), LogFiles.LOG));
     Path state = Files.createFile(directory.resolve(CompactionStateFile.NAME));
-    assertThat(LogCheck.check(directory).sound()).isTrue();
+    assertThat(LogCheck.check(directory).isValid()).isTrue();
     Files.delete(state);
     CheckpointFile.writeOffsets(root.resolve("cleaner-offset-checkpoint"), Map.of(PARTITION, END));
-    assertThat(LogCheck.check(directory).sound()).isTrue();
+    assertThat(LogCheck.check(directory).isValid()).isTrue();
   }
 
   @Test
@@ -314,7 +314,7 @@ class LogCheckTest {
     Files.delete(directory.resolve(PartitionMetadataFile.NAME));
     Files.createFile(directory.resolve(LogFiles.prefix(7) + LogFiles.LOG + LogFiles.CLEANED));
     LogCondition found = LogCheck.check(directory);
-    assertThat(found.sound()).isTrue();
+    assertThat(found.isValid()).isTrue();
     assertThat(found.findings()).hasSize(2);
     Files.writeString(directory.resolve(PartitionMetadataFile.NAME), "version: 0\n");
     assertFound(LogCheck.check(directory), Kind.LOST, PartitionMetadataFile.NAME, "no topic id");

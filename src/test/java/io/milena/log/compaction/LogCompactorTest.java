@@ -72,7 +72,7 @@ class LogCompactorTest {
     CompactionPlanner.Candidate candidate =
         CompactionPlanner.examine(
             CompactionLog.describe(directory, CONFIG, log.lastStableOffset(), checkpoint), nowMs);
-    CompactionPace pace =
+    CompactionThrottle pace =
         _ -> {
           steps.step();
           return true;

@@ -76,7 +76,7 @@ class TransactionIndexTest {
     }
     try (TransactionIndex index = TransactionIndex.open(file(), 0)) {
       assertThat(index.entries()).hasSize(1);
-      assertThat(index.wasDamaged()).isFalse();
+      assertThat(index.wasCorrupt()).isFalse();
     }
   }
 
@@ -86,12 +86,12 @@ class TransactionIndexTest {
     byte[] bytes = Files.readAllBytes(file());
     Files.write(file(), java.util.Arrays.copyOf(bytes, bytes.length - 1));
     try (TransactionIndex index = TransactionIndex.open(file(), 0)) {
-      assertThat(index.wasDamaged()).isTrue();
+      assertThat(index.wasCorrupt()).isTrue();
       assertThat(index.entries()).hasSize(2);
     }
     Files.write(file(), new byte[2 * 34]);
     try (TransactionIndex index = TransactionIndex.open(file(), 5)) {
-      assertThat(index.wasDamaged()).isTrue();
+      assertThat(index.wasCorrupt()).isTrue();
       assertThat(index.isEmpty()).isTrue();
     }
   }

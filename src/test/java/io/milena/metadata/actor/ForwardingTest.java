@@ -27,13 +27,13 @@ class ForwardingTest {
   private final TestInbox<Outcome> asker = TestInbox.create();
   private final Forwarding forwarding = new Forwarding(self.getRef(), 1, TIMEOUT);
   private final Request leaving =
-      new Request(new MetadataCommand.LeaveInSync(1, 7), new Asker.Here(asker.getRef()), 3);
+      new Request(new MetadataCommand.LeaveInSync(1, 7), new ReplyTarget.Local(asker.getRef()), 3);
 
   @Test
   void retriesCommandAfterLeaderIsLost() {
     forwarding.forward(leaving, 4, 0);
 
-    assertThat(forwarding.lost(5)).containsExactly(leaving);
+    assertThat(forwarding.onNewEpoch(5)).containsExactly(leaving);
   }
 
   /** The response comes from the previous leader, which transfers leadership before it responds. */
@@ -41,12 +41,12 @@ class ForwardingTest {
   void removalOfLeadingVoterIsNotTreatedAsLost() {
     MetadataCommand.ChangeVoter removal =
         new MetadataCommand.ChangeVoter(1, Uuid.randomUuid(), false);
-    Request request = new Request(removal, new Asker.Here(asker.getRef()), 3);
+    Request request = new Request(removal, new ReplyTarget.Local(asker.getRef()), 3);
     long requestId = forwarding.forward(request, 4, 0).requestId();
     Decided decided = new Decided(new MetadataReply.Done(Errors.NONE, ""));
 
-    assertThat(forwarding.lost(5)).isEmpty();
-    forwarding.answered(new Answered(requestId, decided, 9), 9);
+    assertThat(forwarding.onNewEpoch(5)).isEmpty();
+    forwarding.onResponse(new Answered(requestId, decided, 9), 9);
 
     assertThat(asker.getAllReceived()).isEqualTo(List.of(decided));
   }
@@ -64,7 +64,7 @@ class ForwardingTest {
     forwarding.expire(TIMEOUT.toNanos() + 1);
 
     assertThat(asker.receiveMessage()).isInstanceOf(Unavailable.class);
-    assertThat(forwarding.lost(5)).isEmpty();
+    assertThat(forwarding.onNewEpoch(5)).isEmpty();
   }
 
   /**
@@ -73,17 +73,17 @@ class ForwardingTest {
    */
   @Test
   void requestThatAnyNodeCanServeFailsOverQuickly() {
-    long requestId = forwarding.forward(leaving, Forwarding.TO_ANYONE, 0).requestId();
+    long requestId = forwarding.forward(leaving, Forwarding.ANY_EPOCH, 0).requestId();
     long second = TimeUnit.SECONDS.toNanos(1);
-    assertThat(forwarding.again(second - 1)).isEmpty();
+    assertThat(forwarding.dueRetries(second - 1)).isEmpty();
 
-    assertThat(forwarding.again(second))
+    assertThat(forwarding.dueRetries(second))
         .containsExactly(new Forward(self.getRef(), requestId, leaving.command(), 2));
 
-    assertThat(forwarding.again(2 * second - 1)).isEmpty();
-    assertThat(forwarding.again(2 * second)).hasSize(1);
+    assertThat(forwarding.dueRetries(2 * second - 1)).isEmpty();
+    assertThat(forwarding.dueRetries(2 * second)).hasSize(1);
     forwarding.forward(leaving, 4, 0);
-    assertThat(forwarding.again(3 * second))
+    assertThat(forwarding.dueRetries(3 * second))
         .as("a request to the leader is sent only once")
         .hasSize(1);
   }
@@ -93,9 +93,9 @@ class ForwardingTest {
     long requestId = forwarding.forward(leaving, 4, 0).requestId();
     Decided decided = new Decided(new MetadataReply.Done(Errors.NONE, ""));
 
-    forwarding.answered(new Answered(requestId, decided, 9), 8);
+    forwarding.onResponse(new Answered(requestId, decided, 9), 8);
     assertThat(asker.hasMessages()).isFalse();
-    forwarding.shown(9);
+    forwarding.onImageApplied(9);
 
     assertThat(asker.getAllReceived()).isEqualTo(List.of(decided));
   }

@@ -14,7 +14,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.milena.common.Clock;
 import io.milena.metadata.MetadataInvariants;
-import io.milena.metadata.SignsOfLife;
+import io.milena.metadata.PeerActivityTracker;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.command.MetadataReply;
@@ -250,10 +250,10 @@ class MetadataGroupTest {
         settings.seed(),
         settings.tickInterval(),
         settings.submitTimeout(),
-        settings.silenceTimeout(),
+        settings.heartbeatTimeout(),
         settings.votersTarget(),
         1_000,
-        settings.signsOfLife(),
+        settings.peerActivity(),
         settings.loadBySet(),
         "",
         "");
@@ -503,7 +503,7 @@ class MetadataGroupTest {
         .awaitAssert(
             DEADLINE,
             () -> {
-              assertThat(node.status().leaderId()).isNotEqualTo(HardState.NOBODY);
+              assertThat(node.status().leaderId()).isNotEqualTo(HardState.NO_NODE);
               return null;
             });
     return node.status().leaderId();
@@ -524,7 +524,7 @@ class MetadataGroupTest {
             Duration.ZERO,
             0,
             two.snapshotBytes(),
-            two.signsOfLife(),
+            two.peerActivity(),
             two.loadBySet(),
             "",
             ""),
@@ -540,7 +540,7 @@ class MetadataGroupTest {
   void pendingRequestsGetRetriableErrorWhenJournalFails() {
     Node voter = new Node(0);
     voter.start(ofTwo(0), Peers.none());
-    assertThat(voter.status().leaderId()).isEqualTo(HardState.NOBODY);
+    assertThat(voter.status().leaderId()).isEqualTo(HardState.NO_NODE);
     CompletableFuture<?> waiting =
         voter.metadata.submit(registration(0, new Uuid(1, 1))).toCompletableFuture();
     failJournal(voter);
@@ -596,7 +596,7 @@ class MetadataGroupTest {
 
   /** Makes the node follow node 1 and send it a request. */
   private static CompletableFuture<?> askLeader(Node node, int epoch) {
-    assertThat(node.status().leaderId()).as("it is up").isEqualTo(HardState.NOBODY);
+    assertThat(node.status().leaderId()).as("it is up").isEqualTo(HardState.NO_NODE);
     node.group.tell(new MetadataGroup.Receive(1, new Message.Heartbeat(epoch, 0, 0, 0)));
     return node.metadata.submit(registration(0, new Uuid(1, 1))).toCompletableFuture();
   }
@@ -620,7 +620,7 @@ class MetadataGroupTest {
         silenceTimeout,
         0,
         MetadataGroupSettings.DEFAULT_SNAPSHOT_BYTES,
-        new SignsOfLife(),
+        new PeerActivityTracker(),
         Map::of,
         "",
         "");

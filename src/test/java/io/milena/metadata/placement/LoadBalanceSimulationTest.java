@@ -218,7 +218,7 @@ class LoadBalanceSimulationTest {
         shard();
       }
       noteChanges();
-      Optional<LoadBalance.Move> move = planner.look(group.image(), Map.copyOf(loads));
+      Optional<LoadBalance.Move> move = planner.check(group.image(), Map.copyOf(loads));
       move.ifPresent(this::check);
       move.ifPresent(each -> late.add(new Late(each, nodeLoads())));
       if (!late.isEmpty() && random.nextInt(3) > 0) {
@@ -243,8 +243,9 @@ class LoadBalanceSimulationTest {
       ReplicaSetImage set = group.image().replicaSets().get(move.setId());
       assertThat(set.isr()).contains(move.nodeId() < 0 ? set.replicas().getFirst() : move.nodeId());
       assertThat(set.detached()).isFalse();
-      assertThat(look - changedAt.get(set.id())).isGreaterThanOrEqualTo(LoadBalance.STAY_LOOKS);
-      assertThat(look - plannerSince).isGreaterThan(LoadBalance.STAY_LOOKS);
+      assertThat(look - changedAt.get(set.id()))
+          .isGreaterThanOrEqualTo(LoadBalance.COOLDOWN_CHECKS);
+      assertThat(look - plannerSince).isGreaterThan(LoadBalance.COOLDOWN_CHECKS);
       assertThat(move.reason()).contains("set " + set.id());
     }
 

@@ -35,7 +35,7 @@ class LoadBalanceTest {
   private Optional<LoadBalance.Move> look(int looks) {
     Optional<LoadBalance.Move> move = Optional.empty();
     for (int i = 0; i < looks && move.isEmpty(); i++) {
-      move = planner.look(group.image(), loads);
+      move = planner.check(group.image(), loads);
     }
     return move;
   }
@@ -56,8 +56,8 @@ class LoadBalanceTest {
   private LoadBalance.Move placeB() {
     load("a", MUCH);
     load("b", MUCH / 2);
-    assertThat(look(LoadBalance.STAY_LOOKS)).isEmpty();
-    LoadBalance.Move move = look(LoadBalance.SUSTAINED_LOOKS).orElseThrow();
+    assertThat(look(LoadBalance.COOLDOWN_CHECKS)).isEmpty();
+    LoadBalance.Move move = look(LoadBalance.SUSTAINED_CHECKS).orElseThrow();
     assertThat(group.submit(move.command()).error()).isEqualTo(Errors.NONE);
     follow("b");
     return move;
@@ -87,11 +87,11 @@ class LoadBalanceTest {
     assertThat(look(100)).isEmpty();
     load("a", MUCH);
     load("b", MUCH);
-    assertThat(look(LoadBalance.SUSTAINED_LOOKS - 1)).isEmpty();
+    assertThat(look(LoadBalance.SUSTAINED_CHECKS - 1)).isEmpty();
     load("b", 0);
     assertThat(look(1)).isEmpty();
     load("b", MUCH);
-    assertThat(look(LoadBalance.SUSTAINED_LOOKS - 1)).isEmpty();
+    assertThat(look(LoadBalance.SUSTAINED_CHECKS - 1)).isEmpty();
     assertThat(look(1)).isPresent();
   }
 
@@ -103,7 +103,7 @@ class LoadBalanceTest {
     assertThat(look(100)).get().extracting(LoadBalance.Move::nodeId).isEqualTo(1);
     // The node has restarted but is not in sync.
     group.start(2, Optional.empty());
-    assertThat(look(LoadBalance.SUSTAINED_LOOKS).orElseThrow().nodeId()).isEqualTo(1);
+    assertThat(look(LoadBalance.SUSTAINED_CHECKS).orElseThrow().nodeId()).isEqualTo(1);
   }
 
   @Test
@@ -111,8 +111,8 @@ class LoadBalanceTest {
     placeB();
     load("a", 0);
     load("b", 0);
-    assertThat(look(LoadBalance.STAY_LOOKS)).isEmpty();
-    LoadBalance.Move back = look(LoadBalance.SUSTAINED_LOOKS).orElseThrow();
+    assertThat(look(LoadBalance.COOLDOWN_CHECKS)).isEmpty();
+    LoadBalance.Move back = look(LoadBalance.SUSTAINED_CHECKS).orElseThrow();
     assertThat(back.nodeId()).isEqualTo(ReplicaSetImage.NO_LEADER);
     assertThat(back.reason())
         .startsWith("moving replica set 1 back to its preferred leader, node 0");
@@ -126,7 +126,8 @@ class LoadBalanceTest {
     placeB();
     load("a", 0);
     load("c", 0);
-    assertThat(look(LoadBalance.STAY_LOOKS + LoadBalance.SUSTAINED_LOOKS).orElseThrow().nodeId())
+    assertThat(
+            look(LoadBalance.COOLDOWN_CHECKS + LoadBalance.SUSTAINED_CHECKS).orElseThrow().nodeId())
         .isEqualTo(ReplicaSetImage.NO_LEADER);
   }
 

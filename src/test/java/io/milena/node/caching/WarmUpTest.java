@@ -25,7 +25,8 @@ class WarmUpTest {
               SecurityProtocol.PLAINTEXT,
               node.node().kafkaAddresses().getFirst(),
               Optional.empty());
-      assertThatCode(() -> WarmUp.ask(listener, PrivateClient.STRANGER)).doesNotThrowAnyException();
+      assertThatCode(() -> WarmUp.send(listener, PrivateClient.ANONYMOUS))
+          .doesNotThrowAnyException();
     }
   }
 }

@@ -25,7 +25,7 @@ class ClientPropertiesTest {
 
   @BeforeEach
   void write() throws Exception {
-    new NodeCertificates(data).found("cluster", Instant.now());
+    new NodeCertificates(data).createAuthority("cluster", Instant.now());
     ClientProperties.write(data);
     try (Reader reader = Files.newBufferedReader(data.resolve(ClientProperties.NAME))) {
       written.load(reader);

@@ -31,7 +31,7 @@ class NodeCertificatesTest {
   @BeforeEach
   void found() throws Exception {
     certificates = new NodeCertificates(data.resolve("1"));
-    certificates.found("a-cluster", NOW);
+    certificates.createAuthority("a-cluster", NOW);
     assertThat(certificates.renew(HOSTS, false, NOW))
         .containsExactly(SecuredDefaults.NODE, SecuredDefaults.LISTENER);
   }
@@ -80,7 +80,7 @@ class NodeCertificatesTest {
     CertificateAuthority company = CertificateAuthority.create("Company", NOW, Duration.ofDays(90));
     Identity own = company.issue("broker.example", HOSTS, NOW, Duration.ofDays(30));
     certificates.trust(List.of(company.certificate()));
-    certificates.show(Pem.of(own.key()), Pem.of(own.chain()));
+    certificates.installListenerCertificate(Pem.of(own.key()), Pem.of(own.chain()));
 
     assertThat(renewAfterDays(300)).containsExactly(SecuredDefaults.NODE);
     assertThat(certificates.certificates(SecuredDefaults.LISTENER)).isEqualTo(own.chain());

@@ -30,7 +30,7 @@ class DataDirectoryTest {
       assertThat(permissions(disk)).isEqualTo("rwx------");
       assertThat(permissions(mounted)).isEqualTo("rwxr-xr-x");
 
-      data.closeToOthers();
+      data.restrictToOwner();
       assertThat(permissions(mounted)).isEqualTo("rwx------");
     }
   }

@@ -42,7 +42,7 @@ class FirstStartTest {
             "broker.rack=a \"b\"",
             "-o",
             "num.partitions=3");
-    FirstStart.of(first, false).orElseThrow().keep();
+    FirstStart.of(first, false).orElseThrow().save();
 
     NodeConfig before = NodeConfig.load(first);
     NodeConfig again = NodeConfig.load(options("--config", data.resolve("milena.conf").toString()));

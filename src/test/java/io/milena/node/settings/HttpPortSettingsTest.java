@@ -2,7 +2,7 @@ package io.milena.node.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.node.StartRefusalsTest;
+import io.milena.node.StartupErrorsTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the accepted formats of CORS origins. {@link StartRefusalsTest} covers invalid values. */
+/** Tests the accepted formats of CORS origins. {@link StartupErrorsTest} covers invalid values. */
 class HttpPortSettingsTest {
 
   @TempDir Path directory;

@@ -64,7 +64,7 @@ class ListenerSettingsTest {
             Optional.of(new HostPort("localhost", 9092)));
     assertThat(settings.all()).containsExactly(inside, outside);
     assertThat(settings.betweenNodes()).isEqualTo(inside);
-    assertThat(settings.ofClients()).isEqualTo(outside);
+    assertThat(settings.clientListener()).isEqualTo(outside);
   }
 
   @ParameterizedTest
@@ -128,7 +128,7 @@ class ListenerSettingsTest {
             "listeners=PLAINTEXT://:1,OUTSIDE://:2 advertised.listeners=PLAINTEXT://a:1"
                 + " listener.security.protocol.map=PLAINTEXT:PLAINTEXT,OUTSIDE:PLAINTEXT");
     assertThat(settings.all().getLast().advertised()).isEmpty();
-    assertThat(settings.ofClients().name()).isEqualTo("PLAINTEXT");
+    assertThat(settings.clientListener().name()).isEqualTo("PLAINTEXT");
   }
 
   @ParameterizedTest

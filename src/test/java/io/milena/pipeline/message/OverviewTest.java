@@ -29,7 +29,7 @@ class OverviewTest {
   void eachPartReflectsLatestReportOfItsWorker() {
     Overview overview = Overview.of(List.of(report("a", 1), report("b", 10), report("a", 100)));
     assertThat(overview.pipelines().getFirst().rate()).isEqualTo(110);
-    assertThat(overview.workerToAsk()).contains("a");
+    assertThat(overview.workerForRequests()).contains("a");
   }
 
   @Test

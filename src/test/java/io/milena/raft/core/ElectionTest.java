@@ -194,7 +194,7 @@ class ElectionTest {
   void leaderThatSendsButCannotReceiveIsReplacedWithinOneElectionTimeout() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
-    group.deafen(1);
+    group.dropInbound(1);
 
     for (int tick = 0;
         tick < 22 && !group.core(2).isLeader() && !group.core(3).isLeader();
@@ -247,7 +247,7 @@ class ElectionTest {
 
     group.step(1, new Input.TransferLeadership(3));
     assertThat(group.propose(1, 1).proposals())
-        .containsExactly(new ProposalOutcome.Refused(1, ProposalOutcome.Reason.TRANSFERRING, 1));
+        .containsExactly(new ProposalOutcome.Rejected(1, ProposalOutcome.Reason.TRANSFERRING, 1));
     group.deliverAll();
 
     assertThat(group.core(3).isLeader()).isTrue();
@@ -266,7 +266,7 @@ class ElectionTest {
       }
       group.tick(1, 1);
 
-      group.step(1, new Input.TransferLeadership(HardState.NOBODY));
+      group.step(1, new Input.TransferLeadership(HardState.NO_NODE));
       group.deliverAll();
 
       assertThat(group.core(1).isLeader()).as("after %s ticks", ticks).isFalse();
@@ -295,6 +295,6 @@ class ElectionTest {
     group.elect(1);
 
     assertThat(group.propose(2, 5).proposals())
-        .containsExactly(new ProposalOutcome.Refused(5, ProposalOutcome.Reason.NOT_LEADER, 1));
+        .containsExactly(new ProposalOutcome.Rejected(5, ProposalOutcome.Reason.NOT_LEADER, 1));
   }
 }

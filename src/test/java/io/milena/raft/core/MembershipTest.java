@@ -121,6 +121,6 @@ class MembershipTest {
 
   private static ProposalOutcome.Reason refusal(RaftGroup group, MembershipChange change) {
     var outcome = group.step(1, new Input.ChangeMembership(1, change)).proposals().getFirst();
-    return ((ProposalOutcome.Refused) outcome).reason();
+    return ((ProposalOutcome.Rejected) outcome).reason();
   }
 }

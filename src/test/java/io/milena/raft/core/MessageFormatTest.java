@@ -45,7 +45,7 @@ class MessageFormatTest {
 
   private static <T> T read(byte[] bytes, Function<BytesReader, T> reader) {
     BytesReader in = new BytesReader(bytes, "test");
-    return in.whole(() -> reader.apply(in));
+    return in.readFully(() -> reader.apply(in));
   }
 
   @ParameterizedTest
@@ -66,7 +66,7 @@ class MessageFormatTest {
     var full =
         new Persist(
             5,
-            Optional.of(new HardState(3, HardState.NOBODY)),
+            Optional.of(new HardState(3, HardState.NO_NODE)),
             OptionalLong.of(8),
             Optional.of(new Snapshot(POSITION, MEMBERSHIP, new byte[] {4})),
             ENTRIES);

@@ -128,7 +128,7 @@ final class RaftGroup {
   }
 
   /** Creates a one-way partition in which the server can send messages but not receive them. */
-  void deafen(int nodeId) {
+  void dropInbound(int nodeId) {
     deaf.add(nodeId);
   }
 

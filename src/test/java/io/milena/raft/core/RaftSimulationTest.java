@@ -2,7 +2,7 @@ package io.milena.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.BrokenPromise;
+import io.milena.InvariantViolation;
 import io.milena.Seeds;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -59,7 +59,7 @@ class RaftSimulationTest {
     try {
       cluster.run();
     } catch (AssertionError failure) {
-      throw new BrokenPromise(
+      throw new InvariantViolation(
           "Replay with -Dmilena.seed=" + seed + ": " + failure.getMessage(), failure);
     }
     return cluster.happened();

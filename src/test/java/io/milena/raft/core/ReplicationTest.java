@@ -169,7 +169,8 @@ class ReplicationTest {
 
     assertThat(outcomes.getFirst()).isInstanceOf(ProposalOutcome.Appended.class);
     assertThat(outcomes.getLast())
-        .isEqualTo(new ProposalOutcome.Refused(12, ProposalOutcome.Reason.TOO_MUCH_UNCOMMITTED, 1));
+        .isEqualTo(
+            new ProposalOutcome.Rejected(12, ProposalOutcome.Reason.TOO_MUCH_UNCOMMITTED, 1));
   }
 
   /** Section 7, figure 13. */
@@ -227,7 +228,7 @@ class ReplicationTest {
     group.deliverAll();
     group.tick(1, 30);
 
-    assertThat(group.reads(1)).containsExactly(new ReadOutcome.Refused(10, HardState.NOBODY));
+    assertThat(group.reads(1)).containsExactly(new ReadOutcome.Rejected(10, HardState.NO_NODE));
   }
 
   @Test
@@ -239,14 +240,14 @@ class ReplicationTest {
 
     group.tick(2, RaftGroup.config(2).electionTicks());
 
-    assertThat(group.reads(2)).hasOnlyElementsOfType(ReadOutcome.Refused.class).hasSize(1);
+    assertThat(group.reads(2)).hasOnlyElementsOfType(ReadOutcome.Rejected.class).hasSize(1);
   }
 
   /** Node 1 of three, which has just become leader of epoch 2 with an entry of epoch 1. */
   private static RaftCore leaderWithOldEntry() {
     var disk =
         new DurableState(
-            new HardState(1, HardState.NOBODY),
+            new HardState(1, HardState.NO_NODE),
             Snapshot.bootstrap(Membership.ofVoters(1, 2, 3)),
             List.of(new Entry(1, 1, new EntryPayload.Command(new byte[1]))));
     var leader = new RaftCore(RaftGroup.config(1), disk, 1);

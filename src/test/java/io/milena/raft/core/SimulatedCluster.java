@@ -156,14 +156,14 @@ final class SimulatedCluster {
   }
 
   void scheduleFlush(SimulatedServer server) {
-    int life = server.life;
+    int life = server.incarnation;
     boolean isFailing = !isHealed && chance(2);
     int delay = isHealed ? 1 : 1 + random.nextInt(chance(30) ? 100 : 8);
     at(
         delay,
         "flush of node " + server.nodeId,
         () -> {
-          if (server.life != life) {
+          if (server.incarnation != life) {
             return;
           }
           if (isFailing && !isHealed) {
@@ -396,7 +396,7 @@ final class SimulatedCluster {
 
   /** Runs the action now, or defers it until the server resumes if the server is paused. */
   private void unlessPaused(SimulatedServer server, Runnable action) {
-    int life = server.life;
+    int life = server.incarnation;
     if (server.pausedUntil <= now) {
       action.run();
     } else {
@@ -404,7 +404,7 @@ final class SimulatedCluster {
           (int) (server.pausedUntil - now),
           "",
           () -> {
-            if (server.life == life) {
+            if (server.incarnation == life) {
               unlessPaused(server, action);
             }
           });

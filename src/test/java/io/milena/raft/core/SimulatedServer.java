@@ -40,7 +40,7 @@ final class SimulatedServer {
   private boolean isFlushing;
 
   /** The incarnation number, which identifies events from before a restart. */
-  int life;
+  int incarnation;
 
   long pausedUntil;
 
@@ -69,7 +69,7 @@ final class SimulatedServer {
   }
 
   void start() {
-    life++;
+    incarnation++;
     cluster.checker.onRestart(nodeId);
     appliedIndex = 0;
     stateHash = 0;
@@ -82,7 +82,7 @@ final class SimulatedServer {
 
   /** Kills the process. Some of the in-flight writes may have reached the disk. */
   void crash() {
-    life++;
+    incarnation++;
     if (isFlushing && random.nextInt(3) == 0) {
       write(todo.getFirst());
     }

@@ -132,7 +132,7 @@ class LocalReplicasTest {
             return testKit.spawn(behavior, name + "-" + life);
           }
         },
-        new InSyncProposals(new DecidingMetadata(), () -> 1, LAG_MAX));
+        new IsrProposalContext(new DecidingMetadata(), () -> 1, LAG_MAX));
     image = MetadataImage.EMPTY;
   }
 
@@ -491,7 +491,7 @@ class LocalReplicasTest {
   @Test
   void readerCannotTriggerRepairOfReplicaThatProducersNeed() {
     apply(new MetadataRecord.ReplicaSetChanged(set(0, List.of(1), 1, 4, false)));
-    assertThat(replicas.find(PARTITION).leaveToOthers(0)).isFalse();
+    assertThat(replicas.find(PARTITION).onCorruptRead(0)).isFalse();
   }
 
   private ReplicaSetImage setOfPartition() {
@@ -513,7 +513,7 @@ class LocalReplicasTest {
     replicas.reportOffline();
     assertThat(hasRole(ReplicaRole.LEADER, 3)).as("that record is valid").isTrue();
 
-    assertThat(replica.leaveToOthers(2)).as("another is in sync").isTrue();
+    assertThat(replica.onCorruptRead(2)).as("another is in sync").isTrue();
     awaitTrue(() ->
         replica.view().role() == ReplicaRole.FOLLOWER
             && replica.view().leaderEpoch() == setOfPartition().leaderEpoch());
@@ -543,7 +543,7 @@ class LocalReplicasTest {
     deciding = true;
     replicas.reportOffline();
     Utils.delete(directory.resolve("t-0").toFile());
-    replicas.chores().checkpointHighWatermarks();
+    replicas.maintenance().checkpointHighWatermarks();
     Replica replica = replicas.find(PARTITION);
     awaitTrue(() ->
         replica.view().role() == ReplicaRole.FOLLOWER

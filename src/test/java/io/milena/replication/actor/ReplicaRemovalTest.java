@@ -71,14 +71,14 @@ class ReplicaRemovalTest {
   @Test
   void awaitedNameIsReleasedTogetherWithEarlierRemovals() throws Exception {
     removal.remove(withLogs());
-    CompletionStage<Void> first = removal.underWay(new TopicPartition("t", 0));
-    CompletionStage<Void> last = removal.underWay(new TopicPartition("t", MANY - 1));
+    CompletionStage<Void> first = removal.pendingRemoval(new TopicPartition("t", 0));
+    CompletionStage<Void> last = removal.pendingRemoval(new TopicPartition("t", MANY - 1));
 
     io.remove().run();
 
     assertThat(first.toCompletableFuture()).isCompleted();
     assertThat(last.toCompletableFuture()).isCompleted();
-    assertThat(removal.underWay(new TopicPartition("t", 1))).isNull();
+    assertThat(removal.pendingRemoval(new TopicPartition("t", 1))).isNull();
   }
 
   @Test

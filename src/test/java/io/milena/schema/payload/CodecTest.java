@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.common.Clock;
 import io.milena.schema.type.ParsedSchema;
-import io.milena.schema.type.Referred;
+import io.milena.schema.type.ReferencedSchema;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -43,12 +43,13 @@ class CodecTest {
       }\
       """;
 
-  private static final Referred ITEM =
-      new Referred(
+  private static final ReferencedSchema ITEM =
+      new ReferencedSchema(
           "item.proto",
           "syntax = \"proto3\"; package shop; message Item { map<string, int64> counts = 1; }");
 
-  private static Codec codec(String type, String text, Referred... referred) throws Exception {
+  private static Codec codec(String type, String text, ReferencedSchema... referred)
+      throws Exception {
     return Codec.of(ParsedSchema.of(type, text, List.of(referred), false), Clock.system());
   }
 
@@ -216,7 +217,7 @@ class CodecTest {
             """
             {"properties":{"id":{"$ref":"id.json"},"file":{"$ref":"file:///etc/passwd"}}}\
             """,
-            new Referred("id.json", "{\"type\":\"integer\",\"maximum\":9007199254740992}"));
+            new ReferencedSchema("id.json", "{\"type\":\"integer\",\"maximum\":9007199254740992}"));
     assertThat(codec.toJson(codec.fromJson("{\"id\":\n9007199254740992}")))
         .isEqualTo("{\"id\": 9007199254740992}");
     refused(() -> codec.fromJson("{\"id\":9007199254740993}"), "$.id: must have a maximum");

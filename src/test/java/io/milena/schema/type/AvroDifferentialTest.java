@@ -33,7 +33,7 @@ class AvroDifferentialTest {
     private final long seed;
     private final Random changes;
     private final boolean usesReferences;
-    private final List<Referred> referred = new ArrayList<>();
+    private final List<ReferencedSchema> referred = new ArrayList<>();
 
     Generator(long seed, int version, boolean usesReferences) {
       this.seed = seed;
@@ -90,7 +90,7 @@ class AvroDifferentialTest {
       if (!usesReferences) {
         return definition;
       }
-      referred.add(new Referred(name, definition.replace('\'', '"')));
+      referred.add(new ReferencedSchema(name, definition.replace('\'', '"')));
       return "'" + name + "'";
     }
   }

@@ -206,8 +206,8 @@ class JsonSchemaTest {
     String text = "{\"properties\":{\"a\":{\"$ref\":\"http://127.0.0.1:1/a.json\"}}}";
     assertThatThrownBy(() -> ParsedSchema.of("JSON", text, List.of(), true))
         .hasMessageContaining("remote references are not fetched");
-    List<Referred> referred =
-        List.of(new Referred("http://127.0.0.1:1/a.json", "{\"type\":\"integer\"}"));
+    List<ReferencedSchema> referred =
+        List.of(new ReferencedSchema("http://127.0.0.1:1/a.json", "{\"type\":\"integer\"}"));
     ParsedSchema schema = ParsedSchema.of("JSON", text, referred, true);
     assertThat(parse("{'properties':{'a':{'type':'number'}}}").incompatibilities(schema)).isEmpty();
     assertThat(parse("{'properties':{'a':{'type':'string'}}}").incompatibilities(schema))

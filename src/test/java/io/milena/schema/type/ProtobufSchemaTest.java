@@ -93,8 +93,8 @@ class ProtobufSchemaTest {
   @Test
   void importsComeFromReferences() throws Exception {
     String importing = file("import \"b.proto\"; message A { B b = 1; E e = 2; }");
-    List<Referred> referred =
-        List.of(new Referred("b.proto", file("message B { } enum E { X = 0; }")));
+    List<ReferencedSchema> referred =
+        List.of(new ReferencedSchema("b.proto", file("message B { } enum E { X = 0; }")));
     ParsedSchema schema = ParsedSchema.of("PROTOBUF", importing, referred, true);
     assertThat(schema.incompatibilities(schema)).isEmpty();
   }
@@ -200,7 +200,9 @@ class ProtobufSchemaTest {
     return ParsedSchema.of(
         "PROTOBUF",
         file("import \"money.proto\"; message Order { Money sum = 1; }"),
-        List.of(new Referred("money.proto", file("message Money { " + type + " amount = 1; }"))),
+        List.of(
+            new ReferencedSchema(
+                "money.proto", file("message Money { " + type + " amount = 1; }"))),
         true);
   }
 }

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoCloseable {
   static final Uuid CLUSTER = new Uuid(7, 7);
-  static final ExchangeSettings SETTINGS = new ExchangeSettings(500, 300_000, 100_000, 20);
+  static final ReplicaFetchSettings SETTINGS = new ReplicaFetchSettings(500, 300_000, 100_000, 20);
 
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -58,7 +58,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
   private final KafkaServer server;
   private final Relay relay;
   private final ReplicationThrottle throttle;
-  private final LeaderExchange leading;
+  private final ReplicaFetchServer leading;
   private final FollowerLinks following;
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
@@ -66,7 +66,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
   volatile long nodeEpoch;
 
   /** The newest version of the replica fetch protocol that this node serves as a leader. */
-  volatile short newestVersion = ExchangeFormat.VERSION;
+  volatile short newestVersion = ReplicaFetchFormat.VERSION;
 
   /** The nodes from which this node has received a message. */
   final Set<Integer> heard = ConcurrentHashMap.newKeySet();
@@ -77,7 +77,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
     this.nodeEpoch = id;
     this.throttle = new ReplicationThrottle(id);
     this.leading =
-        new LeaderExchange(id, CLUSTER, this, this, throttle, heard::add, Clock.system());
+        new ReplicaFetchServer(id, CLUSTER, this, this, throttle, heard::add, Clock.system());
     this.server =
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
@@ -132,7 +132,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
     return throttle;
   }
 
-  LeaderExchange leading() {
+  ReplicaFetchServer leading() {
     return leading;
   }
 

@@ -24,8 +24,8 @@ import io.milena.wire.PeerSecurity;
 import io.milena.wire.WireConfig;
 import io.milena.wire.WireServer;
 import io.milena.wire.handler.ConnectionContext;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -145,16 +145,16 @@ class ExchangeTest {
 
     @Override
     public short minVersion() {
-      return ExchangeFormat.VERSION + 1;
+      return ReplicaFetchFormat.VERSION + 1;
     }
 
     @Override
     public short maxVersion() {
-      return ExchangeFormat.VERSION + 2;
+      return ReplicaFetchFormat.VERSION + 2;
     }
 
     @Override
-    public CompletionStage<? extends PrivateAnswer> handle(
+    public CompletionStage<? extends PrivateResponse> handle(
         ConnectionContext context, short version, ByteBuffer body) {
       throw new AssertionError("nobody asks in this version");
     }
@@ -162,7 +162,7 @@ class ExchangeTest {
 
   @Test
   void reportsLeaderWithNoCommonVersion() throws Exception {
-    Logger logger = (Logger) LoggerFactory.getLogger(KeptConnection.class);
+    Logger logger = (Logger) LoggerFactory.getLogger(ReconnectingConnection.class);
     ListAppender<ILoggingEvent> logged = new ListAppender<>();
     logged.start();
     logger.addAppender(logged);
@@ -195,13 +195,13 @@ class ExchangeTest {
 
   @Test
   void followerUsesThePreviousVersionUntilItsLeaderIsUpgraded() {
-    node(1).newestVersion = ExchangeFormat.OLDEST_VERSION;
+    node(1).newestVersion = ReplicaFetchFormat.OLDEST_VERSION;
     node(1).relay().cut();
     append(1, 0, 10).outcome();
     catchUpWithCompactedLeader(2);
     assertThat(replica(2, 0).view().log().compaction()).isEqualTo(CompactionState.NONE);
 
-    node(1).newestVersion = ExchangeFormat.VERSION;
+    node(1).newestVersion = ReplicaFetchFormat.VERSION;
     node(1).relay().cut();
     catchUpWithCompactedLeader(3);
     assertThat(replica(2, 0).view().log().compaction().compactedOffset()).isEqualTo(3);
@@ -682,7 +682,7 @@ class ExchangeTest {
             .entrySet()) {
       int[] values = wrong.getValue();
       org.assertj.core.api.Assertions.assertThatThrownBy(
-              () -> new ExchangeSettings(values[0], values[1], values[2], values[3]))
+              () -> new ReplicaFetchSettings(values[0], values[1], values[2], values[3]))
           .as(wrong.getKey())
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("replica.fetch");

@@ -8,10 +8,10 @@ import io.milena.log.batch.LogConfig;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.LogFailedException;
-import io.milena.replication.FollowedAnswer;
+import io.milena.replication.FollowerAppendResult;
 import io.milena.replication.FollowerPosition;
-import io.milena.replication.InSyncReports;
-import io.milena.replication.LeaderAnswer;
+import io.milena.replication.IsrListener;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
@@ -72,7 +72,7 @@ final class TestReplica implements Replica {
             log,
             new ReplicaConfig(LogConfig.of(settings), 1),
             0,
-            InSyncReports.NONE);
+            IsrListener.NONE);
     this.view = core.view();
   }
 
@@ -143,7 +143,7 @@ final class TestReplica implements Replica {
       AppendOrigin origin,
       short acks,
       int timeoutMs) {
-    AppendOutcome refusal = core.refusal(expectedLeaderEpoch, acks);
+    AppendOutcome refusal = core.checkAppend(expectedLeaderEpoch, acks);
     if (refusal != null) {
       return CompletableFuture.completedFuture(refusal);
     }
@@ -151,7 +151,7 @@ final class TestReplica implements Replica {
         log.appendAsLeader(records, core.leaderEpoch(), origin, Clock.system().wallClockMs());
     CompletableFuture<AppendOutcome> reply = new CompletableFuture<>();
     if (outcome instanceof AppendOutcome.Appended(long _, long last, long _)) {
-      core.acknowledgeOnceKept(
+      core.acknowledgeWhenDurable(
           last + 1, acks, timeoutMs, outcome, reply, Clock.system().monotonicNanos());
       core.onLogEnd();
       publish();
@@ -175,13 +175,13 @@ final class TestReplica implements Replica {
   }
 
   @Override
-  public CompletionStage<Void> onLeaderAnswer(LeaderAnswer answer) {
+  public CompletionStage<Void> onLeaderResponse(LeaderResponse answer) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     taking.execute(() -> take(answer, done));
     return done;
   }
 
-  private void take(LeaderAnswer answer, CompletableFuture<Void> done) {
+  private void take(LeaderResponse answer, CompletableFuture<Void> done) {
     synchronized (this) {
       answers.incrementAndGet();
       if (refusals.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
@@ -189,11 +189,11 @@ final class TestReplica implements Replica {
         return;
       }
       try {
-        FollowedAnswer followed = core.onLeaderAnswer(answer, Clock.system().wallClockMs());
-        if (followed != FollowedAnswer.Unchanged.UNCHANGED) {
+        FollowerAppendResult followed = core.onLeaderResponse(answer, Clock.system().wallClockMs());
+        if (followed != FollowerAppendResult.Unchanged.UNCHANGED) {
           publish();
         }
-        if (followed instanceof FollowedAnswer.Refused(Errors error, String message)) {
+        if (followed instanceof FollowerAppendResult.Rejected(Errors error, String message)) {
           done.completeExceptionally(error.exception(message));
           return;
         }

@@ -50,24 +50,24 @@ class ClusterChangeHandlersTest {
   @Test
   void unregisteringStoppedNodeRemovesIt() {
     UnregisterBrokerResponseData running =
-        connection.ask(unregister, 0, new UnregisterBrokerRequestData().setBrokerId(2));
+        connection.send(unregister, 0, new UnregisterBrokerRequestData().setBrokerId(2));
     assertThat(running.errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
     assertThat(running.errorMessage()).contains("running");
     metadata.fenceNode(2);
     UnregisterBrokerResponseData done =
-        connection.ask(unregister, 0, new UnregisterBrokerRequestData().setBrokerId(2));
+        connection.send(unregister, 0, new UnregisterBrokerRequestData().setBrokerId(2));
     assertThat(done.errorCode()).isZero();
     assertThat(done.errorMessage()).isNull();
     assertThat(metadata.image().nodes()).containsOnlyKeys(1);
     UnregisterBrokerResponseData unknown =
-        connection.ask(unregister, 0, new UnregisterBrokerRequestData().setBrokerId(2));
+        connection.send(unregister, 0, new UnregisterBrokerRequestData().setBrokerId(2));
     assertThat(unknown.errorCode()).isEqualTo(Errors.BROKER_ID_NOT_REGISTERED.code());
   }
 
   @Test
   void changesFailWithoutMetadataLeader() {
     UnregisterBrokerResponseData response =
-        connection.ask(
+        connection.send(
             new UnregisterBrokerHandler(metadata.withoutLeader()),
             0,
             new UnregisterBrokerRequestData());
@@ -84,23 +84,23 @@ class ClusterChangeHandlersTest {
 
   @Test
   void featureIsSwitchedOffAndOnAgain() {
-    UpdateFeaturesResponseData off = connection.ask(update, 2, request(ELR, 0, 2));
+    UpdateFeaturesResponseData off = connection.send(update, 2, request(ELR, 0, 2));
     assertThat(off.errorCode()).isZero();
     assertThat(features()).contains("eligible.leader.replicas.version 0-1 0");
-    UpdateFeaturesResponseData on = connection.ask(update, 1, request(ELR, 1, 1));
+    UpdateFeaturesResponseData on = connection.send(update, 1, request(ELR, 1, 1));
     assertThat(on.results().find(ELR).errorCode()).isZero();
     assertThat(features()).contains("eligible.leader.replicas.version 0-1 1");
   }
 
   @Test
   void rejectionAppliesToWholeRequest() {
-    UpdateFeaturesResponseData refused = connection.ask(update, 2, request("group.version", 1, 1));
+    UpdateFeaturesResponseData refused = connection.send(update, 2, request("group.version", 1, 1));
     assertThat(refused.errorCode()).isEqualTo(Errors.INVALID_UPDATE_VERSION.code());
     assertThat(refused.errorMessage()).contains("group.version");
-    UpdateFeaturesResponseData before = connection.ask(update, 1, request("group.version", 1, 1));
+    UpdateFeaturesResponseData before = connection.send(update, 1, request("group.version", 1, 1));
     assertThat(before.results().find("group.version").errorCode())
         .isEqualTo(Errors.INVALID_UPDATE_VERSION.code());
-    UpdateFeaturesResponseData unknownType = connection.ask(update, 2, request(ELR, 0, 9));
+    UpdateFeaturesResponseData unknownType = connection.send(update, 2, request(ELR, 0, 9));
     assertThat(unknownType.errorCode()).isEqualTo(Errors.INVALID_UPDATE_VERSION.code());
     assertThat(unknownType.errorMessage()).contains("9");
   }

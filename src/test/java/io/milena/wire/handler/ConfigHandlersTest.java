@@ -66,7 +66,7 @@ class ConfigHandlersTest {
   }
 
   private DescribeConfigsResult describe(int version, DescribeConfigsRequestData request) {
-    DescribeConfigsResponseData response = connection.ask(describe, version, request);
+    DescribeConfigsResponseData response = connection.send(describe, version, request);
     assertThat(response.results()).hasSize(1);
     return response.results().getFirst();
   }
@@ -104,7 +104,7 @@ class ConfigHandlersTest {
 
   private List<AlterConfigsResourceResponse> change(
       int version, IncrementalAlterConfigsRequestData request) {
-    IncrementalAlterConfigsResponseData response = connection.ask(incremental, version, request);
+    IncrementalAlterConfigsResponseData response = connection.send(incremental, version, request);
     return response.responses();
   }
 
@@ -335,7 +335,7 @@ class ConfigHandlersTest {
     for (int version = alter.minVersion(); version <= alter.maxVersion(); version++) {
       set(Type.TOPIC, "t", "retention.ms", "5");
       AlterConfigsResponseData response =
-          connection.ask(alter, version, replacing((byte) 2, "t", Map.of("segment.ms", "60000")));
+          connection.send(alter, version, replacing((byte) 2, "t", Map.of("segment.ms", "60000")));
 
       assertThat(response.responses().getFirst().errorCode()).as("version %s", version).isZero();
       assertThat(response.responses().getFirst().errorMessage()).isNull();
@@ -348,20 +348,20 @@ class ConfigHandlersTest {
   void aFailedReplacementLeavesTheOverridesAsTheyWere() {
     set(Type.TOPIC, "t", "retention.ms", "5");
     AlterConfigsResponseData response =
-        connection.ask(alter, 2, replacing((byte) 2, "t", Map.of("segment.ms", "x")));
+        connection.send(alter, 2, replacing((byte) 2, "t", Map.of("segment.ms", "x")));
     assertThat(response.responses().getFirst().errorCode()).isEqualTo(Errors.INVALID_CONFIG.code());
     assertThat(response.responses().getFirst().errorMessage()).contains("segment.ms");
     assertThat(override("t", "retention.ms")).isEqualTo("5");
 
     AlterConfigsResponseData logger =
-        connection.ask(alter, 2, replacing((byte) 8, "1", Map.of("io.milena", "DEBUG")));
+        connection.send(alter, 2, replacing((byte) 8, "1", Map.of("io.milena", "DEBUG")));
     assertThat(logger.responses().getFirst().errorMessage()).contains("logback");
   }
 
   @Test
   void withoutMetadataLeaderChangesTimeOut() {
     IncrementalAlterConfigsResponseData response =
-        connection.ask(
+        connection.send(
             new IncrementalAlterConfigsHandler(metadata.withoutLeader(), ConfigCheck.NONE),
             1,
             changing(change(resource(2, "t"), SET, "retention.ms", "1")));

@@ -60,7 +60,7 @@ class ReassignmentHandlersTest {
   }
 
   private OngoingPartitionReassignment underWay(ListPartitionReassignmentsRequestData request) {
-    ListPartitionReassignmentsResponseData response = connection.ask(list, 0, request);
+    ListPartitionReassignmentsResponseData response = connection.send(list, 0, request);
     assertThat(response.topics()).hasSize(1);
     assertThat(response.topics().getFirst().name()).isEqualTo("t");
     return response.topics().getFirst().partitions().getFirst();
@@ -70,7 +70,7 @@ class ReassignmentHandlersTest {
   @Test
   void topLevelErrorResponseListsRequestedPartitions() {
     AlterPartitionReassignmentsResponseData refused =
-        connection.ask(
+        connection.send(
             new AlterPartitionReassignmentsHandler(metadata.withoutLeader()),
             1,
             request(List.of(3, 1)));
@@ -83,7 +83,7 @@ class ReassignmentHandlersTest {
   void everyVersionStartsListsAndCancelsAReassignment() {
     for (int version = alter.minVersion(); version <= alter.maxVersion(); version++) {
       AlterPartitionReassignmentsResponseData started =
-          connection.ask(alter, version, request(List.of(3, 1)));
+          connection.send(alter, version, request(List.of(3, 1)));
       assertThat(started.errorCode()).isZero();
       assertThat(started.responses().getFirst().partitions().getFirst().errorCode()).isZero();
 
@@ -104,22 +104,22 @@ class ReassignmentHandlersTest {
         assertThat(underWay.removingReplicas()).containsExactly(2);
       }
 
-      connection.ask(alter, version, request(null));
+      connection.send(alter, version, request(null));
       ListPartitionReassignmentsResponseData none =
-          connection.ask(list, 0, new ListPartitionReassignmentsRequestData().setTopics(null));
+          connection.send(list, 0, new ListPartitionReassignmentsRequestData().setTopics(null));
       assertThat(none.topics()).isEmpty();
     }
   }
 
   @Test
   void errorsNamePartitionAndReason() {
-    AlterPartitionReassignmentsResponseData none = connection.ask(alter, 1, request(null));
+    AlterPartitionReassignmentsResponseData none = connection.send(alter, 1, request(null));
     var partition = none.responses().getFirst().partitions().getFirst();
     assertThat(partition.errorCode()).isEqualTo(Errors.NO_REASSIGNMENT_IN_PROGRESS.code());
     assertThat(partition.errorMessage()).isNotEmpty();
 
     AlterPartitionReassignmentsResponseData larger =
-        connection.ask(alter, 1, request(List.of(1, 2)).setAllowReplicationFactorChange(false));
+        connection.send(alter, 1, request(List.of(1, 2)).setAllowReplicationFactorChange(false));
     assertThat(larger.allowReplicationFactorChange()).isFalse();
     assertThat(larger.responses().getFirst().partitions().getFirst().errorCode())
         .isEqualTo(Errors.INVALID_REPLICATION_FACTOR.code());
@@ -128,14 +128,14 @@ class ReassignmentHandlersTest {
   @Test
   void withoutAMetadataLeaderTheWholeRequestFails() {
     AlterPartitionReassignmentsResponseData response =
-        connection.ask(
+        connection.send(
             new AlterPartitionReassignmentsHandler(metadata.withoutLeader()),
             1,
             request(List.of(2)));
     assertThat(response.errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
     assertThat(response.errorMessage()).isNotEmpty();
     ElectLeadersResponseData elected =
-        connection.ask(new ElectLeadersHandler(metadata.withoutLeader()), 2, election(0, "t"));
+        connection.send(new ElectLeadersHandler(metadata.withoutLeader()), 2, election(0, "t"));
     assertThat(elected.errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
   }
 
@@ -143,7 +143,7 @@ class ReassignmentHandlersTest {
   void uncommittedChangeTimesOut() {
     metadata.hold();
     var answer =
-        connection.<AlterPartitionReassignmentsResponseData>askLater(
+        connection.<AlterPartitionReassignmentsResponseData>sendAsync(
             alter, 1, request(List.of(2)).setTimeoutMs(500));
     connection.advance(499);
     assertThat(answer.toCompletableFuture()).isNotDone();
@@ -156,30 +156,30 @@ class ReassignmentHandlersTest {
   @Test
   void electionsReturnResultPerPartitionInEveryVersion() {
     for (int version = elect.minVersion(); version <= elect.maxVersion(); version++) {
-      ElectLeadersResponseData notNeeded = connection.ask(elect, version, election(0, "t"));
+      ElectLeadersResponseData notNeeded = connection.send(elect, version, election(0, "t"));
       assertThat(notNeeded.errorCode()).isZero();
       var result = notNeeded.replicaElectionResults().getFirst();
       assertThat(result.topic()).isEqualTo("t");
       assertThat(result.partitionResult().getFirst().errorCode())
           .isEqualTo(Errors.ELECTION_NOT_NEEDED.code());
-      ElectLeadersResponseData unknown = connection.ask(elect, version, election(0, "u"));
+      ElectLeadersResponseData unknown = connection.send(elect, version, election(0, "u"));
       assertThat(
               unknown.replicaElectionResults().getFirst().partitionResult().getFirst().errorCode())
           .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
       ElectLeadersResponseData all =
-          connection.ask(elect, version, new ElectLeadersRequestData().setTopicPartitions(null));
+          connection.send(elect, version, new ElectLeadersRequestData().setTopicPartitions(null));
       assertThat(all.replicaElectionResults()).isEmpty();
     }
   }
 
   @Test
   void uncleanElectionElectsLeaderForLeaderlessPartition() {
-    connection.ask(alter, 1, request(List.of(2, 1)));
+    connection.send(alter, 1, request(List.of(2, 1)));
     metadata.fenceNode(2);
-    ElectLeadersResponseData elected = connection.ask(elect, 2, election(1, "t"));
+    ElectLeadersResponseData elected = connection.send(elect, 2, election(1, "t"));
     assertThat(elected.replicaElectionResults().getFirst().partitionResult().getFirst().errorCode())
         .isZero();
-    ElectLeadersResponseData wrong = connection.ask(elect, 2, election(9, "t"));
+    ElectLeadersResponseData wrong = connection.send(elect, 2, election(9, "t"));
     assertThat(wrong.errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
   }
 }

@@ -96,8 +96,8 @@ public final class TestConnection {
   }
 
   /** Sends a request that must complete immediately and returns the response. */
-  public <R extends ApiMessage> R ask(ApiHandler handler, int version, ApiMessage request) {
-    CompletionStage<R> stage = askLater(handler, version, request);
+  public <R extends ApiMessage> R send(ApiHandler handler, int version, ApiMessage request) {
+    CompletionStage<R> stage = sendAsync(handler, version, request);
     if (!stage.toCompletableFuture().isDone()) {
       throw new AssertionError("no answer yet to " + request);
     }
@@ -106,7 +106,7 @@ public final class TestConnection {
 
   /** Sends a request and returns a stage that completes with the response. */
   @SuppressWarnings("unchecked")
-  public <R extends ApiMessage> CompletionStage<R> askLater(
+  public <R extends ApiMessage> CompletionStage<R> sendAsync(
       ApiHandler handler, int version, ApiMessage request) {
     short v = (short) version;
     ApiKeys api = handler.api();

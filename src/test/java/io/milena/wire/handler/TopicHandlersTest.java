@@ -79,7 +79,7 @@ class TopicHandlersTest {
   }
 
   private CreateTopicsResponseData create(int version, CreateTopicsRequestData request) {
-    return connection.ask(create, version, request);
+    return connection.send(create, version, request);
   }
 
   private void isRefused(CreatableTopic topic, Errors error, String message) {
@@ -227,7 +227,7 @@ class TopicHandlersTest {
     metadata.hold();
     CompletableFuture<CreateTopicsResponseData> answer =
         connection
-            .<CreateTopicsResponseData>askLater(create, 7, creating(topic("t", 1, 1)))
+            .<CreateTopicsResponseData>sendAsync(create, 7, creating(topic("t", 1, 1)))
             .toCompletableFuture();
     connection.advance(TIMEOUT_MS - 1);
     assertThat(answer).isNotDone();
@@ -247,12 +247,12 @@ class TopicHandlersTest {
     assertThat(response.topics().find("t").errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
 
     DeleteTopicsResponseData deleted =
-        connection.ask(delete, 5, deletingByName("t").setTimeoutMs(0));
+        connection.send(delete, 5, deletingByName("t").setTimeoutMs(0));
     assertThat(deleted.responses().find("t").errorCode())
         .isEqualTo(Errors.REQUEST_TIMED_OUT.code());
 
     CreatePartitionsResponseData added =
-        connection.ask(morePartitions, 3, adding(more("t", 2)).setTimeoutMs(-1));
+        connection.send(morePartitions, 3, adding(more("t", 2)).setTimeoutMs(-1));
     assertThat(added.results().getFirst().errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
     assertThat(metadata.commands()).isEmpty();
   }
@@ -260,7 +260,7 @@ class TopicHandlersTest {
   @Test
   void withoutMetadataLeaderEveryTopicTimesOut() {
     CreateTopicsResponseData response =
-        connection.ask(
+        connection.send(
             new CreateTopicsHandler(metadata.withoutLeader(), node), 7, creating(topic("t", 1, 1)));
 
     assertThat(response.topics().find("t").errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
@@ -285,7 +285,7 @@ class TopicHandlersTest {
     for (int version = delete.minVersion(); version <= delete.maxVersion(); version++) {
       Uuid id = metadata.topic("t", 1, 1);
       DeleteTopicsResponseData response =
-          connection.ask(
+          connection.send(
               delete,
               version,
               version >= 6
@@ -306,7 +306,7 @@ class TopicHandlersTest {
   void topicsAreDeletedById() {
     Uuid id = metadata.topic("t", 1, 1);
     DeleteTopicsResponseData response =
-        connection.ask(delete, 6, deleting(state(null, id), state(null, new Uuid(9, 9))));
+        connection.send(delete, 6, deleting(state(null, id), state(null, new Uuid(9, 9))));
 
     assertThat(response.responses().find("t").errorCode()).isZero();
     assertThat(metadata.image().topic(id)).isNull();
@@ -324,7 +324,7 @@ class TopicHandlersTest {
     metadata.topic("t", 1, 1);
     metadata.topic("both", 1, 1);
     DeleteTopicsResponseData response =
-        connection.ask(
+        connection.send(
             delete,
             6,
             deleting(
@@ -346,12 +346,12 @@ class TopicHandlersTest {
     forbidding.startNode(1);
     forbidding.topic("t", 1, 1);
     DeleteTopicsHandler handler = new DeleteTopicsHandler(forbidding);
-    DeleteTopicsResponseData response = connection.ask(handler, 5, deletingByName("t"));
+    DeleteTopicsResponseData response = connection.send(handler, 5, deletingByName("t"));
     assertThat(response.responses().find("t").errorCode())
         .isEqualTo(Errors.TOPIC_DELETION_DISABLED.code());
     assertThat(response.responses().find("t").errorMessage()).contains("delete.topic.enable");
 
-    DeleteTopicsResponseData old = connection.ask(handler, 2, deletingByName("t"));
+    DeleteTopicsResponseData old = connection.send(handler, 2, deletingByName("t"));
     assertThat(old.responses().find("t").errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
     assertThat(forbidding.image().topic("t")).isNotNull();
   }
@@ -390,12 +390,12 @@ class TopicHandlersTest {
     for (int v = morePartitions.minVersion(); v <= morePartitions.maxVersion(); v++) {
       count++;
       CreatePartitionsResponseData validated =
-          connection.ask(morePartitions, v, adding(more("t", count)).setValidateOnly(true));
+          connection.send(morePartitions, v, adding(more("t", count)).setValidateOnly(true));
       assertThat(validated.results().getFirst().errorCode()).isZero();
       assertThat(partitionsOf("t")).isEqualTo(count - 1);
 
       CreatePartitionsResponseData response =
-          connection.ask(morePartitions, v, adding(more("t", count)));
+          connection.send(morePartitions, v, adding(more("t", count)));
       assertThat(response.results())
           .containsExactly(new CreatePartitionsTopicResult().setName("t").setErrorMessage(null));
       assertThat(partitionsOf("t")).isEqualTo(count);
@@ -406,7 +406,7 @@ class TopicHandlersTest {
   void newPartitionsFollowManualAssignment() {
     metadata.topic("t", 1, 1);
     CreatePartitionsResponseData response =
-        connection.ask(morePartitions, 3, adding(byHand(more("t", 3), 2, 1)));
+        connection.send(morePartitions, 3, adding(byHand(more("t", 3), 2, 1)));
 
     assertThat(response.results().getFirst().errorCode()).isZero();
     TopicImage topic = metadata.image().topic("t");
@@ -431,13 +431,13 @@ class TopicHandlersTest {
             new Case(byHand(more("two", 4), 1), Errors.INVALID_REPLICA_ASSIGNMENT, "add 2"),
             new Case(byHand(more("two", 3)), Errors.INVALID_REPLICA_ASSIGNMENT, "topic two"))) {
       CreatePartitionsResponseData response =
-          connection.ask(morePartitions, 3, adding(each.asked()));
+          connection.send(morePartitions, 3, adding(each.asked()));
       CreatePartitionsTopicResult result = response.results().getFirst();
       assertThat(Errors.forCode(result.errorCode())).as("%s", each).isEqualTo(each.error());
       assertThat(result.errorMessage()).contains(each.message());
     }
     CreatePartitionsResponseData twice =
-        connection.ask(morePartitions, 3, adding(more("twice", 2), more("twice", 3)));
+        connection.send(morePartitions, 3, adding(more("twice", 2), more("twice", 3)));
     assertThat(twice.results()).hasSize(1);
     assertThat(twice.results().getFirst().errorMessage()).isEqualTo("Duplicate topic name.");
     assertThat(partitionsOf("two")).isEqualTo(2);

@@ -82,9 +82,9 @@ class SaslExchangeTest {
   }
 
   private static String reason(Outcome outcome) {
-    assertThat(outcome).isInstanceOf(Outcome.Refused.class);
-    assertThat(((Outcome.Refused) outcome).message()).as("no details for the client").isNull();
-    return ((Outcome.Refused) outcome).reason();
+    assertThat(outcome).isInstanceOf(Outcome.Rejected.class);
+    assertThat(((Outcome.Rejected) outcome).message()).as("no details for the client").isNull();
+    return ((Outcome.Rejected) outcome).reason();
   }
 
   @ParameterizedTest
@@ -154,7 +154,7 @@ class SaslExchangeTest {
   private static boolean plain(Users users, String user, String password) {
     Outcome outcome =
         new SaslExchange("PLAIN", users).evaluate(("\0" + user + "\0" + password).getBytes(UTF_8));
-    if (outcome instanceof Outcome.Refused refused) {
+    if (outcome instanceof Outcome.Rejected refused) {
       assertThat(refused.message())
           .isEqualTo("Authentication failed: Invalid username or password");
       assertThat(refused.reason()).doesNotContain(password);

@@ -103,11 +103,11 @@ class ProduceValidationTest {
   private static int register(String subject, String name) throws Exception {
     SchemaChoice choice =
         new SchemaChoice(false, subject, SubjectStrategy.TOPIC_NAME, schema(name), -1, -1, null);
-    SchemaApi.Answer answer =
-        SchemaApi.ask(
-            PrivateClient.STRANGER,
+    SchemaApi.SchemaResponse answer =
+        SchemaApi.call(
+            PrivateClient.ANONYMOUS,
             new InetSocketAddress("127.0.0.1", port),
-            new SchemaApi.Question("", choice, null),
+            new SchemaApi.SchemaRequest("", choice, null),
             60_000);
     assertThat(answer.refusal()).isNull();
     return answer.id();
@@ -140,7 +140,8 @@ class ProduceValidationTest {
       throws Exception {
     try (WireClient client = new WireClient(port)) {
       return only(
-          client.ask(ApiKeys.PRODUCE, VERSION, request(topic, records), new ProduceResponseData()));
+          client.call(
+              ApiKeys.PRODUCE, VERSION, request(topic, records), new ProduceResponseData()));
     }
   }
 

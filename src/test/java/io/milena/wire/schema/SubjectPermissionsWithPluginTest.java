@@ -55,7 +55,7 @@ class SubjectPermissionsWithPluginTest {
             KafkaPrincipal.ANONYMOUS,
             new Plugin(Set.of("orders", "com.shop.Public")),
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-    SubjectRights permissions = new SubjectRights(client, Registry.EMPTY);
+    SubjectPermissions permissions = new SubjectPermissions(client, Registry.EMPTY);
 
     assertThat(permissions.isVisible("com.shop.Hidden")).isFalse();
     assertThat(permissions.isVisible("com.shop.Public")).isTrue();

@@ -23,7 +23,7 @@ class FrameReaderTest {
   private final BufferPool pool = new BufferPool(POOL_BYTES);
   private final PooledBuffer shared = pool.acquireUncharged(SHARED_BYTES);
   private final List<byte[]> taken = new ArrayList<>();
-  private final FrameReader frames = FrameReader.ofAnswers(pool, FRAME_BYTES_MAX);
+  private final FrameReader frames = FrameReader.ofResponses(pool, FRAME_BYTES_MAX);
 
   @AfterEach
   void everythingIsGivenBack() {

@@ -8,9 +8,9 @@ import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
 import io.milena.pipeline.ConnectorSettings;
-import io.milena.pipeline.Need;
 import io.milena.pipeline.Pipeline;
 import io.milena.pipeline.PipelineFile;
+import io.milena.pipeline.RequiredAcl;
 import io.milena.pipeline.WorkerDirectory;
 import io.milena.pipeline.message.Messages;
 import java.io.IOException;
@@ -71,9 +71,9 @@ public final class GrantCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     String user = group.group().name();
-    Set<Need> needs = needs();
+    Set<RequiredAcl> needs = requiredAcls();
     try (Admin admin = connection.admin()) {
-      if (!connection.given().getOrDefault("security.protocol", "").startsWith("SASL")) {
+      if (!connection.userProperties().getOrDefault("security.protocol", "").startsWith("SASL")) {
         throw CliException.usage(
             "the connection to %s does not use SASL authentication, so a worker needs no user"
                 .formatted(connection.bootstrap()));
@@ -81,7 +81,7 @@ public final class GrantCommand implements Callable<Integer> {
       if (!Failures.await(admin.describeUserScramCredentials().users(), "list the users")
           .contains(user)) {
         create(admin, user);
-      } else if (!Files.exists(worker.directory().login())) {
+      } else if (!Files.exists(worker.directory().credentials())) {
         output.warning(
             "user '%s' already exists: start this worker with --config and the first worker's login.properties"
                 .formatted(user));
@@ -103,16 +103,16 @@ public final class GrantCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private Set<Need> needs() throws IOException {
-    Set<Need> needs = new LinkedHashSet<>(Need.of(group.group()));
+  private Set<RequiredAcl> requiredAcls() throws IOException {
+    Set<RequiredAcl> needs = new LinkedHashSet<>(RequiredAcl.of(group.group()));
     for (Path path : paths) {
       for (PipelineFile file : PipelineFile.read(path)) {
         Pipeline pipeline = new Pipeline(file);
         if (!pipeline.faults().isEmpty()) {
           throw CliException.usage(pipeline.faults().getFirst().in(file.fileName()));
         }
-        List<Need> own =
-            Need.of(
+        List<RequiredAcl> own =
+            RequiredAcl.of(
                 group.group(),
                 ConnectorSettings.of(pipeline.translated(_ -> true), group.group(), Set.of()),
                 pipeline.readsTopics());
@@ -138,7 +138,7 @@ public final class GrantCommand implements Callable<Integer> {
 
   private void create(Admin admin, String user) throws IOException {
     String password = UUID.randomUUID().toString();
-    Map<String, String> login = new HashMap<>(connection.given());
+    Map<String, String> login = new HashMap<>(connection.userProperties());
     // Keep the protocol and trust settings, and drop the caller's credentials.
     login
         .keySet()
@@ -157,18 +157,18 @@ public final class GrantCommand implements Callable<Integer> {
             .all(),
         "create user '" + user + "'");
     worker.write(
-        worker.directory().login(),
+        worker.directory().credentials(),
         login,
         "Credentials of this group's workers. Keep this file secret.");
     output.remark(
         "created user '%s'; the worker reads its credentials from %s"
-            .formatted(user, worker.directory().login()));
+            .formatted(user, worker.directory().credentials()));
   }
 
-  private void print(Set<Need> needs) {
+  private void print(Set<RequiredAcl> needs) {
     Table table = new Table("RESOURCE", "NAME", "MAY");
     ArrayNode all = Output.array();
-    for (Need need : needs) {
+    for (RequiredAcl need : needs) {
       String type = SecurityUtils.resourceTypeName(need.resource().resourceType());
       String name =
           need.resource().name()

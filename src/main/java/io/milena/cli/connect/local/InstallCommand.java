@@ -1,10 +1,10 @@
 package io.milena.cli.connect.local;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import io.milena.pipeline.KnownConnector;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ public final class InstallCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Several several = new Several(output, "plugin");
+    BulkOperation several = new BulkOperation(output, "plugin");
     for (KnownConnector plugin : names.stream().map(InstallCommand::plugin).toList()) {
       List<String> coordinates =
           Stream.concat(

@@ -27,7 +27,7 @@ final class Maven {
   private static final String PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:";
 
   /** The libraries that the worker provides, which plugins must not duplicate. */
-  private static final List<String> OF_THE_WORKER =
+  private static final List<String> PROVIDED_BY_WORKER =
       List.of(
           "org.slf4j:*",
           "ch.qos.logback:*",
@@ -133,7 +133,7 @@ final class Maven {
 
   private static String project(List<String> coordinates) {
     String exclusions =
-        OF_THE_WORKER.stream()
+        PROVIDED_BY_WORKER.stream()
             .map(each -> each.split(":"))
             .map(parts ->
                 "<exclusion><groupId>%s</groupId><artifactId>%s</artifactId></exclusion>"

@@ -124,8 +124,8 @@ public final class StartCommand implements Callable<Integer> {
     if (Files.isDirectory(plugins.path())) {
       settings.put("plugin.path", plugins.path().toString());
     }
-    if (Files.exists(directory.login())) {
-      settings.putAll(WorkerDirectory.read(directory.login()));
+    if (Files.exists(directory.credentials())) {
+      settings.putAll(WorkerDirectory.read(directory.credentials()));
     }
     if (file != null) {
       settings.putAll(WorkerDirectory.read(file));
@@ -159,7 +159,10 @@ public final class StartCommand implements Callable<Integer> {
     }
     boolean hasLogin = settings.containsKey("security.protocol");
     if (!hasLogin
-        && !connection.given().getOrDefault("security.protocol", "PLAINTEXT").equals("PLAINTEXT")) {
+        && !connection
+            .userProperties()
+            .getOrDefault("security.protocol", "PLAINTEXT")
+            .equals("PLAINTEXT")) {
       throw CliException.usage(
           "the cluster is secured, and this worker has no credentials: create them with 'bin/milena connect grant%s', or specify them with --config"
               .formatted(pipelines == null ? "" : " " + pipelines));

@@ -1,10 +1,10 @@
 package io.milena.cli.connect.local;
 
+import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.DurationConverter;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
-import io.milena.cli.Several;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -60,7 +60,7 @@ public final class StopCommand implements Callable<Integer> {
       }
       Thread.sleep(LocalWorker.POLL_PAUSE);
     }
-    Several several = new Several(output, "worker");
+    BulkOperation several = new BulkOperation(output, "worker");
     several.done(worker.directory().path().toString(), isKilled ? "killed" : "stopped");
     return several.finish();
   }

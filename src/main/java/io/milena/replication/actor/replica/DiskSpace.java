@@ -25,9 +25,9 @@ public final class DiskSpace {
   private final Supplier<CompletionStage<?>> leaveInSync;
   private final Clock clock;
   private int logsWithoutSpace;
-  private boolean asking;
-  private boolean asked;
-  private long askedNanos;
+  private boolean requestInFlight;
+  private boolean hasRequested;
+  private long lastResponseNanos;
 
   /**
    * Creates a handler.
@@ -55,23 +55,24 @@ public final class DiskSpace {
   }
 
   /** Requests removal from the ISRs after an append failed because the disk is full. */
-  void onRefused() {
-    if (isToAsk()) {
-      var _ = leaveInSync.get().whenComplete((_, _) -> onAnswered());
+  void onAppendRejected() {
+    if (tryBeginRequest()) {
+      var _ = leaveInSync.get().whenComplete((_, _) -> onResponse());
     }
   }
 
-  private synchronized boolean isToAsk() {
-    if (asking || (asked && clock.monotonicNanos() - askedNanos < PAUSE.toNanos())) {
+  private synchronized boolean tryBeginRequest() {
+    if (requestInFlight
+        || (hasRequested && clock.monotonicNanos() - lastResponseNanos < PAUSE.toNanos())) {
       return false;
     }
-    asking = true;
+    requestInFlight = true;
     return true;
   }
 
-  private synchronized void onAnswered() {
-    asking = false;
-    asked = true;
-    askedNanos = clock.monotonicNanos();
+  private synchronized void onResponse() {
+    requestInFlight = false;
+    hasRequested = true;
+    lastResponseNanos = clock.monotonicNanos();
   }
 }

@@ -41,12 +41,12 @@ final class EarlyBatches {
   /**
    * A held batch.
    *
-   * @param cameNanos the monotonic time of its arrival
+   * @param arrivalNanos the monotonic time of its arrival
    */
-  record Held(ReplicaCommand.Append append, long producerId, long cameNanos) {
+  record Held(ReplicaCommand.Append append, long producerId, long arrivalNanos) {
 
     private long nanosToDeadline(long nowNanos) {
-      return cameNanos + HELD_NANOS_MAX - nowNanos;
+      return arrivalNanos + HELD_NANOS_MAX - nowNanos;
     }
 
     /** Returns whether the batch has been held for the maximum time. */
@@ -68,13 +68,13 @@ final class EarlyBatches {
   }
 
   /** Wraps a batch that has just arrived. */
-  static Held came(ReplicaCommand.Append append, long nowNanos) {
+  static Held arrived(ReplicaCommand.Append append, long nowNanos) {
     return new Held(append, producerId(append), nowNanos);
   }
 
   /** Holds a batch that arrived before its predecessor. Returns false if it must be rejected. */
   boolean holdForOthers(Held batch) {
-    return batch.cameNanos() - sinceNanos < FIRST_NANOS
+    return batch.arrivalNanos() - sinceNanos < FIRST_NANOS
         && held.stream().filter(each -> each.producerId() == batch.producerId()).count()
             < OF_PRODUCER_MAX
         && holdForLeadership(batch);

@@ -11,9 +11,9 @@ import io.milena.common.Clock;
 import io.milena.log.PartitionLog;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.segment.LogFailedException;
-import io.milena.replication.FollowedAnswer;
-import io.milena.replication.InSyncReports;
-import io.milena.replication.LeaderAnswer;
+import io.milena.replication.FollowerAppendResult;
+import io.milena.replication.IsrListener;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
 import io.milena.replication.ReplicaRole;
@@ -74,7 +74,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       Checkpoints checkpoints,
       DiskSpace diskSpace,
       BiConsumer<ReplicaHandle, Optional<LogFailedException>> onOffline,
-      Function<ReplicaHandle, InSyncReports> inSync) {}
+      Function<ReplicaHandle, IsrListener> inSync) {}
 
   /** Writes the log start offsets and recovery points of all replicas on this node. */
   public interface Checkpoints {
@@ -161,7 +161,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       switch (command) {
         case ReplicaCommand.Append append -> onAppend(append);
         case ReplicaCommand.FollowerFetched fetched -> onFollowerFetched(fetched);
-        case ReplicaCommand.LeaderAnswered answered -> onLeaderAnswered(answered);
+        case ReplicaCommand.LeaderResponded answered -> onLeaderResponded(answered);
         case ReplicaCommand.DeleteRecords delete -> onDeleteRecords(delete);
         case ReplicaCommand.Lead lead -> onLead(lead);
         case ReplicaCommand.Follow(int epoch, int leader) -> {
@@ -182,13 +182,13 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
           }
         }
         case ReplicaCommand.Suspect(long offset) -> onSuspect(offset);
-        case ReplicaCommand.TellWaitsFor(var reply) -> reply.complete(core.waitsFor());
-        case ReplicaCommand.TellProducers(var reply) -> reply.complete(log.activeProducers());
+        case ReplicaCommand.GetWaitsFor(var reply) -> reply.complete(core.waitsFor());
+        case ReplicaCommand.GetProducers(var reply) -> reply.complete(log.activeProducers());
         case ReplicaCommand.ExpectTransaction(long producerId, short epoch, var reply) ->
             reply.complete(log.expectTransaction(producerId, epoch));
         case ReplicaCommand.Review(long lagMaxNanos) ->
             core.review(environment.clock().monotonicNanos(), lagMaxNanos);
-        case ReplicaCommand.CutOff _ -> core.refuseWaiting();
+        case ReplicaCommand.Isolated _ -> core.rejectPendingAppends();
         case ReplicaCommand.Reconfigure reconfigure -> onReconfigure(reconfigure);
         case ReplicaCommand.Maintain _ -> onMaintain();
         case ReplicaCommand.Flushed flushed -> onFlushed(flushed);
@@ -237,7 +237,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         early.isEmpty() ? RecordBatch.NO_PRODUCER_ID : EarlyBatches.producerId(append);
     AppendOutcome outcome = append(append);
     if (outcome instanceof AppendOutcome.Rejected rejected
-        && !isHeld(rejected, EarlyBatches.came(append, environment.clock().monotonicNanos()))) {
+        && !isHeld(rejected, EarlyBatches.arrived(append, environment.clock().monotonicNanos()))) {
       append.reply().complete(rejected);
     }
     if (!early.isEmpty()) {
@@ -277,7 +277,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         outcome = append(held.append());
       } catch (RuntimeException failure) {
         // The replica is going offline, and these batches are no longer tracked anywhere else.
-        turn.forEach(lost -> ReplicaHandle.refuse(lost.append(), handle.partition()));
+        turn.forEach(lost -> ReplicaHandle.reject(lost.append(), handle.partition()));
         throw failure;
       }
       turn.removeFirst();
@@ -297,7 +297,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   /** Appends and replies once the records are durable. The caller must reply to a rejection. */
   private AppendOutcome append(ReplicaCommand.Append append) {
-    AppendOutcome.Rejected refusal = core.refusal(append.expectedLeaderEpoch(), append.acks());
+    AppendOutcome.Rejected refusal = core.checkAppend(append.expectedLeaderEpoch(), append.acks());
     if (refusal != null) {
       return refusal;
     }
@@ -331,13 +331,13 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   }
 
   private void acknowledge(ReplicaCommand.Append append, AppendOutcome outcome, long endOffset) {
-    if (core.isKept(endOffset, append.acks())) {
+    if (core.isDurable(endOffset, append.acks())) {
       append.reply().complete(outcome);
       return;
     }
     append.onWritten().run();
     long now = environment.clock().monotonicNanos();
-    core.acknowledgeOnceKept(
+    core.acknowledgeWhenDurable(
         endOffset, append.acks(), append.timeoutMs(), outcome, append.reply(), now);
     scheduleExpiry(now);
     flushIfAwaited();
@@ -416,7 +416,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   }
 
   private void scheduleExpiry(long nowNanos) {
-    if (!core.hasWaiting() && early.isEmpty()) {
+    if (!core.hasPendingAppends() && early.isEmpty()) {
       return;
     }
     long next = core.nanosToDeadline(nowNanos);
@@ -441,12 +441,12 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   // ---- follower
 
-  private void onLeaderAnswered(ReplicaCommand.LeaderAnswered answered) {
+  private void onLeaderResponded(ReplicaCommand.LeaderResponded answered) {
     long recoveryPoint = log.recoveryPoint();
     long logStartOffset = log.logStartOffset();
-    FollowedAnswer followed;
+    FollowerAppendResult followed;
     try {
-      followed = core.onLeaderAnswer(answered.answer(), environment.clock().wallClockMs());
+      followed = core.onLeaderResponse(answered.response(), environment.clock().wallClockMs());
     } catch (LogFailedException failure) {
       onNoSpace(failure);
       publish();
@@ -456,9 +456,9 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       return;
     }
     switch (followed) {
-      case FollowedAnswer.Unchanged _ -> {}
-      case FollowedAnswer.Followed _, FollowedAnswer.Refused _ -> onFollowed();
-      case FollowedAnswer.Rebuilding(long fromOffset) -> {
+      case FollowerAppendResult.Unchanged _ -> {}
+      case FollowerAppendResult.Applied _, FollowerAppendResult.Rejected _ -> onFollowed();
+      case FollowerAppendResult.Rebuilding(long fromOffset) -> {
         LOG.info(
             "Rebuilding {} from its leader. The local log ended at offset {}, and compaction has"
                 + " removed records that are needed to continue from there",
@@ -467,8 +467,8 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         onFollowed();
         environment.checkpoints().writeSoon();
       }
-      case FollowedAnswer.Truncated truncated -> {
-        logTruncation(truncated, answered.answer());
+      case FollowerAppendResult.Truncated truncated -> {
+        logTruncation(truncated, answered.response());
         onFollowed();
         if (truncated.toOffset() < recoveryPoint) {
           // Otherwise the next startup would conclude that the log has lost records.
@@ -480,7 +480,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       // Otherwise deleted records would return if this node crashed and then became the leader.
       environment.checkpoints().writeSoon();
     }
-    if (followed instanceof FollowedAnswer.Refused(Errors error, String message)) {
+    if (followed instanceof FollowerAppendResult.Rejected(Errors error, String message)) {
       LOG.warn("Follower {} rejected a batch from its leader: {}", handle.partition(), message);
       answered.done().completeExceptionally(error.exception(message));
     } else {
@@ -494,7 +494,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     publish();
   }
 
-  private void logTruncation(FollowedAnswer.Truncated truncated, LeaderAnswer answer) {
+  private void logTruncation(FollowerAppendResult.Truncated truncated, LeaderResponse answer) {
     if (truncated.toOffset() < truncated.highWatermark()) {
       LOG.warn(
           "Truncating {} discards offsets {} to {}, which were committed up to {}: the leader of"
@@ -536,7 +536,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   private void onFlushed(ReplicaCommand.Flushed flushed) {
     boolean wanted = flushes.isWanted();
-    boolean wasAwaited = core.isFsync() || core.keptEndOffset() < log.logEndOffset();
+    boolean wasAwaited = core.isFsync() || core.durableEndOffset() < log.logEndOffset();
     flushes.onFlushed(flushed.flush());
     if (settling) {
       settling = false;
@@ -570,16 +570,16 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
       throw failure;
     }
-    if (!handle.isWithoutSpace()) {
-      handle.withoutSpace(true);
+    if (!handle.isDiskFull()) {
+      handle.diskFull(true);
       environment.diskSpace().onFull(String.valueOf(failure.getMessage()));
     }
-    environment.diskSpace().onRefused();
+    environment.diskSpace().onAppendRejected();
   }
 
   private void onSpace() {
-    if (handle.isWithoutSpace()) {
-      handle.withoutSpace(false);
+    if (handle.isDiskFull()) {
+      handle.diskFull(false);
       environment.diskSpace().onSpace();
     }
   }
@@ -673,7 +673,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
               new AppendOutcome.Rejected(
                   Errors.NOT_LEADER_OR_FOLLOWER, handle.partition() + " has been closed"));
     } else {
-      ReplicaHandle.refuse(command, handle.partition());
+      ReplicaHandle.reject(command, handle.partition());
     }
     return this;
   }
@@ -683,7 +683,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       onDelete(delete);
       return this;
     }
-    ReplicaHandle.refuse(command, handle.partition());
+    ReplicaHandle.reject(command, handle.partition());
     if (command instanceof ReplicaCommand.Close) {
       linger();
     }

@@ -5,7 +5,7 @@ import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.producer.ActiveProducer;
 import io.milena.replication.FollowerPosition;
-import io.milena.replication.LeaderAnswer;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
 import java.util.List;
@@ -54,15 +54,15 @@ public sealed interface ReplicaCommand {
   /** See {@link io.milena.replication.Replica#onFollowerPosition}. */
   record FollowerFetched(FollowerPosition position) implements ReplicaCommand {}
 
-  /** See {@link io.milena.replication.Replica#onLeaderAnswer}. */
-  record LeaderAnswered(LeaderAnswer answer, CompletableFuture<Void> done)
+  /** See {@link io.milena.replication.Replica#onLeaderResponse}. */
+  record LeaderResponded(LeaderResponse response, CompletableFuture<Void> done)
       implements ReplicaCommand {}
 
   /** See {@link io.milena.replication.Replica#waitsFor}. */
-  record TellWaitsFor(CompletableFuture<List<Integer>> reply) implements ReplicaCommand {}
+  record GetWaitsFor(CompletableFuture<List<Integer>> reply) implements ReplicaCommand {}
 
   /** See {@link io.milena.replication.Replica#producers}. */
-  record TellProducers(CompletableFuture<List<ActiveProducer>> reply) implements ReplicaCommand {}
+  record GetProducers(CompletableFuture<List<ActiveProducer>> reply) implements ReplicaCommand {}
 
   /** See {@link io.milena.replication.Replica#expectTransaction}. */
   record ExpectTransaction(long producerId, short epoch, CompletableFuture<Long> reply)
@@ -83,8 +83,8 @@ public sealed interface ReplicaCommand {
   /** The partition has no leader in this epoch, or this node is not one of its replicas. */
   record StepDown(int leaderEpoch) implements ReplicaCommand {}
 
-  /** The node is isolated from the cluster; see {@link ReplicaCore#refuseWaiting}. */
-  record CutOff() implements ReplicaCommand {}
+  /** The node is isolated from the cluster; see {@link ReplicaCore#rejectPendingAppends}. */
+  record Isolated() implements ReplicaCommand {}
 
   /** The topic's configuration changed. */
   record Reconfigure(ReplicaConfig config) implements ReplicaCommand {}

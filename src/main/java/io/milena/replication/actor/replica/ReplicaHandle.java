@@ -8,7 +8,7 @@ import io.milena.log.batch.AppendOutcome;
 import io.milena.log.producer.ActiveProducer;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.FollowerPosition;
-import io.milena.replication.LeaderAnswer;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
@@ -80,7 +80,7 @@ public final class ReplicaHandle implements Replica {
   private volatile boolean hasLog;
   private volatile boolean hasOthers;
   private volatile boolean othersSuffice;
-  private volatile boolean withoutSpace;
+  private volatile boolean diskFull;
 
   /** The current or last known directory of the log, or null if it is not known yet. */
   private volatile @Nullable LogDirectory directory;
@@ -245,7 +245,7 @@ public final class ReplicaHandle implements Replica {
             records, expectedLeaderEpoch, origin, acks, timeoutMs, onWritten, reply);
     if (!tell(command)) {
       if (view.role() == ReplicaRole.OFFLINE) {
-        refuse(command, partition);
+        reject(command, partition);
       } else {
         reply.complete(
             new AppendOutcome.Rejected(
@@ -262,7 +262,7 @@ public final class ReplicaHandle implements Replica {
     ReplicaCommand command = new ReplicaCommand.DeleteRecords(offset, reply);
     if (!tell(command)) {
       if (view.role() == ReplicaRole.OFFLINE) {
-        refuse(command, partition);
+        reject(command, partition);
       } else {
         reply.completeExceptionally(
             new NotLeaderOrFollowerException(partition + " is being opened or closed: retry"));
@@ -279,11 +279,11 @@ public final class ReplicaHandle implements Replica {
   }
 
   @Override
-  public CompletionStage<Void> onLeaderAnswer(LeaderAnswer answer) {
+  public CompletionStage<Void> onLeaderResponse(LeaderResponse answer) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    ReplicaCommand command = new ReplicaCommand.LeaderAnswered(answer, done);
+    ReplicaCommand command = new ReplicaCommand.LeaderResponded(answer, done);
     if (!tell(command)) {
-      refuse(command, partition);
+      reject(command, partition);
     }
     return done;
   }
@@ -294,7 +294,7 @@ public final class ReplicaHandle implements Replica {
   }
 
   @Override
-  public boolean leaveToOthers(long offset) {
+  public boolean onCorruptRead(long offset) {
     boolean leave = othersSuffice;
     if (leave) {
       suspect(offset);
@@ -305,9 +305,9 @@ public final class ReplicaHandle implements Replica {
   @Override
   public CompletionStage<List<Integer>> waitsFor() {
     CompletableFuture<List<Integer>> reply = new CompletableFuture<>();
-    ReplicaCommand command = new ReplicaCommand.TellWaitsFor(reply);
+    ReplicaCommand command = new ReplicaCommand.GetWaitsFor(reply);
     if (!tell(command)) {
-      refuse(command, partition);
+      reject(command, partition);
     }
     return reply;
   }
@@ -315,9 +315,9 @@ public final class ReplicaHandle implements Replica {
   @Override
   public CompletionStage<List<ActiveProducer>> producers() {
     CompletableFuture<List<ActiveProducer>> reply = new CompletableFuture<>();
-    ReplicaCommand command = new ReplicaCommand.TellProducers(reply);
+    ReplicaCommand command = new ReplicaCommand.GetProducers(reply);
     if (!tell(command)) {
-      refuse(command, partition);
+      reject(command, partition);
     }
     return reply;
   }
@@ -327,19 +327,19 @@ public final class ReplicaHandle implements Replica {
     CompletableFuture<Long> reply = new CompletableFuture<>();
     ReplicaCommand command = new ReplicaCommand.ExpectTransaction(producerId, epoch, reply);
     if (!tell(command)) {
-      refuse(command, partition);
+      reject(command, partition);
     }
     return reply;
   }
 
   @Override
-  public boolean isWithoutSpace() {
-    return withoutSpace;
+  public boolean isDiskFull() {
+    return diskFull;
   }
 
   /** Called only by the actor. */
-  void withoutSpace(boolean now) {
-    withoutSpace = now;
+  void diskFull(boolean now) {
+    diskFull = now;
   }
 
   @Override
@@ -407,8 +407,8 @@ public final class ReplicaHandle implements Replica {
       return true;
     }
     if (parked == null
-        || (view.role() == ReplicaRole.OFFLINE && isAsked(command))
-        || (isAsked(command)
+        || (view.role() == ReplicaRole.OFFLINE && expectsReply(command))
+        || (expectsReply(command)
             && !(command instanceof ReplicaCommand.Close)
             && parked.size() >= PARKED_MAX)) {
       return false;
@@ -420,13 +420,13 @@ public final class ReplicaHandle implements Replica {
   }
 
   /** Returns whether the sender of a command waits for a reply. */
-  private static boolean isAsked(ReplicaCommand command) {
+  private static boolean expectsReply(ReplicaCommand command) {
     return command instanceof ReplicaCommand.Append
         || command instanceof ReplicaCommand.DeleteRecords
-        || command instanceof ReplicaCommand.TellProducers
-        || command instanceof ReplicaCommand.TellWaitsFor
+        || command instanceof ReplicaCommand.GetProducers
+        || command instanceof ReplicaCommand.GetWaitsFor
         || command instanceof ReplicaCommand.ExpectTransaction
-        || command instanceof ReplicaCommand.LeaderAnswered
+        || command instanceof ReplicaCommand.LeaderResponded
         || command instanceof ReplicaCommand.ChangeLog
         || command instanceof ReplicaCommand.Close;
   }
@@ -440,10 +440,10 @@ public final class ReplicaHandle implements Replica {
     synchronized (this) {
       publish(EmptyViews.OFFLINE);
       if (parked != null) {
-        parked.removeIf(command -> isAsked(command) && refused.add(command));
+        parked.removeIf(command -> expectsReply(command) && refused.add(command));
       }
     }
-    refused.forEach(command -> refuse(command, partition));
+    refused.forEach(command -> reject(command, partition));
     opened.complete(null);
   }
 
@@ -503,12 +503,12 @@ public final class ReplicaHandle implements Replica {
     }
     publish(EmptyViews.OFFLINE);
     if (waiting != null) {
-      waiting.forEach(command -> refuse(command, partition));
+      waiting.forEach(command -> reject(command, partition));
     }
     opened.complete(null);
   }
 
-  static void refuse(ReplicaCommand command, TopicPartition partition) {
+  static void reject(ReplicaCommand command, TopicPartition partition) {
     String message = "the log of " + partition + " is offline: see the node's log for the cause";
     switch (command) {
       case ReplicaCommand.Append append ->
@@ -521,12 +521,12 @@ public final class ReplicaHandle implements Replica {
           // The log was not flushed, so the next startup must recover it.
           close.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.Delete delete -> delete.released().complete(Optional.empty());
-      case ReplicaCommand.TellWaitsFor(var reply) -> reply.complete(List.of());
-      case ReplicaCommand.TellProducers(var reply) ->
+      case ReplicaCommand.GetWaitsFor(var reply) -> reply.complete(List.of());
+      case ReplicaCommand.GetProducers(var reply) ->
           reply.completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.ExpectTransaction expect ->
           expect.reply().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.LeaderAnswered answered ->
+      case ReplicaCommand.LeaderResponded answered ->
           answered.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.Lead _,
           ReplicaCommand.Follow _,
@@ -536,7 +536,7 @@ public final class ReplicaHandle implements Replica {
           ReplicaCommand.Withdraw _,
           ReplicaCommand.Suspect _,
           ReplicaCommand.Review _,
-          ReplicaCommand.CutOff _,
+          ReplicaCommand.Isolated _,
           ReplicaCommand.Reconfigure _,
           ReplicaCommand.Maintain _,
           ReplicaCommand.Flushed _,

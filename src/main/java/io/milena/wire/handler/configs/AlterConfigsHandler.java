@@ -56,7 +56,7 @@ public final class AlterConfigsHandler implements ApiHandler {
       items.add(
           new ConfigAlteration.Item(resource.resourceType(), resource.resourceName(), changes, ""));
     }
-    return alteration.answer(
+    return alteration.respond(
         context,
         new AlterConfigsResponseData(),
         (response, type, name, errorCode, errorMessage) ->

@@ -40,10 +40,10 @@ final class ConfigAlteration {
    * The requested changes to one resource.
    *
    * @param type the {@link ConfigResource.Type} code that the client sent
-   * @param refusal the reason why the changes cannot be submitted to the metadata quorum, or an
-   *     empty string if they can
+   * @param rejectionReason the reason why the changes cannot be submitted to the metadata quorum,
+   *     or an empty string if they can
    */
-  record Item(byte type, String name, List<ConfigChange> changes, String refusal) {
+  record Item(byte type, String name, List<ConfigChange> changes, String rejectionReason) {
 
     private ConfigChanges toChanges(boolean replaceAll) {
       return new ConfigChanges(
@@ -65,7 +65,7 @@ final class ConfigAlteration {
   }
 
   /** Alters the configurations and fills the response; never fails. */
-  <R> CompletionStage<R> answer(
+  <R> CompletionStage<R> respond(
       RequestContext context,
       R response,
       Adder<R> adder,
@@ -90,7 +90,7 @@ final class ConfigAlteration {
       RequestContext context, List<Item> items, boolean replaceAll, boolean validateOnly) {
     List<CompletableFuture<Optional<Result>>> refusals =
         items.stream()
-            .map(item -> refusal(context, item, replaceAll).toCompletableFuture())
+            .map(item -> checkLocally(context, item, replaceAll).toCompletableFuture())
             .toList();
     return CompletableFuture.allOf(refusals.toArray(CompletableFuture<?>[]::new))
         .thenCompose(_ -> {
@@ -108,19 +108,19 @@ final class ConfigAlteration {
    * Runs the local checks and returns the error, if any. Authorization comes first, so that no file
    * is read for an unauthorized client.
    */
-  private CompletionStage<Optional<Result>> refusal(
+  private CompletionStage<Optional<Result>> checkLocally(
       RequestContext context, Item item, boolean replaceAll) {
     ConfigResource.Type type = ConfigResource.Type.forId(item.type());
     Errors unauthorized =
-        ConfigRights.check(context, AclOperation.ALTER_CONFIGS, type, item.name());
+        ConfigPermissions.check(context, AclOperation.ALTER_CONFIGS, type, item.name());
     if (unauthorized != Errors.NONE) {
       return CompletableFuture.completedStage(
           Optional.of(new Result(item.type(), item.name(), unauthorized, unauthorized.message())));
     }
-    String known = item.refusal().isEmpty() ? unsupported(item) : item.refusal();
+    String known = item.rejectionReason().isEmpty() ? unsupported(item) : item.rejectionReason();
     CompletionStage<Optional<String>> reason =
         known.isEmpty()
-            ? check.refusal(item.toChanges(replaceAll))
+            ? check.rejectionReason(item.toChanges(replaceAll))
             : CompletableFuture.completedStage(Optional.of(known));
     return reason
         .exceptionally(failure -> Optional.of(Stages.reasonOf(failure)))
@@ -147,7 +147,7 @@ final class ConfigAlteration {
             if (failure == null) {
               ItemResult<ConfigResource> result = reply.results().get(i);
               if (result.isDone() && !validateOnly) {
-                AuditLog.changed(context, inWords(result.key(), item.changes()));
+                AuditLog.changed(context, describeChanges(result.key(), item.changes()));
               }
               all.add(new Result(item.type(), item.name(), result.error(), result.message()));
             } else {
@@ -164,7 +164,7 @@ final class ConfigAlteration {
    * Describes changes for the audit log. Values are shown only for known settings that are not
    * passwords.
    */
-  private static String inWords(ConfigResource resource, List<ConfigChange> changes) {
+  private static String describeChanges(ConfigResource resource, List<ConfigChange> changes) {
     return changes.stream()
         .map(change -> {
           ConfigKey key = ConfigDefinitions.definition(resource.type(), change.name());

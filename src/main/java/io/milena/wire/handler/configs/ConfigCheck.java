@@ -19,5 +19,5 @@ public interface ConfigCheck {
    * Returns the error message for the client if the changes must be rejected, otherwise empty. Does
    * not block.
    */
-  CompletionStage<Optional<String>> refusal(ConfigChanges changes);
+  CompletionStage<Optional<String>> rejectionReason(ConfigChanges changes);
 }

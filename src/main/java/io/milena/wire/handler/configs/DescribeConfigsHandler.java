@@ -92,7 +92,7 @@ public final class DescribeConfigsHandler implements ApiHandler {
               .setErrorMessage("");
       response.results().add(result);
       Errors refusal =
-          ConfigRights.check(
+          ConfigPermissions.check(
               context,
               AclOperation.DESCRIBE_CONFIGS,
               ConfigResource.Type.forId(resource.resourceType()),
@@ -103,7 +103,7 @@ public final class DescribeConfigsHandler implements ApiHandler {
       }
       try {
         for (EffectiveConfig config : describe(image, resource)) {
-          if (isAskedFor(resource, config.name())) {
+          if (isRequested(resource, config.name())) {
             result.configs().add(translate(request, config));
           }
         }
@@ -114,7 +114,7 @@ public final class DescribeConfigsHandler implements ApiHandler {
     return CompletableFuture.completedStage(response);
   }
 
-  private static boolean isAskedFor(DescribeConfigsResource resource, String name) {
+  private static boolean isRequested(DescribeConfigsResource resource, String name) {
     List<String> keys = resource.configurationKeys();
     return keys == null || keys.isEmpty() || keys.contains(name);
   }

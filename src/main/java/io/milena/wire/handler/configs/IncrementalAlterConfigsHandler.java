@@ -51,7 +51,7 @@ public final class IncrementalAlterConfigsHandler implements ApiHandler {
     for (AlterConfigsResource resource : request.resources()) {
       items.add(translate(resource));
     }
-    return alteration.answer(
+    return alteration.respond(
         context,
         new IncrementalAlterConfigsResponseData(),
         (response, type, name, errorCode, errorMessage) ->

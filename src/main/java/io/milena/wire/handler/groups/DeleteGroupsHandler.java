@@ -56,8 +56,8 @@ public final class DeleteGroupsHandler implements ApiHandler {
       Errors refusal = context.check(AclOperation.DELETE, ResourceType.GROUP, groupId);
       answers.add(
           refusal == Errors.NONE
-              ? coordinator.ask(request).toCompletableFuture()
-              : CompletableFuture.completedFuture(request.refusal(refusal)));
+              ? coordinator.submit(request).toCompletableFuture()
+              : CompletableFuture.completedFuture(request.errorResponse(refusal)));
     }
     return Stages.all(answers)
         .thenApply(results -> {

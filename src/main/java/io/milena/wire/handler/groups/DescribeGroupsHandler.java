@@ -53,14 +53,14 @@ public final class DescribeGroupsHandler implements ApiHandler {
       answers.add(
           refusal == Errors.NONE
               ? coordinator
-                  .ask(request)
+                  .submit(request)
                   .thenApply(group ->
                       data.includeAuthorizedOperations() && group.errorCode() == Errors.NONE.code()
                           ? group.setAuthorizedOperations(
                               AuthorizedOperations.onGroup(context, groupId))
                           : group)
                   .toCompletableFuture()
-              : CompletableFuture.completedFuture(request.refusal(refusal)));
+              : CompletableFuture.completedFuture(request.errorResponse(refusal)));
     }
     return Stages.all(answers)
         .thenApply(groups -> new DescribeGroupsResponseData().setGroups(groups));

@@ -63,10 +63,10 @@ public final class FindCoordinatorHandler implements ApiHandler {
         topic == null || !mayFindAny(context, data)
             ? CompletableFuture.completedFuture(true)
             : topic.create();
-    return ready.thenApply(_ -> answer(context, data));
+    return ready.thenApply(_ -> buildResponse(context, data));
   }
 
-  private FindCoordinatorResponseData answer(
+  private FindCoordinatorResponseData buildResponse(
       RequestContext context, FindCoordinatorRequestData data) {
     if (context.apiVersion() < FIRST_VERSION_WITH_KEYS) {
       Coordinator found = find(context, data.keyType(), data.key());
@@ -87,18 +87,18 @@ public final class FindCoordinatorHandler implements ApiHandler {
   private Coordinator find(RequestContext context, byte keyType, String key) {
     CoordinatorTopic topic = topics.get(keyType);
     if (topic == null) {
-      return refuse(key, Errors.INVALID_REQUEST)
+      return errorResult(key, Errors.INVALID_REQUEST)
           .setErrorMessage("Unsupported coordinator key type " + keyType + ".");
     }
     Errors refusal = check(context, keyType, key);
     if (refusal != Errors.NONE) {
-      return refuse(key, refusal);
+      return errorResult(key, refusal);
     }
     Optional<NodeImage> node = topic.coordinatorOf(key);
     Optional<Endpoint> endpoint =
         node.flatMap(it -> Optional.ofNullable(it.endpoint(context.listenerName())));
     if (node.isEmpty() || endpoint.isEmpty()) {
-      return refuse(key, Errors.COORDINATOR_NOT_AVAILABLE);
+      return errorResult(key, Errors.COORDINATOR_NOT_AVAILABLE);
     }
     return new Coordinator()
         .setKey(key)
@@ -123,7 +123,7 @@ public final class FindCoordinatorHandler implements ApiHandler {
         key);
   }
 
-  private static Coordinator refuse(String key, Errors error) {
+  private static Coordinator errorResult(String key, Errors error) {
     return new Coordinator()
         .setKey(key)
         .setNodeId(NO_NODE)

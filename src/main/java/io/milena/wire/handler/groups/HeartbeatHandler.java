@@ -43,7 +43,7 @@ public final class HeartbeatHandler implements ApiHandler {
     context.require(AclOperation.READ, ResourceType.GROUP, data.groupId());
     GroupRequest.Heartbeat request = new GroupRequest.Heartbeat(data);
     return data.groupId().isEmpty()
-        ? CompletableFuture.completedFuture(request.refusal(Errors.INVALID_GROUP_ID))
-        : coordinator.ask(request);
+        ? CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_GROUP_ID))
+        : coordinator.submit(request);
   }
 }

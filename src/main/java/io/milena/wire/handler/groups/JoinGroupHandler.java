@@ -54,8 +54,8 @@ public final class JoinGroupHandler implements ApiHandler {
             GroupCoordinator.newMemberId(instanceId == null ? context.clientId() : instanceId));
     CompletionStage<JoinGroupResponseData> answer =
         data.groupId().isEmpty()
-            ? CompletableFuture.completedFuture(request.refusal(Errors.INVALID_GROUP_ID))
-            : coordinator.ask(request);
+            ? CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_GROUP_ID))
+            : coordinator.submit(request);
     return answer.thenApply(response ->
         context.apiVersion() < FIRST_VERSION_WITH_NULL_PROTOCOL && response.protocolName() == null
             ? response.setProtocolName("")

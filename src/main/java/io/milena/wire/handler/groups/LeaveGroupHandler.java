@@ -58,9 +58,9 @@ public final class LeaveGroupHandler implements ApiHandler {
             : data;
     GroupRequest.Leave request = new GroupRequest.Leave(normalised);
     if (data.groupId().isEmpty()) {
-      return CompletableFuture.completedFuture(request.refusal(Errors.INVALID_GROUP_ID));
+      return CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_GROUP_ID));
     }
-    CompletionStage<LeaveGroupResponseData> answer = coordinator.ask(request);
+    CompletionStage<LeaveGroupResponseData> answer = coordinator.submit(request);
     return single ? answer.thenApply(LeaveGroupHandler::ofSingleMember) : answer;
   }
 

@@ -47,6 +47,6 @@ public final class OffsetCommitHandler implements ApiHandler {
         context,
         data,
         context.apiVersion() >= FIRST_VERSION_WITH_TOPIC_IDS,
-        commit -> coordinator.ask(new GroupRequest.CommitOffsets(commit, context.apiVersion())));
+        commit -> coordinator.submit(new GroupRequest.CommitOffsets(commit, context.apiVersion())));
   }
 }

@@ -54,7 +54,7 @@ public final class OffsetCommits {
                   found == null ? topic.name() : found.name());
       if (found == null || error != Errors.NONE) {
         refused.add(
-            refuse(
+            errorResult(
                 topic,
                 topic.partitions(),
                 error == Errors.NONE ? Errors.UNKNOWN_TOPIC_OR_PARTITION : error));
@@ -66,7 +66,7 @@ public final class OffsetCommits {
         (found.has(partition.partitionIndex()) ? there : missing).add(partition);
       }
       if (!missing.isEmpty()) {
-        refused.add(refuse(topic, missing, Errors.UNKNOWN_TOPIC_OR_PARTITION));
+        refused.add(errorResult(topic, missing, Errors.UNKNOWN_TOPIC_OR_PARTITION));
       }
       if (!there.isEmpty()) {
         known.add(topic.setName(found.name()).setTopicId(found.id()).setPartitions(there));
@@ -87,7 +87,7 @@ public final class OffsetCommits {
                             TopicLists.concat(topic.partitions(), more.partitions())))));
   }
 
-  private static OffsetCommitResponseTopic refuse(
+  private static OffsetCommitResponseTopic errorResult(
       OffsetCommitRequestTopic topic, List<OffsetCommitRequestPartition> partitions, Errors error) {
     OffsetCommitResponseTopic answer =
         new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());

@@ -73,10 +73,10 @@ public final class OffsetDeleteHandler implements ApiHandler {
     OffsetDeleteRequestData checked =
         new OffsetDeleteRequestData().setGroupId(data.groupId()).setTopics(known);
     return coordinator
-        .ask(new GroupRequest.DeleteOffsets(checked))
+        .submit(new GroupRequest.DeleteOffsets(checked))
         .thenApply(response -> {
           if (response.errorCode() == Errors.NONE.code()) {
-            addRefused(context, image, data, response);
+            addRejected(context, image, data, response);
           }
           return response;
         });
@@ -94,7 +94,7 @@ public final class OffsetDeleteHandler implements ApiHandler {
         : Errors.UNKNOWN_TOPIC_OR_PARTITION;
   }
 
-  private static void addRefused(
+  private static void addRejected(
       RequestContext context,
       MetadataImage image,
       OffsetDeleteRequestData request,

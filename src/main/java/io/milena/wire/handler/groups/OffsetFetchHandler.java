@@ -72,7 +72,7 @@ public final class OffsetFetchHandler implements ApiHandler {
           .thenApply(group -> ofSingleGroup(data, group, version));
     }
     boolean byId = version >= FIRST_VERSION_WITH_TOPIC_IDS;
-    data.groups().forEach(group -> askOnce(group, byId));
+    data.groups().forEach(group -> mergeDuplicateTopics(group, byId));
     List<CompletableFuture<OffsetFetchResponseGroup>> answers = new ArrayList<>();
     for (OffsetFetchRequestGroup group : data.groups()) {
       answers.add(fetch(context, group, data.requireStable(), byId).toCompletableFuture());
@@ -80,7 +80,7 @@ public final class OffsetFetchHandler implements ApiHandler {
     return Stages.all(answers).thenApply(groups -> new OffsetFetchResponseData().setGroups(groups));
   }
 
-  private static void askOnce(OffsetFetchRequestGroup group, boolean byId) {
+  private static void mergeDuplicateTopics(OffsetFetchRequestGroup group, boolean byId) {
     if (group.topics() != null) {
       group.setTopics(
           TopicLists.once(
@@ -98,7 +98,7 @@ public final class OffsetFetchHandler implements ApiHandler {
     GroupRequest.FetchOffsets request = new GroupRequest.FetchOffsets(group, requireStable);
     Errors refusal = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId());
     if (refusal != Errors.NONE) {
-      return CompletableFuture.completedFuture(request.refusal(refusal));
+      return CompletableFuture.completedFuture(request.errorResponse(refusal));
     }
     MetadataImage image = metadata.image();
     List<OffsetFetchResponseTopics> refused = new ArrayList<>();
@@ -116,13 +116,13 @@ public final class OffsetFetchHandler implements ApiHandler {
         if (error == Errors.NONE) {
           asked.add(topic);
         } else {
-          refused.add(refuse(topic, error));
+          refused.add(errorResult(topic, error));
         }
       }
       group.setTopics(asked);
     }
     return coordinator
-        .ask(request)
+        .submit(request)
         .thenApply(response -> {
           if (response.errorCode() != Errors.NONE.code()) {
             return response;
@@ -144,7 +144,8 @@ public final class OffsetFetchHandler implements ApiHandler {
         });
   }
 
-  private static OffsetFetchResponseTopics refuse(OffsetFetchRequestTopics topic, Errors error) {
+  private static OffsetFetchResponseTopics errorResult(
+      OffsetFetchRequestTopics topic, Errors error) {
     OffsetFetchResponseTopics answer =
         new OffsetFetchResponseTopics().setName(topic.name()).setTopicId(topic.topicId());
     for (int partition : topic.partitionIndexes()) {
@@ -179,7 +180,7 @@ public final class OffsetFetchHandler implements ApiHandler {
                       .setPartitionIndexes(topic.partitionIndexes())));
     }
     group.setTopics(topics);
-    askOnce(group, false);
+    mergeDuplicateTopics(group, false);
     return group;
   }
 

@@ -48,13 +48,14 @@ public final class SyncGroupHandler implements ApiHandler {
     context.require(AclOperation.READ, ResourceType.GROUP, data.groupId());
     GroupRequest.Sync request = new GroupRequest.Sync(data);
     if (data.groupId().isEmpty()) {
-      return CompletableFuture.completedFuture(request.refusal(Errors.INVALID_GROUP_ID));
+      return CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_GROUP_ID));
     }
     if (context.apiVersion() >= FIRST_VERSION_WITH_PROTOCOL
         && (data.protocolType() == null || data.protocolName() == null)) {
       // Mandatory since KIP-559.
-      return CompletableFuture.completedFuture(request.refusal(Errors.INCONSISTENT_GROUP_PROTOCOL));
+      return CompletableFuture.completedFuture(
+          request.errorResponse(Errors.INCONSISTENT_GROUP_PROTOCOL));
     }
-    return coordinator.ask(request);
+    return coordinator.submit(request);
   }
 }

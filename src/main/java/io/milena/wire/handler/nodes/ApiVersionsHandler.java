@@ -80,12 +80,12 @@ public final class ApiVersionsHandler implements ApiHandler {
     if (data.clusterId() != null && !isThisNode(data)) {
       return CompletableFuture.completedFuture(failure(Errors.REBOOTSTRAP_REQUIRED));
     }
-    return CompletableFuture.completedFuture(answer(features.get(), context.apiVersion()));
+    return CompletableFuture.completedFuture(buildResponse(features.get(), context.apiVersion()));
   }
 
   /** As in Kafka, the response lists only the versions of ApiVersions itself (KIP-511). */
   @Override
-  public ApiMessage answerToUnsupportedVersion() {
+  public ApiMessage unsupportedVersionResponse() {
     return failure(Errors.UNSUPPORTED_VERSION).setApiKeys(keys(List.of(advertised(this))));
   }
 
@@ -93,7 +93,7 @@ public final class ApiVersionsHandler implements ApiHandler {
     return data.clusterId().equals(clusterId) && data.nodeId() == nodeId;
   }
 
-  private ApiVersionsResponseData answer(Features current, short version) {
+  private ApiVersionsResponseData buildResponse(Features current, short version) {
     ApiVersionsResponseData answer = new ApiVersionsResponseData().setApiKeys(keys(served));
     SupportedFeatureKeyCollection supported = new SupportedFeatureKeyCollection();
     FinalizedFeatureKeyCollection finalized = new FinalizedFeatureKeyCollection();

@@ -3,8 +3,8 @@ package io.milena.wire.handler.nodes;
 import io.milena.cluster.ClusterInfo;
 import io.milena.metadata.command.MetadataService;
 import io.milena.wire.handler.ConnectionContext;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,8 +40,8 @@ public final class ClusterInfoApi implements PrivateApi {
   }
 
   @Override
-  public Asker askedBy() {
-    return Asker.NEWCOMER;
+  public AccessLevel accessLevel() {
+    return AccessLevel.JOINING_NODE;
   }
 
   @Override
@@ -55,9 +55,9 @@ public final class ClusterInfoApi implements PrivateApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateAnswer> handle(
+  public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) {
     return CompletableFuture.completedStage(
-        PrivateAnswer.of(ClusterInfo.of(metadata.image()).withSecret(secret).encode()));
+        PrivateResponse.of(ClusterInfo.of(metadata.image()).withSecret(secret).encode()));
   }
 }

@@ -4,8 +4,8 @@ import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.LoadInfo;
 import io.milena.metadata.command.MetadataService;
 import io.milena.wire.handler.ConnectionContext;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -38,8 +38,8 @@ public final class ClusterLoadApi implements PrivateApi {
   }
 
   @Override
-  public Asker askedBy() {
-    return Asker.CLIENT;
+  public AccessLevel accessLevel() {
+    return AccessLevel.CLIENT;
   }
 
   @Override
@@ -53,9 +53,9 @@ public final class ClusterLoadApi implements PrivateApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateAnswer> handle(
+  public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) {
     return CompletableFuture.completedStage(
-        PrivateAnswer.of(LoadInfo.of(metadata.image(), load.bySet()).encode()));
+        PrivateResponse.of(LoadInfo.of(metadata.image(), load.bySet()).encode()));
   }
 }

@@ -56,18 +56,18 @@ public final class DescribeClusterHandler implements ApiHandler {
         switch (request.endpointType()) {
           case ENDPOINTS_OF_BROKERS -> describe(context, request);
           case ENDPOINTS_OF_CONTROLLERS ->
-              refusal(
+              errorResponse(
                   Errors.MISMATCHED_ENDPOINT_TYPE,
                   "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of"
                       + " type CONTROLLER");
           default ->
-              refusal(
+              errorResponse(
                   Errors.UNSUPPORTED_ENDPOINT_TYPE,
                   "Unsupported endpoint type " + request.endpointType());
         });
   }
 
-  private static DescribeClusterResponseData refusal(Errors error, String message) {
+  private static DescribeClusterResponseData errorResponse(Errors error, String message) {
     return new DescribeClusterResponseData().setErrorCode(error.code()).setErrorMessage(message);
   }
 

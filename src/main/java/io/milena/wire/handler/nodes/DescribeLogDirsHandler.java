@@ -61,7 +61,7 @@ public final class DescribeLogDirsHandler implements ApiHandler {
   }
 
   private DescribeLogDirsResponseData describe(DescribeLogDirsRequestData request) {
-    Collection<? extends Replica> asked = asked(request);
+    Collection<? extends Replica> asked = requestedReplicas(request);
     List<LogDirectories.FutureLog> futures = directories.futureLogs();
     DescribeLogDirsResponseData response = new DescribeLogDirsResponseData();
     for (LogDirectories.LogDirectory directory : directories.list()) {
@@ -83,7 +83,7 @@ public final class DescribeLogDirsHandler implements ApiHandler {
   /**
    * Returns the requested replicas that exist on this node. A null topic list requests all of them.
    */
-  private Collection<? extends Replica> asked(DescribeLogDirsRequestData request) {
+  private Collection<? extends Replica> requestedReplicas(DescribeLogDirsRequestData request) {
     if (request.topics() == null) {
       return replicas.all();
     }

@@ -88,7 +88,7 @@ public final class DescribeQuorumHandler implements ApiHandler {
         .handle((answer, failure) ->
             failure == null && answer.status().leaderId() == answer.status().nodeId()
                 ? describe(answer, context.apiVersion())
-                : refusal(answer));
+                : noLeaderResponse(answer));
   }
 
   private static DescribeQuorumResponseData unknownTopics(DescribeQuorumRequestData request) {
@@ -111,20 +111,20 @@ public final class DescribeQuorumHandler implements ApiHandler {
     return response;
   }
 
-  private static DescribeQuorumResponseData refusal(@Nullable LeaderStatus answer) {
+  private static DescribeQuorumResponseData noLeaderResponse(@Nullable LeaderStatus answer) {
     PartitionData partition =
         new PartitionData()
             .setErrorCode(Errors.LEADER_NOT_AVAILABLE.code())
             .setErrorMessage(
                 answer == null
                     ? "The metadata leader did not respond: try again"
-                    : whoIsNeeded(answer.status().membership().voters()))
-            .setLeaderId(HardState.NOBODY)
+                    : noLeaderMessage(answer.status().membership().voters()))
+            .setLeaderId(HardState.NO_NODE)
             .setLeaderEpoch(answer == null ? 0 : answer.status().epoch());
     return response(partition);
   }
 
-  private static String whoIsNeeded(Set<Integer> voters) {
+  private static String noLeaderMessage(Set<Integer> voters) {
     return "The metadata quorum has no leader: %d of its voters (%s) must be running"
         .formatted(
             voters.size() / 2 + 1,

@@ -10,8 +10,8 @@ import io.milena.security.TokenSecret;
 import io.milena.wire.handler.AuditLog;
 import io.milena.wire.handler.ConnectionContext;
 import io.milena.wire.handler.MalformedFrameException;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -32,7 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class JoinApi implements PrivateApi {
 
-  private static final String REFUSAL =
+  private static final String INVALID_TOKEN_MESSAGE =
       "the token has already been used, has expired, or belongs to another cluster: create a new"
           + " one with 'bin/milena token' on a node of the cluster";
 
@@ -45,7 +45,7 @@ public final class JoinApi implements PrivateApi {
   private final MetadataService metadata;
   private final TokenSecret tokens;
   private final Clock clock;
-  private final Function<ClusterInfo, Admission> admission;
+  private final Function<ClusterInfo, JoinResponse> admission;
   private final Executor files;
   private final AtomicLong nextLineNanos;
 
@@ -60,7 +60,7 @@ public final class JoinApi implements PrivateApi {
       MetadataService metadata,
       TokenSecret tokens,
       Clock clock,
-      Function<ClusterInfo, Admission> admission,
+      Function<ClusterInfo, JoinResponse> admission,
       Executor files) {
     this.metadata = metadata;
     this.tokens = tokens;
@@ -81,8 +81,8 @@ public final class JoinApi implements PrivateApi {
   }
 
   @Override
-  public Asker askedBy() {
-    return Asker.ANYBODY;
+  public AccessLevel accessLevel() {
+    return AccessLevel.ANYBODY;
   }
 
   @Override
@@ -96,12 +96,12 @@ public final class JoinApi implements PrivateApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateAnswer> handle(
+  public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    return admit(context, body).thenApply(admission -> PrivateAnswer.of(admission.encode()));
+    return admit(context, body).thenApply(admission -> PrivateResponse.of(admission.encode()));
   }
 
-  private CompletionStage<Admission> admit(ConnectionContext context, ByteBuffer body)
+  private CompletionStage<JoinResponse> admit(ConnectionContext context, ByteBuffer body)
       throws MalformedFrameException {
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);
@@ -118,15 +118,15 @@ public final class JoinApi implements PrivateApi {
         || !known.owner().equals(JoinToken.OWNER)
         || known.expiresMs() <= clock.wallClockMs()
         || !JoinToken.isProvedBy(secret, tokens.hmac(id))) {
-      logRefusal(context);
-      return CompletableFuture.completedStage(Admission.refused(REFUSAL));
+      logRejection(context);
+      return CompletableFuture.completedStage(JoinResponse.rejected(INVALID_TOKEN_MESSAGE));
     }
     return metadata
         .submit(new MetadataCommand.ChangeDelegationToken(id, Optional.empty()))
         .thenApplyAsync(
             reply -> {
               if (reply.error() != Errors.NONE) { // Another node has just used the token.
-                return Admission.refused(REFUSAL);
+                return JoinResponse.rejected(INVALID_TOKEN_MESSAGE);
               }
               AuditLog.joined(context, "joined the cluster with token " + id);
               return admission.apply(ClusterInfo.of(metadata.image()));
@@ -134,7 +134,7 @@ public final class JoinApi implements PrivateApi {
             files);
   }
 
-  private void logRefusal(ConnectionContext context) {
+  private void logRejection(ConnectionContext context) {
     long nowNanos = clock.monotonicNanos();
     long nextNanos = nextLineNanos.get();
     if (nowNanos - nextNanos >= 0

@@ -2,8 +2,8 @@ package io.milena.wire.handler.nodes;
 
 import io.milena.cluster.trouble.QuarantinedLogs;
 import io.milena.wire.handler.ConnectionContext;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,8 +43,8 @@ public final class QuarantinedLogsApi implements PrivateApi {
   }
 
   @Override
-  public Asker askedBy() {
-    return Asker.CLIENT;
+  public AccessLevel accessLevel() {
+    return AccessLevel.CLIENT;
   }
 
   @Override
@@ -59,11 +59,11 @@ public final class QuarantinedLogsApi implements PrivateApi {
 
   /** Concurrent requests share one listing, so that they occupy at most one I/O thread. */
   @Override
-  public synchronized CompletionStage<? extends PrivateAnswer> handle(
+  public synchronized CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) {
     if (listing.isDone()) {
       listing = CompletableFuture.supplyAsync(() -> QuarantinedLogs.of(quarantined.get()), io);
     }
-    return listing.thenApply(logs -> PrivateAnswer.of(logs.encode()));
+    return listing.thenApply(logs -> PrivateResponse.of(logs.encode()));
   }
 }

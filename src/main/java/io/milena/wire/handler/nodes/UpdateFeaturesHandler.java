@@ -76,7 +76,7 @@ public final class UpdateFeaturesHandler implements ApiHandler {
       Optional<Boolean> mayDowngrade = mayDowngrade(context.apiVersion(), update);
       if (mayDowngrade.isEmpty()) {
         return CompletableFuture.completedStage(
-            refusal(
+            errorResponse(
                 Errors.INVALID_UPDATE_VERSION,
                 "Upgrade type "
                     + update.upgradeType()
@@ -93,12 +93,12 @@ public final class UpdateFeaturesHandler implements ApiHandler {
             .handle((reply, failure) ->
                 failure == null
                     ? response(context, reply.results())
-                    : refusal(Stages.errorOf(failure), Stages.reasonOf(failure)));
+                    : errorResponse(Stages.errorOf(failure), Stages.reasonOf(failure)));
     return Stages.within(
         context,
         Math.max(0, request.timeoutMs()),
         decided,
-        () -> refusal(Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
+        () -> errorResponse(Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
   /** Returns whether an update permits a downgrade, or empty if its upgrade type is unknown. */
@@ -113,7 +113,7 @@ public final class UpdateFeaturesHandler implements ApiHandler {
     };
   }
 
-  private static UpdateFeaturesResponseData refusal(Errors error, String reason) {
+  private static UpdateFeaturesResponseData errorResponse(Errors error, String reason) {
     return new UpdateFeaturesResponseData().setErrorCode(error.code()).setErrorMessage(reason);
   }
 

@@ -64,10 +64,10 @@ public final class DescribeProducersHandler implements ApiHandler {
                 .flatMap(topic ->
                     topic.partitionIndexes().stream()
                         .map(partition -> new TopicPartition(topic.name(), partition))))
-        .thenCompose(_ -> answer(context, request));
+        .thenCompose(_ -> buildResponse(context, request));
   }
 
-  private CompletionStage<DescribeProducersResponseData> answer(
+  private CompletionStage<DescribeProducersResponseData> buildResponse(
       RequestContext context, DescribeProducersRequestData request) {
     Map<String, TopicResponse> topics = new LinkedHashMap<>();
     List<CompletableFuture<PartitionResponse>> described = new ArrayList<>();

@@ -30,10 +30,10 @@ final class FetchPartitionState {
    * The last value sent to the client, or -1 before the first response. Only changes are sent
    * again.
    */
-  long toldHighWatermark = -1;
+  long sentHighWatermark = -1;
 
-  long toldLogStartOffset = -1;
-  boolean toldError;
+  long sentLogStartOffset = -1;
+  boolean sentError;
 
   FetchPartitionState(Key key, @Nullable String topic) {
     this.key = key;

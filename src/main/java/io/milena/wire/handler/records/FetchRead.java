@@ -2,7 +2,7 @@ package io.milena.wire.handler.records;
 
 import io.milena.common.DiskTasks;
 import io.milena.log.segment.CheckBudget;
-import io.milena.log.segment.DamagedRecordsException;
+import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -69,7 +69,7 @@ final class FetchRead implements Runnable {
   private final SequencedMap<FetchPartitionState.Key, FetchPartitionState> partitions;
   private final @Nullable FetchSession session;
   private final boolean incremental;
-  private final CompletableFuture<FetchResponseData> answer = new CompletableFuture<>();
+  private final CompletableFuture<FetchResponseData> result = new CompletableFuture<>();
   private final AtomicBoolean woken = new AtomicBoolean();
   private final Runnable listener = this::wake;
   private List<Replica> watched = List.of();
@@ -80,7 +80,7 @@ final class FetchRead implements Runnable {
   private boolean isReading;
 
   /** Whether the last check stopped at a partition that has an error. */
-  private boolean refuses;
+  private boolean hasError;
 
   /**
    * The most recently authorized topic. It is cached because a topic's partitions are usually
@@ -88,7 +88,7 @@ final class FetchRead implements Runnable {
    */
   private @Nullable String checkedTopic;
 
-  private Errors refusal = Errors.NONE;
+  private Errors authorizationError = Errors.NONE;
 
   FetchRead(
       LeaderLookup lookup,
@@ -113,18 +113,18 @@ final class FetchRead implements Runnable {
 
   CompletionStage<FetchResponseData> start() {
     boolean enough = enough();
-    if (refuses) {
+    if (hasError) {
       lookup
           .whenLeading(context, topicPartitions())
-          .thenRun(() -> answerOrWait(enough()))
+          .thenRun(() -> respondOrWait(enough()))
           .exceptionally(failure -> {
-            answer.completeExceptionally(failure);
+            result.completeExceptionally(failure);
             return null;
           });
     } else {
-      answerOrWait(enough);
+      respondOrWait(enough);
     }
-    return answer;
+    return result;
   }
 
   private Stream<TopicPartition> topicPartitions() {
@@ -133,7 +133,7 @@ final class FetchRead implements Runnable {
         .map(state -> new TopicPartition(state.topic, state.key.partition()));
   }
 
-  private void answerOrWait(boolean enough) {
+  private void respondOrWait(boolean enough) {
     if (enough || request.maxWaitMs() <= 0 || partitions.isEmpty()) {
       complete();
       return;
@@ -167,7 +167,7 @@ final class FetchRead implements Runnable {
   public void run() {
     woken.set(false);
     try {
-      if (!isReading && !answer.isDone() && (timedOut || enough())) {
+      if (!isReading && !result.isDone() && (timedOut || enough())) {
         unwatch();
         complete();
       }
@@ -175,14 +175,14 @@ final class FetchRead implements Runnable {
       // The caller of this task does not know the request, so fail it here or the client waits
       // forever.
       unwatch();
-      answer.completeExceptionally(failure);
+      result.completeExceptionally(failure);
     }
   }
 
   private void abandon() {
-    if (!isReading && !answer.isDone()) {
+    if (!isReading && !result.isDone()) {
       unwatch();
-      answer.cancel(false);
+      result.cancel(false);
     }
   }
 
@@ -217,14 +217,17 @@ final class FetchRead implements Runnable {
    */
   private boolean enough() {
     synchronized (monitor()) {
-      refuses = false;
+      hasError = false;
       long available = 0;
       for (FetchPartitionState state : partitions.values()) {
         Replica replica =
             state.topic == null ? null : lookup.find(state.topic, state.key.partition());
         ReplicaView view = replica == null ? null : replica.view();
-        refuses = view == null || error(state, replica, view) != Errors.NONE;
-        if (refuses || view == null || closer(state, view).isPresent() || diverges(state, view)) {
+        hasError = view == null || error(state, replica, view) != Errors.NONE;
+        if (hasError
+            || view == null
+            || preferredReadReplica(state, view).isPresent()
+            || diverges(state, view)) {
           return true;
         }
         available +=
@@ -242,9 +245,9 @@ final class FetchRead implements Runnable {
     isReading = true;
     DiskTasks.run(() -> {
       try {
-        answer.complete(readAll());
+        result.complete(readAll());
       } catch (RuntimeException | Error failure) {
-        answer.completeExceptionally(failure);
+        result.completeExceptionally(failure);
       }
     });
   }
@@ -268,7 +271,7 @@ final class FetchRead implements Runnable {
         remaining = Math.max(0, remaining - bytes);
         withRecords.add(state);
       }
-      if (tellsNews(state, data) || !incremental) {
+      if (recordChanges(state, data) || !incremental) {
         if (topic == null) {
           topic = addTopic(response, state);
         } else if (!isOf(topic, state)) {
@@ -341,19 +344,19 @@ final class FetchRead implements Runnable {
             bytes);
   }
 
-  private static boolean tellsNews(FetchPartitionState state, PartitionData data) {
+  private static boolean recordChanges(FetchPartitionState state, PartitionData data) {
     boolean failed = data.errorCode() != Errors.NONE.code();
     boolean news =
         failed
-            || state.toldError
+            || state.sentError
             || data.records().sizeInBytes() > 0
-            || data.highWatermark() != state.toldHighWatermark
-            || data.logStartOffset() != state.toldLogStartOffset
+            || data.highWatermark() != state.sentHighWatermark
+            || data.logStartOffset() != state.sentLogStartOffset
             || data.preferredReadReplica() >= 0
             || data.divergingEpoch().epoch() >= 0;
-    state.toldError = failed;
-    state.toldHighWatermark = data.highWatermark();
-    state.toldLogStartOffset = data.logStartOffset();
+    state.sentError = failed;
+    state.sentHighWatermark = data.highWatermark();
+    state.sentLogStartOffset = data.logStartOffset();
     return news;
   }
 
@@ -375,19 +378,19 @@ final class FetchRead implements Runnable {
     ReplicaView view = replica == null ? null : replica.view();
     Errors error = error(state, replica, view);
     if (error != Errors.NONE || view == null) {
-      data.setErrorCode(known(error).code());
+      data.setErrorCode(errorForVersion(error).code());
       hint(state, error, data, response);
       if (error == Errors.OFFSET_OUT_OF_RANGE && view != null) {
-        data.setHighWatermark(told(view, view.highWatermark()))
+        data.setHighWatermark(reportedOffset(view, view.highWatermark()))
             .setLogStartOffset(view.log().logStartOffset());
       }
       return data;
     }
     LogView log = view.log();
-    data.setHighWatermark(told(view, view.highWatermark()))
-        .setLastStableOffset(told(view, view.lastStableOffset()))
+    data.setHighWatermark(reportedOffset(view, view.highWatermark()))
+        .setLastStableOffset(reportedOffset(view, view.lastStableOffset()))
         .setLogStartOffset(log.logStartOffset());
-    OptionalInt closer = closer(state, view);
+    OptionalInt closer = preferredReadReplica(state, view);
     if (closer.isPresent()) {
       data.setPreferredReadReplica(closer.getAsInt());
       return data;
@@ -400,7 +403,7 @@ final class FetchRead implements Runnable {
     }
     try {
       FileRegion region =
-          log.readSound(
+          log.readVerified(
               state.fetchOffset,
               Math.min(remaining, state.maxBytes),
               upperBound(view),
@@ -420,15 +423,17 @@ final class FetchRead implements Runnable {
           state.key.partition(),
           state.fetchOffset,
           failure.toString());
-      boolean isDamaged = failure instanceof DamagedRecordsException;
+      boolean isDamaged = failure instanceof CorruptSegmentException;
       boolean isElsewhere =
           isDamaged
               && replica != null
-              && (replica.leaveToOthers(state.fetchOffset) || view.role() == ReplicaRole.FOLLOWER);
+              && (replica.onCorruptRead(state.fetchOffset) || view.role() == ReplicaRole.FOLLOWER);
       // CORRUPT_MESSAGE reaches the consumer's application, so return it only if no other replica
       // can serve the records.
       Errors told =
-          isDamaged && !isElsewhere ? Errors.CORRUPT_MESSAGE : known(Errors.KAFKA_STORAGE_ERROR);
+          isDamaged && !isElsewhere
+              ? Errors.CORRUPT_MESSAGE
+              : errorForVersion(Errors.KAFKA_STORAGE_ERROR);
       data.setErrorCode(told.code()).setRecords(MemoryRecords.EMPTY);
     }
     return data;
@@ -438,7 +443,7 @@ final class FetchRead implements Runnable {
    * Maps KAFKA_STORAGE_ERROR, which old clients treat as fatal, to an error that makes them refresh
    * their metadata.
    */
-  private Errors known(Errors error) {
+  private Errors errorForVersion(Errors error) {
     return error == Errors.KAFKA_STORAGE_ERROR
             && context.apiVersion() < FIRST_VERSION_WITH_STORAGE_ERROR
         ? Errors.NOT_LEADER_OR_FOLLOWER
@@ -468,10 +473,10 @@ final class FetchRead implements Runnable {
     }
     if (!topic.equals(checkedTopic)) {
       checkedTopic = topic;
-      refusal = checkRights(topic);
+      authorizationError = authorize(topic);
     }
-    if (refusal != Errors.NONE) {
-      return refusal;
+    if (authorizationError != Errors.NONE) {
+      return authorizationError;
     }
     Errors error =
         lookup.check(topic, state.key.partition(), replica, view, state.currentLeaderEpoch);
@@ -497,7 +502,7 @@ final class FetchRead implements Runnable {
   }
 
   /** Authorizes the fetch. A request with a replica ID requires CLUSTER_ACTION instead of READ. */
-  private Errors checkRights(String topic) {
+  private Errors authorize(String topic) {
     if (FetchRequest.isConsumer(FetchRequest.replicaId(request))) {
       return context.check(AclOperation.READ, ResourceType.TOPIC, topic);
     }
@@ -508,7 +513,7 @@ final class FetchRead implements Runnable {
   }
 
   /** Returns the consumer's preferred read replica, if any. Only the leader selects one. */
-  private OptionalInt closer(FetchPartitionState state, ReplicaView view) {
+  private OptionalInt preferredReadReplica(FetchPartitionState state, ReplicaView view) {
     if (context.apiVersion() < FIRST_VERSION_WITH_CLOSEST_REPLICA
         || state.topic == null
         || view.role() != ReplicaRole.LEADER) {
@@ -541,7 +546,7 @@ final class FetchRead implements Runnable {
    * can be lower than its predecessor's (KIP-207). In that case it is reported as unknown, so that
    * consumers never see the high watermark decrease.
    */
-  private static long told(ReplicaView view, long offset) {
+  private static long reportedOffset(ReplicaView view, long offset) {
     boolean current =
         view.highWatermark() == view.log().logEndOffset() || view.isHighWatermarkCurrent();
     return current ? offset : FetchResponse.INVALID_HIGH_WATERMARK;

@@ -84,10 +84,11 @@ public final class ListOffsetsHandler implements ApiHandler {
                 .flatMap(topic ->
                     topic.partitions().stream()
                         .map(asked -> new TopicPartition(topic.name(), asked.partitionIndex()))))
-        .thenApplyAsync(_ -> answer(context, request), DiskTasks::run);
+        .thenApplyAsync(_ -> buildResponse(context, request), DiskTasks::run);
   }
 
-  private ListOffsetsResponseData answer(RequestContext context, ListOffsetsRequestData request) {
+  private ListOffsetsResponseData buildResponse(
+      RequestContext context, ListOffsetsRequestData request) {
     ListOffsetsResponseData response = new ListOffsetsResponseData();
     Set<TopicPartition> duplicates = duplicates(request);
     for (ListOffsetsTopic topic : request.topics()) {

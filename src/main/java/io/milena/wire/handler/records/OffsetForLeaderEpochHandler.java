@@ -57,10 +57,10 @@ public final class OffsetForLeaderEpochHandler implements ApiHandler {
                 .flatMap(topic ->
                     topic.partitions().stream()
                         .map(asked -> new TopicPartition(topic.topic(), asked.partition()))))
-        .thenApply(_ -> answer(context, request));
+        .thenApply(_ -> buildResponse(context, request));
   }
 
-  private OffsetForLeaderEpochResponseData answer(
+  private OffsetForLeaderEpochResponseData buildResponse(
       RequestContext context, OffsetForLeaderEpochRequestData request) {
     boolean isNode = context.allowsOnCluster(AclOperation.CLUSTER_ACTION);
     OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();

@@ -61,8 +61,8 @@ public final class ProduceHandler implements ApiHandler {
   private final LeaderLookup lookup;
   private final TransactionGate gate;
   private final @Nullable BatchInspector inspector;
-  private final ProducerLines<Append> lines =
-      new ProducerLines<>(Comparator.comparingInt(Append::baseSequence));
+  private final PendingVerificationQueues<Append> verificationQueues =
+      new PendingVerificationQueues<>(Comparator.comparingInt(Append::baseSequence));
 
   /**
    * Creates the handler.
@@ -102,7 +102,7 @@ public final class ProduceHandler implements ApiHandler {
           ResourceType.TRANSACTIONAL_ID,
           transactionalId == null ? "" : transactionalId);
     }
-    Answer answer = new Answer(context, request.acks());
+    PendingResponse answer = new PendingResponse(context, request.acks());
     boolean acksValid = request.acks() >= -1 && request.acks() <= 1;
     for (TopicProduceData topic : request.topicData()) {
       String name = topicName(context.apiVersion(), topic);
@@ -147,7 +147,7 @@ public final class ProduceHandler implements ApiHandler {
       String topic,
       PartitionProduceData partition,
       PartitionProduceResponse response,
-      Answer answer) {
+      PendingResponse answer) {
     if (isInternal(topic) && !context.clientId().equals("__admin_client")) {
       response
           .setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code())
@@ -206,12 +206,12 @@ public final class ProduceHandler implements ApiHandler {
     private final Replica replica;
     private final MemoryRecords records;
     private final PartitionProduceResponse response;
-    private final Answer answer;
+    private final PendingResponse pendingResponse;
     private boolean written;
-    private AppendOutcome.@Nullable Rejected refusal;
+    private AppendOutcome.@Nullable Rejected rejection;
 
     /** The key of the verification queue that holds this append, or null if it is not queued. */
-    private ProducerLines.@Nullable Place place;
+    private PendingVerificationQueues.@Nullable Key queueKey;
 
     Append(
         RequestContext context,
@@ -220,14 +220,14 @@ public final class ProduceHandler implements ApiHandler {
         Replica replica,
         MemoryRecords records,
         PartitionProduceResponse response,
-        Answer answer) {
+        PendingResponse pendingResponse) {
       this.context = context;
       this.request = request;
       this.topic = topic;
       this.replica = replica;
       this.records = records;
       this.response = response;
-      this.answer = answer;
+      this.pendingResponse = pendingResponse;
     }
 
     /**
@@ -235,8 +235,8 @@ public final class ProduceHandler implements ApiHandler {
      * producer's state.
      */
     void inspected(AppendOutcome.@Nullable Rejected why) {
-      refusal = why;
-      if (lines.isEmpty() || !joinsLine()) {
+      rejection = why;
+      if (verificationQueues.isEmpty() || !tryEnqueue()) {
         begin(AppendOrigin.CLIENT);
       }
     }
@@ -246,16 +246,16 @@ public final class ProduceHandler implements ApiHandler {
           .append(
               records,
               -1,
-              refusal == null ? origin : origin.refused(refusal),
+              rejection == null ? origin : origin.withRejection(rejection),
               request.acks(),
               request.timeoutMs(),
               this)
           .whenComplete(this);
     }
 
-    private ProducerLines.Place placeOf() {
+    private PendingVerificationQueues.Key newQueueKey() {
       ByteBuffer batch = records.buffer();
-      return new ProducerLines.Place(
+      return new PendingVerificationQueues.Key(
           replica.partition(), BatchLayout.producerId(batch, batch.position()));
     }
 
@@ -268,25 +268,25 @@ public final class ProduceHandler implements ApiHandler {
      * Queues this append if earlier batches of its producer await verification, and returns whether
      * it was queued.
      */
-    boolean joinsLine() {
+    boolean tryEnqueue() {
       if (request.transactionalId() == null || records.sizeInBytes() < BatchLayout.HEADER_BYTES) {
         return false;
       }
-      ProducerLines.Place behind = placeOf();
-      place = behind;
-      if (lines.joins(behind, this)) {
+      PendingVerificationQueues.Key behind = newQueueKey();
+      queueKey = behind;
+      if (verificationQueues.tryEnqueue(behind, this)) {
         return true;
       }
-      place = null;
+      queueKey = null;
       return false;
     }
 
     /** Leaves the verification queue and starts the next queued append. */
-    private void leaveLine() {
-      ProducerLines.Place left = place;
+    private void leaveQueue() {
+      PendingVerificationQueues.Key left = queueKey;
       if (left != null) {
-        place = null;
-        Append next = lines.next(left);
+        queueKey = null;
+        Append next = verificationQueues.next(left);
         if (next != null) {
           next.begin(AppendOrigin.CLIENT);
         }
@@ -300,12 +300,12 @@ public final class ProduceHandler implements ApiHandler {
     private void enter(long verification) {
       String transactionalId = request.transactionalId();
       if (transactionalId == null) {
-        refuse(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        reject(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
         return;
       }
-      ProducerLines.Place entrance = placeOf();
-      place = entrance;
-      if (!lines.isFirst(entrance, this)) {
+      PendingVerificationQueues.Key entrance = newQueueKey();
+      queueKey = entrance;
+      if (!verificationQueues.isFirst(entrance, this)) {
         return;
       }
       boolean adds = context.apiVersion() >= FIRST_VERSION_THAT_ADDS_PARTITIONS;
@@ -321,21 +321,21 @@ public final class ProduceHandler implements ApiHandler {
             if (error == Errors.NONE) {
               begin(AppendOrigin.verified(verification, adds));
             } else {
-              refuse(error);
+              reject(error);
             }
           });
     }
 
     /** Fails the append with the verification error, translated for the client's version. */
-    private void refuse(Errors error) {
+    private void reject(Errors error) {
       accept(toClient(error, context.apiVersion()), null);
     }
 
     @Override
     public void run() {
       written = true;
-      leaveLine();
-      answer.oneLessUnwritten();
+      leaveQueue();
+      pendingResponse.oneLessUnwritten();
     }
 
     @Override
@@ -344,15 +344,15 @@ public final class ProduceHandler implements ApiHandler {
         enter(verification);
         return;
       }
-      leaveLine();
+      leaveQueue();
       if (!written) {
-        answer.oneLessUnwritten();
+        pendingResponse.oneLessUnwritten();
       }
       try {
         if (outcome == null) {
           response.setErrorCode(Errors.forException(failure).code());
         } else {
-          fill(context, topic, replica, response, outcome, answer);
+          fill(context, topic, replica, response, outcome, pendingResponse);
           if (outcome instanceof AppendOutcome.Appended(long first, long last, long _)) {
             lookup
                 .traffic()
@@ -370,7 +370,7 @@ public final class ProduceHandler implements ApiHandler {
             "Failed to build the Produce response for {}-{}", topic, response.index(), broken);
         response.setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code());
       } finally {
-        answer.oneLessPending();
+        pendingResponse.oneLessPending();
       }
     }
   }
@@ -383,10 +383,10 @@ public final class ProduceHandler implements ApiHandler {
           NOT_COORDINATOR,
           COORDINATOR_NOT_AVAILABLE,
           COORDINATOR_LOAD_IN_PROGRESS ->
-          askAgain(error);
+          retriableRejection(error);
       case CONCURRENT_TRANSACTIONS ->
           version < FIRST_VERSION_THAT_ADDS_PARTITIONS
-              ? askAgain(error)
+              ? retriableRejection(error)
               : new AppendOutcome.Rejected(error, error.message());
       case TRANSACTION_ABORTABLE, INVALID_TXN_STATE ->
           new AppendOutcome.Rejected(
@@ -400,7 +400,7 @@ public final class ProduceHandler implements ApiHandler {
    * Returns NOT_ENOUGH_REPLICAS, which makes every client retry the batch without looking for
    * another leader.
    */
-  private static AppendOutcome askAgain(Errors error) {
+  private static AppendOutcome retriableRejection(Errors error) {
     return new AppendOutcome.Rejected(
         Errors.NOT_ENOUGH_REPLICAS,
         "Unable to verify with the transaction coordinator that the partition is part of the"
@@ -437,7 +437,7 @@ public final class ProduceHandler implements ApiHandler {
       Replica replica,
       PartitionProduceResponse response,
       AppendOutcome outcome,
-      Answer answer) {
+      PendingResponse answer) {
     switch (outcome) {
       case AppendOutcome.Appended(long baseOffset, long _, long logAppendTimeMs) ->
           response
@@ -473,7 +473,7 @@ public final class ProduceHandler implements ApiHandler {
       PartitionProduceResponse response,
       Errors error,
       @Nullable String errorMessage,
-      Answer answer) {
+      PendingResponse answer) {
     response.setErrorCode(error.code()).setErrorMessage(errorMessage);
     if (error == Errors.NOT_LEADER_OR_FOLLOWER
         && lookup.mayHaveBeenReplaced(topic, response.index())) {
@@ -506,7 +506,7 @@ public final class ProduceHandler implements ApiHandler {
   }
 
   /** Collects the per-partition results. The last result completes the response. */
-  private final class Answer {
+  private final class PendingResponse {
     private final RequestContext context;
     private final short acks;
     private final ProduceResponseData response = new ProduceResponseData();
@@ -520,7 +520,7 @@ public final class ProduceHandler implements ApiHandler {
      */
     private final AtomicInteger unwritten = new AtomicInteger(1);
 
-    Answer(RequestContext context, short acks) {
+    PendingResponse(RequestContext context, short acks) {
       this.context = context;
       this.acks = acks;
     }

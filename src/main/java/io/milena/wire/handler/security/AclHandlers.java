@@ -78,7 +78,7 @@ public final class AclHandlers {
     DescribeAclsRequestData request = (DescribeAclsRequestData) message;
     context.requireOnCluster(AclOperation.DESCRIBE);
     if (context.authorizer().equals(Authorizer.NONE)) {
-      return refused(Errors.SECURITY_DISABLED, NO_AUTHORIZER);
+      return errorResponse(Errors.SECURITY_DISABLED, NO_AUTHORIZER);
     }
     AclBindingFilter filter =
         filter(
@@ -91,7 +91,8 @@ public final class AclHandlers {
                 request.permissionType())
             .toKafka();
     if (filter.isUnknown()) {
-      return refused(Errors.INVALID_REQUEST, "The filter contains unknown elements: " + filter);
+      return errorResponse(
+          Errors.INVALID_REQUEST, "The filter contains unknown elements: " + filter);
     }
     if (context.authorizer() instanceof PluginAuthorizer plugin) {
       return plugin
@@ -109,7 +110,7 @@ public final class AclHandlers {
         new DescribeAclsResponseData().setResources(DescribeAclsResponse.aclsResources(matching)));
   }
 
-  private static CompletionStage<? extends ApiMessage> refused(Errors error, String reason) {
+  private static CompletionStage<? extends ApiMessage> errorResponse(Errors error, String reason) {
     return CompletableFuture.completedStage(
         new DescribeAclsResponseData().setErrorCode(error.code()).setErrorMessage(reason));
   }
@@ -139,7 +140,7 @@ public final class AclHandlers {
           for (ItemResult<String> result : reply.results()) {
             if (result.isDone()) {
               AuditLog.changed(
-                  context, "added the rule that " + Explanation.inWords(acls.get(results.size())));
+                  context, "added the rule that " + Explanation.describe(acls.get(results.size())));
             }
             results.add(
                 new AclCreationResult()
@@ -175,7 +176,7 @@ public final class AclHandlers {
               .flatMap(filter -> filter.acls().stream())
               .distinct()
               .forEach(acl ->
-                  AuditLog.changed(context, "removed the rule that " + Explanation.inWords(acl)));
+                  AuditLog.changed(context, "removed the rule that " + Explanation.describe(acl)));
           return new DeleteAclsResponseData()
               .setFilterResults(reply.filters().stream().map(AclHandlers::result).toList());
         });

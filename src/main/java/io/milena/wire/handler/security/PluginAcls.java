@@ -35,7 +35,7 @@ final class PluginAcls {
           for (int i = 0; i < acls.size(); i++) {
             ApiError error = error(results.get(i).exception());
             if (error.isSuccess()) {
-              AuditLog.changed(context, "added the rule that " + Explanation.inWords(acls.get(i)));
+              AuditLog.changed(context, "added the rule that " + Explanation.describe(acls.get(i)));
             }
             response
                 .results()
@@ -60,7 +60,7 @@ final class PluginAcls {
                   AuditLog.changed(
                       context,
                       "removed the rule that "
-                          + Explanation.inWords(Acl.of(deleted.aclBinding()))));
+                          + Explanation.describe(Acl.of(deleted.aclBinding()))));
           return new DeleteAclsResponseData()
               .setFilterResults(results.stream().map(DeleteAclsResponse::filterResult).toList());
         });

@@ -138,7 +138,7 @@ public final class QuotaHandlers {
    * Describes changes for the audit log, for example {@code default client-id, user ana:
    * producer_byte_rate 1024.0, request_percentage none}.
    */
-  static String inWords(QuotaChanges changes) {
+  static String describeChanges(QuotaChanges changes) {
     return changes.entity().names().entrySet().stream()
             .map(it ->
                 it.getValue()
@@ -179,7 +179,8 @@ public final class QuotaHandlers {
           for (ItemResult<String> result : reply.results()) {
             int index = results.size();
             if (result.isDone() && !request.validateOnly()) {
-              AuditLog.changed(context, "changed quotas of " + inWords(entities.get(index)));
+              AuditLog.changed(
+                  context, "changed quotas of " + describeChanges(entities.get(index)));
             }
             results.add(
                 new AlterClientQuotasResponseData.EntryData()

@@ -2,7 +2,7 @@ package io.milena.wire.handler.security;
 
 import io.milena.wire.handler.ApiHandler;
 import io.milena.wire.handler.RequestContext;
-import io.milena.wire.handler.SaslLogin;
+import io.milena.wire.handler.SaslAuthentication;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -46,7 +46,7 @@ public final class SaslHandlers {
     @Override
     public CompletionStage<? extends ApiMessage> handle(
         RequestContext context, ApiMessage request) {
-      SaslLogin login = context.login();
+      SaslAuthentication login = context.saslAuthentication();
       return login == null
           ? CompletableFuture.completedFuture(
               new SaslHandshakeResponseData().setErrorCode(Errors.ILLEGAL_SASL_STATE.code()))
@@ -73,7 +73,7 @@ public final class SaslHandlers {
     @Override
     public CompletionStage<? extends ApiMessage> handle(
         RequestContext context, ApiMessage request) {
-      SaslLogin login = context.login();
+      SaslAuthentication login = context.saslAuthentication();
       return login == null
           ? CompletableFuture.completedFuture(
               new SaslAuthenticateResponseData()

@@ -10,11 +10,11 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /**
  * Adapts a function to a handler that supports all of Kafka's versions of an API.
  *
- * @param answer implements {@link ApiHandler#handle}
+ * @param handler implements {@link ApiHandler#handle}
  */
 record SecurityHandler(
     ApiKeys api,
-    BiFunction<RequestContext, ApiMessage, CompletionStage<? extends ApiMessage>> answer)
+    BiFunction<RequestContext, ApiMessage, CompletionStage<? extends ApiMessage>> handler)
     implements ApiHandler {
 
   @Override
@@ -29,6 +29,6 @@ record SecurityHandler(
 
   @Override
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage request) {
-    return answer.apply(context, request);
+    return handler.apply(context, request);
   }
 }

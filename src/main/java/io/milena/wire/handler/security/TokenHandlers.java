@@ -75,7 +75,7 @@ public final class TokenHandlers {
    * Returns whether the client may make token requests. It must have authenticated, and not with a
    * delegation token.
    */
-  private static boolean mayAsk(RequestContext context) {
+  private static boolean allowsTokenRequests(RequestContext context) {
     return !Principals.base(context.principal()).equals(KafkaPrincipal.ANONYMOUS)
         && !Principals.base(context.principal()).tokenAuthenticated();
   }
@@ -108,15 +108,15 @@ public final class TokenHandlers {
             nowMs,
             Math.min(maxMs, nowMs + settings.expiryMs()),
             maxMs);
-    Errors refusal = refusal(context, token, isForOther);
+    Errors refusal = validateCreation(context, token, isForOther);
     if (refusal != Errors.NONE) {
-      return CompletableFuture.completedStage(refused(context, refusal, token));
+      return CompletableFuture.completedStage(rejected(context, refusal, token));
     }
     return metadata
         .submit(new MetadataCommand.CreateDelegationToken(token))
         .thenApply(reply -> {
           if (reply.error() != Errors.NONE) {
-            return refused(context, reply.error(), token);
+            return rejected(context, reply.error(), token);
           }
           AuditLog.changed(context, "created delegation token " + token.id() + " for " + owner);
           return CreateDelegationTokenResponse.prepareResponse(
@@ -134,8 +134,9 @@ public final class TokenHandlers {
         });
   }
 
-  private Errors refusal(RequestContext context, DelegationToken token, boolean isForOther) {
-    if (!mayAsk(context)) {
+  private Errors validateCreation(
+      RequestContext context, DelegationToken token, boolean isForOther) {
+    if (!allowsTokenRequests(context)) {
       return Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
     }
     if (isForOther) {
@@ -153,10 +154,10 @@ public final class TokenHandlers {
         .allMatch(it -> it.getPrincipalType().equals(KafkaPrincipal.USER_TYPE))) {
       return Errors.INVALID_PRINCIPAL_TYPE;
     }
-    return settings.secret().isThere() ? Errors.NONE : Errors.DELEGATION_TOKEN_AUTH_DISABLED;
+    return settings.secret().isEnabled() ? Errors.NONE : Errors.DELEGATION_TOKEN_AUTH_DISABLED;
   }
 
-  private static ApiMessage refused(RequestContext context, Errors error, DelegationToken token) {
+  private static ApiMessage rejected(RequestContext context, Errors error, DelegationToken token) {
     return CreateDelegationTokenResponse.prepareResponse(
             context.apiVersion(), 0, error, token.owner(), token.requester())
         .data();
@@ -192,26 +193,26 @@ public final class TokenHandlers {
    * @param periodMs how long the token remains valid from now, or a negative value to remove it
    */
   private CompletionStage<Changed> change(RequestContext context, byte[] hmac, long periodMs) {
-    if (!mayAsk(context)) {
-      return refused(Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, NO_TIME);
+    if (!allowsTokenRequests(context)) {
+      return rejected(Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, NO_TIME);
     }
-    if (!settings.secret().isThere()) {
-      return refused(Errors.DELEGATION_TOKEN_AUTH_DISABLED, 0);
+    if (!settings.secret().isEnabled()) {
+      return rejected(Errors.DELEGATION_TOKEN_AUTH_DISABLED, 0);
     }
     Optional<DelegationToken> found =
         metadata.image().security().delegationTokens().values().stream()
             .filter(it -> MessageDigest.isEqual(settings.secret().hmac(it.id()), hmac))
             .findFirst();
     if (found.isEmpty()) {
-      return refused(Errors.DELEGATION_TOKEN_NOT_FOUND, 0);
+      return rejected(Errors.DELEGATION_TOKEN_NOT_FOUND, 0);
     }
     DelegationToken token = found.get();
     if (!isOfOwnerOrRenewer(token, Principals.base(context.principal()))) {
-      return refused(Errors.DELEGATION_TOKEN_OWNER_MISMATCH, 0);
+      return rejected(Errors.DELEGATION_TOKEN_OWNER_MISMATCH, 0);
     }
     long nowMs = clock.wallClockMs();
     if (periodMs >= 0 && token.expiresMs() < nowMs) {
-      return refused(Errors.DELEGATION_TOKEN_EXPIRED, 0);
+      return rejected(Errors.DELEGATION_TOKEN_EXPIRED, 0);
     }
     long expiresMs = periodMs < 0 ? nowMs : Math.min(token.maxMs(), nowMs + periodMs);
     return metadata
@@ -231,7 +232,7 @@ public final class TokenHandlers {
         });
   }
 
-  private static CompletionStage<Changed> refused(Errors error, long expiresMs) {
+  private static CompletionStage<Changed> rejected(Errors error, long expiresMs) {
     return CompletableFuture.completedStage(new Changed(error, expiresMs));
   }
 
@@ -243,9 +244,9 @@ public final class TokenHandlers {
       RequestContext context, ApiMessage message) {
     DescribeDelegationTokenRequestData request = (DescribeDelegationTokenRequestData) message;
     Errors error =
-        !mayAsk(context)
+        !allowsTokenRequests(context)
             ? Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
-            : settings.secret().isThere() ? Errors.NONE : Errors.DELEGATION_TOKEN_AUTH_DISABLED;
+            : settings.secret().isEnabled() ? Errors.NONE : Errors.DELEGATION_TOKEN_AUTH_DISABLED;
     List<KafkaPrincipal> owners =
         request.owners() == null
             ? null

@@ -74,19 +74,20 @@ public final class AlterPartitionReassignmentsHandler implements ApiHandler {
             .handle((reply, failure) ->
                 failure == null
                     ? response(request, reply.results())
-                    : refusal(request, asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
+                    : errorResponse(
+                        request, asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
     return Stages.within(
         context,
         Math.max(0, request.timeoutMs()),
         decided,
-        () -> refusal(request, asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
+        () -> errorResponse(request, asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
   /**
    * Builds an error response. It lists every partition, because the Java client counts them before
    * it checks the top-level error.
    */
-  private static AlterPartitionReassignmentsResponseData refusal(
+  private static AlterPartitionReassignmentsResponseData errorResponse(
       AlterPartitionReassignmentsRequestData request,
       List<Reassignment> asked,
       Errors error,

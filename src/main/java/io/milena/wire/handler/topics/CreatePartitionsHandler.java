@@ -65,7 +65,7 @@ public final class CreatePartitionsHandler implements ApiHandler {
     if (request.timeoutMs() <= 0) {
       // As in Kafka, a request without a positive timeout fails and changes nothing.
       return CompletableFuture.completedStage(
-          allRefused(
+          rejectAll(
               refused,
               asked,
               Errors.REQUEST_TIMED_OUT,
@@ -79,13 +79,12 @@ public final class CreatePartitionsHandler implements ApiHandler {
             .handle((reply, failure) ->
                 failure == null
                     ? response(refused, reply.results())
-                    : allRefused(
-                        refused, asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
+                    : rejectAll(refused, asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
     return Stages.within(
         context,
         request.timeoutMs(),
         decided,
-        () -> allRefused(refused, asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
+        () -> rejectAll(refused, asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
   private List<MorePartitions> translate(
@@ -141,7 +140,7 @@ public final class CreatePartitionsHandler implements ApiHandler {
     return asked;
   }
 
-  private static CreatePartitionsResponseData allRefused(
+  private static CreatePartitionsResponseData rejectAll(
       List<ItemResult<String>> refused, List<MorePartitions> asked, Errors error, String reason) {
     List<ItemResult<String>> others = new ArrayList<>();
     for (MorePartitions topic : asked) {

@@ -81,7 +81,8 @@ public final class CreateTopicsHandler implements ApiHandler {
     BiFunction<Errors, String, CreateTopicsResponseData> allRefused =
         (error, reason) -> {
           Map<String, CreatableTopicResult> refused = new LinkedHashMap<>(results);
-          asked.forEach(topic -> refused.put(topic.name(), refusal(topic.name(), error, reason)));
+          asked.forEach(
+              topic -> refused.put(topic.name(), errorResult(topic.name(), error, reason)));
           return response(refused);
         };
     if (request.timeoutMs() <= 0) {
@@ -134,13 +135,13 @@ public final class CreateTopicsHandler implements ApiHandler {
     for (CreatableTopic topic : request.topics()) {
       String name = topic.name();
       if (repeated.contains(name)) {
-        refused.put(name, refusal(name, Errors.INVALID_REQUEST, "Duplicate topic name."));
+        refused.put(name, errorResult(name, Errors.INVALID_REQUEST, "Duplicate topic name."));
         continue;
       }
       if (!mayCreateAny
           && context.check(AclOperation.CREATE, ResourceType.TOPIC, name) != Errors.NONE) {
         refused.put(
-            name, refusal(name, Errors.TOPIC_AUTHORIZATION_FAILED, "Authorization failed."));
+            name, errorResult(name, Errors.TOPIC_AUTHORIZATION_FAILED, "Authorization failed."));
         continue;
       }
       Map<Integer, List<Integer>> assignments = new HashMap<>();
@@ -153,7 +154,7 @@ public final class CreateTopicsHandler implements ApiHandler {
           && context.countMutations(partitionCount(topic), STRICT_QUOTAS_SINCE) != Errors.NONE) {
         refused.put(
             name,
-            refusal(
+            errorResult(
                 name,
                 Errors.THROTTLING_QUOTA_EXCEEDED,
                 Errors.THROTTLING_QUOTA_EXCEEDED.message()));
@@ -186,7 +187,7 @@ public final class CreateTopicsHandler implements ApiHandler {
       int partition = assignment.partitionIndex();
       if (assignments.put(partition, List.copyOf(assignment.brokerIds())) != null) {
         return Optional.of(
-            refusal(
+            errorResult(
                 topic.name(),
                 Errors.INVALID_REPLICA_ASSIGNMENT,
                 "Found multiple manual partition assignments for partition " + partition));
@@ -200,7 +201,7 @@ public final class CreateTopicsHandler implements ApiHandler {
     for (CreatableTopicConfig config : topic.configs()) {
       if (config.value() == null) {
         return Optional.of(
-            refusal(
+            errorResult(
                 topic.name(),
                 Errors.INVALID_CONFIG,
                 "Null value not supported for topic configs: " + config.name()));
@@ -216,7 +217,7 @@ public final class CreateTopicsHandler implements ApiHandler {
     return response;
   }
 
-  private static CreatableTopicResult refusal(String name, Errors error, String reason) {
+  private static CreatableTopicResult errorResult(String name, Errors error, String reason) {
     return new CreatableTopicResult()
         .setName(name)
         .setErrorCode(error.code())
@@ -226,7 +227,7 @@ public final class CreateTopicsHandler implements ApiHandler {
   private CreatableTopicResult result(
       RequestContext context, NewTopic asked, TopicCreated created) {
     if (created.error() != Errors.NONE) {
-      return refusal(created.name(), created.error(), created.message());
+      return errorResult(created.name(), created.error(), created.message());
     }
     CreatableTopicResult result =
         new CreatableTopicResult()

@@ -66,9 +66,9 @@ public final class DeleteTopicsHandler implements ApiHandler {
     List<TopicReference> asked = new ArrayList<>();
     List<DeletableTopicResult> refused = new ArrayList<>();
     for (TopicReference topic : references(context.apiVersion(), request)) {
-      DeletableTopicResult refusal = mayDeleteAny ? null : refusal(context, topic);
+      DeletableTopicResult refusal = mayDeleteAny ? null : errorResult(context, topic);
       if (refusal == null) {
-        refusal = quotaRefusal(context, topic);
+        refusal = quotaErrorResult(context, topic);
       }
       if (refusal == null) {
         asked.add(topic);
@@ -88,7 +88,7 @@ public final class DeleteTopicsHandler implements ApiHandler {
    * may describe. Returns null if deletion is authorized or the metadata quorum will reject it
    * anyway.
    */
-  private @Nullable DeletableTopicResult refusal(RequestContext context, TopicReference topic) {
+  private @Nullable DeletableTopicResult errorResult(RequestContext context, TopicReference topic) {
     if (topic.name().isPresent() == topic.id().isPresent()) {
       return null;
     }
@@ -96,28 +96,28 @@ public final class DeleteTopicsHandler implements ApiHandler {
     if (found == null && topic.name().isEmpty()) {
       // The metadata leader may already know this ID, under a name that the client is not
       // authorized for.
-      return refusal(topic.name(), topic.id(), Errors.UNKNOWN_TOPIC_ID);
+      return errorResult(topic.name(), topic.id(), Errors.UNKNOWN_TOPIC_ID);
     }
     String name = found == null ? topic.name().orElseThrow() : found.name();
     if (context.check(AclOperation.DELETE, ResourceType.TOPIC, name) == Errors.NONE) {
       return null;
     }
     if (!context.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, name)) {
-      return refusal(topic.name(), topic.id(), Errors.TOPIC_AUTHORIZATION_FAILED);
+      return errorResult(topic.name(), topic.id(), Errors.TOPIC_AUTHORIZATION_FAILED);
     }
-    return refusal(
+    return errorResult(
         Optional.of(name),
         topic.id(),
         found == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.TOPIC_AUTHORIZATION_FAILED);
   }
 
-  private @Nullable DeletableTopicResult quotaRefusal(
+  private @Nullable DeletableTopicResult quotaErrorResult(
       RequestContext context, TopicReference topic) {
     TopicImage found = topic.name().isPresent() == topic.id().isPresent() ? null : find(topic);
     return found == null
             || context.countMutations(found.partitions().size(), STRICT_QUOTAS_SINCE) == Errors.NONE
         ? null
-        : refusal(Optional.of(found.name()), topic.id(), Errors.THROTTLING_QUOTA_EXCEEDED);
+        : errorResult(Optional.of(found.name()), topic.id(), Errors.THROTTLING_QUOTA_EXCEEDED);
   }
 
   private @Nullable TopicImage find(TopicReference topic) {
@@ -127,7 +127,7 @@ public final class DeleteTopicsHandler implements ApiHandler {
         : image.topic(topic.id().orElseThrow());
   }
 
-  private static DeletableTopicResult refusal(
+  private static DeletableTopicResult errorResult(
       Optional<String> name, Optional<Uuid> id, Errors error) {
     return result(name, id, error, error.message());
   }
@@ -141,7 +141,7 @@ public final class DeleteTopicsHandler implements ApiHandler {
     if (request.timeoutMs() <= 0) {
       // As in Kafka, a request without a positive timeout fails and changes nothing.
       return CompletableFuture.completedStage(
-          allRefused(
+          rejectAll(
               asked,
               Errors.REQUEST_TIMED_OUT,
               "The request timeout of "
@@ -154,12 +154,12 @@ public final class DeleteTopicsHandler implements ApiHandler {
             .handle((reply, failure) ->
                 failure == null
                     ? response(version, reply.topics())
-                    : allRefused(asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
+                    : rejectAll(asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
     return Stages.within(
         context,
         request.timeoutMs(),
         decided,
-        () -> allRefused(asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
+        () -> rejectAll(asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
   private static List<TopicReference> references(short version, DeleteTopicsRequestData request) {
@@ -194,7 +194,7 @@ public final class DeleteTopicsHandler implements ApiHandler {
     return response;
   }
 
-  private static DeleteTopicsResponseData allRefused(
+  private static DeleteTopicsResponseData rejectAll(
       List<TopicReference> asked, Errors error, String reason) {
     DeleteTopicsResponseData response = new DeleteTopicsResponseData();
     for (TopicReference topic : asked) {

@@ -79,10 +79,12 @@ public final class DescribeTopicPartitionsHandler implements ApiHandler {
       firstTopic = cursor.topicName();
       firstPartition = cursor.partitionIndex();
       if (firstPartition < 0) {
-        return refused("The cursor's partition index must not be negative: " + firstPartition);
+        return invalidRequest(
+            "The cursor's partition index must not be negative: " + firstPartition);
       }
       if (!everyTopic && !names.contains(firstTopic)) {
-        return refused("The requested topics must include the cursor's topic: " + firstTopic);
+        return invalidRequest(
+            "The requested topics must include the cursor's topic: " + firstTopic);
       }
     }
     NavigableSet<String> left = names.tailSet(firstTopic, true);
@@ -106,7 +108,8 @@ public final class DescribeTopicPartitionsHandler implements ApiHandler {
     return CompletableFuture.completedStage(response);
   }
 
-  private static CompletionStage<DescribeTopicPartitionsResponseData> refused(String reason) {
+  private static CompletionStage<DescribeTopicPartitionsResponseData> invalidRequest(
+      String reason) {
     return CompletableFuture.failedStage(new InvalidRequestException(reason));
   }
 

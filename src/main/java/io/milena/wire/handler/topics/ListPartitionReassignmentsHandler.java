@@ -57,7 +57,7 @@ public final class ListPartitionReassignmentsHandler implements ApiHandler {
     ListPartitionReassignmentsResponseData response = new ListPartitionReassignmentsResponseData();
     if (request.topics() == null) {
       for (TopicImage topic : new TreeMap<>(image.topicsByName()).values()) {
-        add(response, topic.name(), underWay(image, topic.partitions()));
+        add(response, topic.name(), inProgress(image, topic.partitions()));
       }
     } else {
       List<ListPartitionReassignmentsTopics> topics =
@@ -75,7 +75,7 @@ public final class ListPartitionReassignmentsHandler implements ApiHandler {
                   .filter(topic::has)
                   .map(topic.partitions()::get)
                   .toList();
-          add(response, topic.name(), underWay(image, partitions));
+          add(response, topic.name(), inProgress(image, partitions));
         }
       }
     }
@@ -93,7 +93,7 @@ public final class ListPartitionReassignmentsHandler implements ApiHandler {
     }
   }
 
-  private static List<OngoingPartitionReassignment> underWay(
+  private static List<OngoingPartitionReassignment> inProgress(
       MetadataImage image, List<PartitionImage> partitions) {
     List<OngoingPartitionReassignment> underWay = new ArrayList<>();
     for (PartitionImage partition : partitions) {

@@ -93,18 +93,19 @@ public final class MetadataHandler implements ApiHandler {
     for (MetadataRequestTopic topic : topics) {
       if (!topic.topicId().equals(Uuid.ZERO_UUID)) {
         if (version < FIRST_VERSION_WITH_TOPIC_IDS) {
-          return refused("Topic IDs are not supported for version " + version + ".");
+          return rejected("Topic IDs are not supported for version " + version + ".");
         }
         ids.add(topic.topicId());
       } else if (topic.name() == null) {
-        return refused("Each requested topic must have a name or an ID.");
+        return rejected("Each requested topic must have a name or an ID.");
       } else {
         names.add(topic.name());
       }
     }
     Set<String> missing = missing(context, names);
     if (missing.isEmpty() || !request.allowAutoTopicCreation() || !autoCreation.enabled()) {
-      return CompletableFuture.completedStage(answer(context, request, names, ids, Map.of()));
+      return CompletableFuture.completedStage(
+          buildResponse(context, request, names, ids, Map.of()));
     }
     Map<String, Errors> outcomes = new HashMap<>();
     if (!context.allowsOnCluster(AclOperation.CREATE)) {
@@ -121,11 +122,11 @@ public final class MetadataHandler implements ApiHandler {
             context, AUTO_CREATION_WAIT_MS, autoCreation.create(missing), () -> inCreation(missing))
         .thenApply(created -> {
           outcomes.putAll(created);
-          return answer(context, request, names, ids, outcomes);
+          return buildResponse(context, request, names, ids, outcomes);
         });
   }
 
-  private static CompletionStage<MetadataResponseData> refused(String reason) {
+  private static CompletionStage<MetadataResponseData> rejected(String reason) {
     return CompletableFuture.failedStage(new InvalidRequestException(reason));
   }
 
@@ -159,7 +160,7 @@ public final class MetadataHandler implements ApiHandler {
     return response;
   }
 
-  private MetadataResponseData answer(
+  private MetadataResponseData buildResponse(
       RequestContext context,
       MetadataRequestData request,
       Set<String> names,
@@ -172,7 +173,7 @@ public final class MetadataHandler implements ApiHandler {
       TopicImage topic = image.topic(name);
       if (context.check(AclOperation.DESCRIBE, ResourceType.TOPIC, name) != Errors.NONE
           || created.get(name) == Errors.TOPIC_AUTHORIZATION_FAILED) {
-        response.topics().add(refused(name, Uuid.ZERO_UUID));
+        response.topics().add(rejected(name, Uuid.ZERO_UUID));
       } else if (topic == null) {
         response.topics().add(unknownName(context, request, name, created));
       } else if (described.add(name)) {
@@ -191,7 +192,7 @@ public final class MetadataHandler implements ApiHandler {
                     .setTopicId(id));
       } else if (context.check(AclOperation.DESCRIBE, ResourceType.TOPIC, topic.name())
           != Errors.NONE) {
-        response.topics().add(refused(null, id));
+        response.topics().add(rejected(null, id));
       } else if (described.add(topic.name())) {
         response.topics().add(describe(context, request, image, topic));
       }
@@ -203,7 +204,7 @@ public final class MetadataHandler implements ApiHandler {
    * Returns an authorization error that echoes only the requested name or ID, so that it reveals
    * neither the topic's existence nor its name.
    */
-  private static MetadataResponseTopic refused(@Nullable String name, Uuid id) {
+  private static MetadataResponseTopic rejected(@Nullable String name, Uuid id) {
     return new MetadataResponseTopic()
         .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
         .setName(name)
@@ -257,7 +258,7 @@ public final class MetadataHandler implements ApiHandler {
       RequestContext context, MetadataRequestData request, String topic) {
     return request.includeTopicAuthorizedOperations()
         ? AuthorizedOperations.onTopic(context, topic)
-        : AuthorizedOperations.NOT_ASKED;
+        : AuthorizedOperations.NOT_REQUESTED;
   }
 
   private static MetadataResponseTopic describe(

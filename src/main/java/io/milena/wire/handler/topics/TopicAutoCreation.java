@@ -47,7 +47,7 @@ public final class TopicAutoCreation {
    * The last policy violation that was logged. Clients do not receive the reason and retry
    * indefinitely, so repeats are not logged.
    */
-  private volatile String told = "";
+  private volatile String lastLoggedViolation = "";
 
   public TopicAutoCreation(MetadataService metadata, NodeIdentity node) {
     this.metadata = metadata;
@@ -103,9 +103,13 @@ public final class TopicAutoCreation {
           if (failure == null) {
             for (TopicCreated topic : reply.topics()) {
               CompletableFuture<Errors> outcome = outcomes.get(topic.name());
-              if (topic.error() == Errors.POLICY_VIOLATION && !topic.message().equals(told)) {
-                told = topic.message();
-                LOG.warn("Topic {} was not created automatically: {}", topic.name(), told);
+              if (topic.error() == Errors.POLICY_VIOLATION
+                  && !topic.message().equals(lastLoggedViolation)) {
+                lastLoggedViolation = topic.message();
+                LOG.warn(
+                    "Topic {} was not created automatically: {}",
+                    topic.name(),
+                    lastLoggedViolation);
               }
               if (outcome != null) {
                 settle(topic.name(), outcome, clientError(topic.error()));
@@ -135,7 +139,7 @@ public final class TopicAutoCreation {
   private NewTopic newTopic(MetadataImage image, String name) {
     return switch (name) {
       case Topic.GROUP_METADATA_TOPIC_NAME ->
-          ownTopic(
+          internalTopic(
               image,
               name,
               "offsets.topic",
@@ -147,7 +151,7 @@ public final class TopicAutoCreation {
                   TopicConfig.SEGMENT_BYTES_CONFIG,
                   node.config(image, "offsets.topic.segment.bytes")));
       case Topic.TRANSACTION_STATE_TOPIC_NAME ->
-          ownTopic(
+          internalTopic(
               image,
               name,
               "transaction.state.log",
@@ -172,7 +176,7 @@ public final class TopicAutoCreation {
    * Defines an internal topic. The replication factor is capped at the number of available nodes,
    * so that small clusters work.
    */
-  private NewTopic ownTopic(
+  private NewTopic internalTopic(
       MetadataImage image, String name, String prefix, Map<String, String> configs) {
     int nodeCount = 0;
     for (NodeImage each : CordonedDirs.uncordonedNodes(image)) {

@@ -72,7 +72,7 @@ public final class AddOffsetsToTxnHandler implements ApiHandler {
           Errors.COORDINATOR_NOT_AVAILABLE);
     }
     return coordinator
-        .ask(
+        .submit(
             new TransactionRequest.AddPartitions(
                 request.transactionalId(),
                 request.producerId(),

@@ -85,7 +85,7 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
             partitions,
             false,
             (short) 0);
-    AddPartitionsToTxnResult refused = asked.refusal(Errors.OPERATION_NOT_ATTEMPTED);
+    AddPartitionsToTxnResult refused = asked.errorResponse(Errors.OPERATION_NOT_ATTEMPTED);
     boolean addable = true;
     for (AddPartitionsToTxnTopicResult topic : refused.topicResults()) {
       TopicImage image = metadata.image().topic(topic.name());
@@ -104,7 +104,7 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
       }
     }
     CompletionStage<AddPartitionsToTxnResult> result =
-        addable ? coordinator.ask(asked) : CompletableFuture.completedFuture(refused);
+        addable ? coordinator.submit(asked) : CompletableFuture.completedFuture(refused);
     return result.thenApply(added ->
         new AddPartitionsToTxnResponseData()
             .setResultsByTopicV3AndBelow(forVersion(added, version).topicResults().duplicate()));
@@ -116,7 +116,7 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
     for (AddPartitionsToTxnTransaction each : request.transactions()) {
       results.add(
           coordinator
-              .ask(
+              .submit(
                   new TransactionRequest.AddPartitions(
                       each.transactionalId(),
                       each.producerId(),

@@ -4,8 +4,8 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.transaction.DurabilityTag;
 import io.milena.transaction.TransactionRequest;
 import io.milena.transaction.actor.TransactionCoordinator;
-import io.milena.wire.peer.GatheredCalls;
 import io.milena.wire.peer.PeerCalls;
+import io.milena.wire.peer.RequestBatcher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -44,10 +44,10 @@ public final class CoordinatorGate implements TransactionGate {
    * Calls to the local coordinator, batched per producer because each transactional ID has a single
    * writer.
    */
-  private final GatheredCalls<Producer, Entry> here = new GatheredCalls<>(this::askHere);
+  private final RequestBatcher<Producer, Entry> here = new RequestBatcher<>(this::verifyLocally);
 
   /** Calls to remote coordinators, batched per node. */
-  private final GatheredCalls<Integer, Entry> elsewhere = new GatheredCalls<>(this::askNode);
+  private final RequestBatcher<Integer, Entry> elsewhere = new RequestBatcher<>(this::verifyOnNode);
 
   public CoordinatorGate(int nodeId, TransactionCoordinator coordinator, PeerCalls peers) {
     this.nodeId = nodeId;
@@ -56,7 +56,7 @@ public final class CoordinatorGate implements TransactionGate {
   }
 
   private record Entry(
-      Producer producer, TopicPartition partition, CompletableFuture<Result> answer) {}
+      Producer producer, TopicPartition partition, CompletableFuture<Result> future) {}
 
   /**
    * The coordinator's response for one partition.
@@ -80,20 +80,20 @@ public final class CoordinatorGate implements TransactionGate {
     int index = coordinator.topic().partitionOf(producer.transactionalId());
     int leader = index < 0 ? ReplicaSetImage.NO_LEADER : coordinator.topic().leaderOf(index);
     if (leader == nodeId) {
-      here.ask(producer, entry);
+      here.send(producer, entry);
     } else if (leader == ReplicaSetImage.NO_LEADER) {
-      entry.answer().complete(new Result(Errors.COORDINATOR_NOT_AVAILABLE));
+      entry.future().complete(new Result(Errors.COORDINATOR_NOT_AVAILABLE));
     } else {
-      elsewhere.ask(leader, entry);
+      elsewhere.send(leader, entry);
     }
-    return entry.answer();
+    return entry.future();
   }
 
-  private CompletionStage<?> askHere(Producer producer, List<Entry> entries) {
+  private CompletionStage<?> verifyLocally(Producer producer, List<Entry> entries) {
     Set<TopicPartition> partitions = new LinkedHashSet<>();
     entries.forEach(entry -> partitions.add(entry.partition()));
     return coordinator
-        .ask(
+        .submit(
             new TransactionRequest.AddPartitions(
                 producer.transactionalId(),
                 producer.id(),
@@ -104,7 +104,7 @@ public final class CoordinatorGate implements TransactionGate {
         .thenAccept(result -> entries.forEach(entry -> complete(entry, result)));
   }
 
-  private CompletionStage<?> askNode(int node, List<Entry> entries) {
+  private CompletionStage<?> verifyOnNode(int node, List<Entry> entries) {
     Map<Producer, List<Entry>> byProducer = new LinkedHashMap<>();
     for (Entry entry : entries) {
       byProducer.computeIfAbsent(entry.producer(), _ -> new ArrayList<>()).add(entry);
@@ -129,7 +129,7 @@ public final class CoordinatorGate implements TransactionGate {
         // The request already contains another producer with this transactional ID. The client
         // retries.
         ofProducer.forEach(
-            entry -> entry.answer().complete(new Result(Errors.CONCURRENT_TRANSACTIONS)));
+            entry -> entry.future().complete(new Result(Errors.CONCURRENT_TRANSACTIONS)));
       }
     });
     return peers
@@ -159,7 +159,7 @@ public final class CoordinatorGate implements TransactionGate {
     var partition =
         topic == null ? null : topic.resultsByPartition().find(entry.partition().partition());
     entry
-        .answer()
+        .future()
         .complete(
             result == null || partition == null
                 ? new Result(Errors.NETWORK_EXCEPTION)

@@ -57,13 +57,14 @@ public final class DescribeTransactionsHandler implements ApiHandler {
     }
     return refusal == Errors.NONE
         ? coordinator
-            .ask(request)
-            .thenApply(state -> withTopicsToTell(context, state))
+            .submit(request)
+            .thenApply(state -> withAuthorizedTopics(context, state))
             .toCompletableFuture()
-        : CompletableFuture.completedFuture(request.refusal(refusal));
+        : CompletableFuture.completedFuture(request.errorResponse(refusal));
   }
 
-  private static TransactionState withTopicsToTell(RequestContext context, TransactionState state) {
+  private static TransactionState withAuthorizedTopics(
+      RequestContext context, TransactionState state) {
     state
         .topics()
         .removeIf(

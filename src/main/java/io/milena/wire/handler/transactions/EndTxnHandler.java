@@ -58,7 +58,7 @@ public final class EndTxnHandler implements ApiHandler {
         .end(request, (short) (version >= FIRST_VERSION_WITH_EPOCHS ? 2 : 0))
         .thenApply(response -> {
           if (response.errorCode() == Errors.NONE.code()) {
-            clients.heard(request.transactionalId(), context);
+            clients.recordClient(request.transactionalId(), context);
           }
           return response.errorCode() == Errors.PRODUCER_FENCED.code()
                   && version < FIRST_VERSION_WITH_FENCED

@@ -73,14 +73,14 @@ public final class InitProducerIdHandler implements ApiHandler {
       context.requireOnCluster(AclOperation.IDEMPOTENT_WRITE);
     }
     if (hasId != hasEpoch || (transactionalId != null && transactionalId.isEmpty())) {
-      return CompletableFuture.completedStage(refusal(Errors.INVALID_REQUEST));
+      return CompletableFuture.completedStage(errorResponse(Errors.INVALID_REQUEST));
     }
     if (transactionalId != null) {
       return coordinator
           .apply(request)
           .thenApply(response -> {
             if (response.errorCode() == Errors.NONE.code()) {
-              clients.heard(transactionalId, context);
+              clients.recordClient(transactionalId, context);
             }
             return forVersion(context, response);
           });
@@ -92,7 +92,7 @@ public final class InitProducerIdHandler implements ApiHandler {
                 ? new InitProducerIdResponseData()
                     .setProducerId(producerId)
                     .setProducerEpoch((short) 0)
-                : refusal(Stages.errorOf(failure)));
+                : errorResponse(Stages.errorOf(failure)));
   }
 
   private static InitProducerIdResponseData forVersion(
@@ -103,7 +103,7 @@ public final class InitProducerIdHandler implements ApiHandler {
         : response;
   }
 
-  private static InitProducerIdResponseData refusal(Errors error) {
+  private static InitProducerIdResponseData errorResponse(Errors error) {
     return new InitProducerIdResponseData()
         .setErrorCode(error.code())
         .setProducerId(NO_PRODUCER_ID)

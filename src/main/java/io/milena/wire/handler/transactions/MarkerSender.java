@@ -7,8 +7,8 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.transaction.DurabilityTag;
 import io.milena.transaction.Markers;
-import io.milena.wire.peer.GatheredCalls;
 import io.milena.wire.peer.PeerCalls;
+import io.milena.wire.peer.RequestBatcher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,7 +47,7 @@ public final class MarkerSender {
   private final MetadataService metadata;
   private final PartitionMarkers here;
   private final PeerCalls peers;
-  private final GatheredCalls<Integer, Part> calls = new GatheredCalls<>(this::ask);
+  private final RequestBatcher<Integer, Part> calls = new RequestBatcher<>(this::sendToNode);
 
   public MarkerSender(
       int nodeId, MetadataService metadata, PartitionMarkers here, PeerCalls peers) {
@@ -61,7 +61,7 @@ public final class MarkerSender {
   private record Part(
       TransactionMarker marker,
       List<TopicPartition> partitions,
-      CompletableFuture<Map<TopicPartition, Errors>> answer) {}
+      CompletableFuture<Map<TopicPartition, Errors>> future) {}
 
   /**
    * Sends the markers of a transaction to its partitions.
@@ -113,7 +113,7 @@ public final class MarkerSender {
         if (leader == nodeId) {
           answers.add(
               here.write(each, marker)
-                  .thenAccept(error -> onAnswer(each, error))
+                  .thenAccept(error -> onResult(each, error))
                   .toCompletableFuture());
         } else if (leader != ReplicaSetImage.NO_LEADER) {
           elsewhere.computeIfAbsent(leader, _ -> new ArrayList<>()).add(each);
@@ -121,14 +121,14 @@ public final class MarkerSender {
       }
       elsewhere.forEach((leader, partitions) -> {
         Part part = new Part(marker, partitions, new CompletableFuture<>());
-        answers.add(part.answer().thenAccept(errors -> errors.forEach(this::onAnswer)));
-        calls.ask(leader, part);
+        answers.add(part.future().thenAccept(errors -> errors.forEach(this::onResult)));
+        calls.send(leader, part);
       });
       CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
           .whenComplete((_, _) -> onAttempted());
     }
 
-    private void onAnswer(TopicPartition partition, Errors error) {
+    private void onResult(TopicPartition partition, Errors error) {
       switch (error) {
         case NONE -> left.remove(partition);
         case INVALID_PRODUCER_EPOCH -> {
@@ -152,7 +152,7 @@ public final class MarkerSender {
     }
   }
 
-  private CompletionStage<?> ask(int node, List<Part> parts) {
+  private CompletionStage<?> sendToNode(int node, List<Part> parts) {
     WriteTxnMarkersRequestData request = new WriteTxnMarkersRequestData();
     for (Part part : parts) {
       TransactionMarker marker = part.marker();
@@ -186,7 +186,7 @@ public final class MarkerSender {
         .whenComplete((response, failure) -> {
           for (int i = 0; i < parts.size(); i++) {
             boolean answered = failure == null && i < response.markers().size();
-            parts.get(i).answer().complete(answered ? errors(response.markers().get(i)) : Map.of());
+            parts.get(i).future().complete(answered ? errors(response.markers().get(i)) : Map.of());
           }
         });
   }

@@ -9,8 +9,8 @@ import io.milena.replication.ReplicaView;
 import io.milena.transaction.ProducerReport;
 import io.milena.transaction.TransactionRecord;
 import io.milena.wire.handler.ConnectionContext;
-import io.milena.wire.handler.PrivateAnswer;
 import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.PrivateResponse;
 import io.milena.wire.handler.Stages;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ public final class ProducerReportApi implements PrivateApi {
   public static final short VERSION = 0;
 
   /** A last stable offset counts as stalled if it does not advance within this time. */
-  private static final long STANDS_STILL_MS = 500;
+  private static final long STALL_THRESHOLD_MS = 500;
 
   private final Supplier<List<TransactionRecord.Stored>> coordinated;
   private final TransactionalClients clients;
@@ -69,8 +69,8 @@ public final class ProducerReportApi implements PrivateApi {
   }
 
   @Override
-  public Asker askedBy() {
-    return Asker.CLIENT;
+  public AccessLevel accessLevel() {
+    return AccessLevel.CLIENT;
   }
 
   @Override
@@ -84,7 +84,7 @@ public final class ProducerReportApi implements PrivateApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateAnswer> handle(
+  public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) {
     // List the producers before querying the logs, so that a producer that blocks a partition
     // throughout is included.
@@ -100,14 +100,15 @@ public final class ProducerReportApi implements PrivateApi {
         behind.put(replica, view.lastStableOffset());
       }
     }
-    CompletableFuture<PrivateAnswer> answer = new CompletableFuture<>();
+    CompletableFuture<PrivateResponse> answer = new CompletableFuture<>();
     if (behind.isEmpty()) {
-      answer.complete(answer(producers, List.of()));
+      answer.complete(buildResponse(producers, List.of()));
     } else {
       context.schedule(
-          STANDS_STILL_MS,
+          STALL_THRESHOLD_MS,
           () ->
-              askLogs(behind).thenAccept(heldBack -> answer.complete(answer(producers, heldBack))));
+              queryLogs(behind)
+                  .thenAccept(heldBack -> answer.complete(buildResponse(producers, heldBack))));
     }
     return answer;
   }
@@ -116,7 +117,8 @@ public final class ProducerReportApi implements PrivateApi {
     return view.role() == ReplicaRole.LEADER && view.lastStableOffset() < view.highWatermark();
   }
 
-  private static CompletionStage<List<ProducerReport.HeldBack>> askLogs(Map<Replica, Long> behind) {
+  private static CompletionStage<List<ProducerReport.HeldBack>> queryLogs(
+      Map<Replica, Long> behind) {
     List<CompletableFuture<Optional<ProducerReport.HeldBack>>> asked = new ArrayList<>();
     behind.forEach((replica, offset) -> {
       if (isBehind(replica.view()) && replica.view().lastStableOffset() == offset) {
@@ -151,8 +153,9 @@ public final class ProducerReportApi implements PrivateApi {
                 producer.lastTimestampMs()));
   }
 
-  private PrivateAnswer answer(
+  private PrivateResponse buildResponse(
       List<ProducerReport.Producer> producers, List<ProducerReport.HeldBack> heldBack) {
-    return PrivateAnswer.of(new ProducerReport(clock.wallClockMs(), producers, heldBack).encode());
+    return PrivateResponse.of(
+        new ProducerReport(clock.wallClockMs(), producers, heldBack).encode());
   }
 }

@@ -16,20 +16,20 @@ public final class TransactionalClients {
   /** The maximum number of entries. Beyond it, the least recently used entry is evicted. */
   static final int CLIENTS_MAX = 10_000;
 
-  private record Heard(String clientId, InetAddress address) {}
+  private record LastClient(String clientId, InetAddress address) {}
 
   /** Guarded by this. */
-  private final Map<String, Heard> byTransactionalId =
+  private final Map<String, LastClient> byTransactionalId =
       new LinkedHashMap<>(16, 0.75f, true) {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Heard> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<String, LastClient> eldest) {
           return size() > CLIENTS_MAX;
         }
       };
 
   /** Records the client of a successful request for a transactional ID. */
-  void heard(String transactionalId, RequestContext context) {
-    Heard client = new Heard(context.clientId(), context.clientAddress().getAddress());
+  void recordClient(String transactionalId, RequestContext context) {
+    LastClient client = new LastClient(context.clientId(), context.clientAddress().getAddress());
     synchronized (this) {
       byTransactionalId.put(transactionalId, client);
     }
@@ -37,7 +37,7 @@ public final class TransactionalClients {
 
   /** Returns the client that uses a transactional ID, or null if it is unknown. */
   synchronized ProducerReport.@Nullable Client of(String transactionalId) {
-    Heard heard = byTransactionalId.get(transactionalId);
+    LastClient heard = byTransactionalId.get(transactionalId);
     return heard == null
         ? null
         : new ProducerReport.Client(heard.clientId(), heard.address().getHostAddress());

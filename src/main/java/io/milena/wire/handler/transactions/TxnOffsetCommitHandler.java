@@ -84,20 +84,20 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
             commitOf(request),
             version >= FIRST_VERSION_WITH_TOPIC_IDS,
             commit -> commit(request, commit, version))
-        .thenApply(TxnOffsetCommitHandler::answerOf);
+        .thenApply(TxnOffsetCommitHandler::toResponse);
   }
 
   private CompletionStage<OffsetCommitResponseData> commit(
       TxnOffsetCommitRequestData request, OffsetCommitRequestData commit, short version) {
     if (request.groupId().isEmpty()) {
-      return CompletableFuture.completedFuture(refusal(commit, Errors.INVALID_GROUP_ID));
+      return CompletableFuture.completedFuture(errorResponse(commit, Errors.INVALID_GROUP_ID));
     }
     TopicPartition partition =
         new TopicPartition(
             GroupCoordinator.topicName(), groups.offsetsTopic().partitionOf(request.groupId()));
     Replica replica = replicas.find(partition);
     if (replica == null) {
-      return CompletableFuture.completedFuture(refusal(commit, Errors.NOT_COORDINATOR));
+      return CompletableFuture.completedFuture(errorResponse(commit, Errors.NOT_COORDINATOR));
     }
     boolean adds = version >= FIRST_VERSION_THAT_ADDS;
     CompletionStage<Long> expected =
@@ -112,7 +112,7 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
             gate.verify(producer, partition)
                 .thenCompose(verified ->
                     verified.error() == Errors.NONE
-                        ? groups.ask(
+                        ? groups.submit(
                             new GroupRequest.CommitOffsets(
                                 commit,
                                 OFFSET_COMMIT_VERSION,
@@ -122,12 +122,13 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
                                     verification,
                                     verified.isDurable())))
                         : CompletableFuture.completedFuture(
-                            refusal(commit, toClient(verified.error(), version)))))
-        .exceptionally(_ -> refusal(commit, Errors.NOT_COORDINATOR));
+                            errorResponse(commit, toClient(verified.error(), version)))))
+        .exceptionally(_ -> errorResponse(commit, Errors.NOT_COORDINATOR));
   }
 
-  private static OffsetCommitResponseData refusal(OffsetCommitRequestData commit, Errors error) {
-    return new GroupRequest.CommitOffsets(commit, OFFSET_COMMIT_VERSION).refusal(error);
+  private static OffsetCommitResponseData errorResponse(
+      OffsetCommitRequestData commit, Errors error) {
+    return new GroupRequest.CommitOffsets(commit, OFFSET_COMMIT_VERSION).errorResponse(error);
   }
 
   /** Translates a transaction verification error for the client. */
@@ -169,7 +170,7 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
     return commit;
   }
 
-  private static TxnOffsetCommitResponseData answerOf(OffsetCommitResponseData committed) {
+  private static TxnOffsetCommitResponseData toResponse(OffsetCommitResponseData committed) {
     TxnOffsetCommitResponseData answer = new TxnOffsetCommitResponseData();
     for (OffsetCommitResponseTopic topic : committed.topics()) {
       TxnOffsetCommitResponseTopic copy =

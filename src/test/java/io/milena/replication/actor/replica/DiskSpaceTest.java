@@ -34,15 +34,15 @@ class DiskSpaceTest {
 
   @Test
   void checksImmediatelyAndThenOnlyAfterResultAndPause() {
-    space.onRefused();
+    space.onAppendRejected();
     nowNanos += Duration.ofHours(1).toNanos();
-    space.onRefused();
+    space.onAppendRejected();
     assertThat(asked).hasSize(1);
     asked.getFirst().completeExceptionally(new IllegalStateException("no leader"));
-    space.onRefused();
+    space.onAppendRejected();
     assertThat(asked).hasSize(1);
     nowNanos += Duration.ofSeconds(1).toNanos();
-    space.onRefused();
+    space.onAppendRejected();
     assertThat(asked).hasSize(2);
   }
 }

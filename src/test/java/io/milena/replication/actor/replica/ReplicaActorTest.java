@@ -12,7 +12,7 @@ import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.recovery.OpenState;
-import io.milena.replication.InSyncReports;
+import io.milena.replication.IsrListener;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import java.nio.file.Files;
@@ -117,7 +117,7 @@ class ReplicaActorTest {
                     },
                     new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
                     (_, _) -> {},
-                    _ -> InSyncReports.NONE)));
+                    _ -> IsrListener.NONE)));
     handle.attach(actor);
   }
 

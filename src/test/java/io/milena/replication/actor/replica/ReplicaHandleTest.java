@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import akka.actor.testkit.typed.javadsl.TestInbox;
 import io.milena.log.segment.CompactionState;
 import io.milena.replication.FollowerPosition;
-import io.milena.replication.LeaderAnswer;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import java.util.List;
@@ -47,15 +47,15 @@ class ReplicaHandleTest {
 
   @Test
   void leaderResponseReachesFollowerActorBeforeAttachCompletes() {
-    LeaderAnswer answer = answer();
+    LeaderResponse answer = answer();
     handle.publish(view(ReplicaRole.FOLLOWER, 2));
-    CompletableFuture<Void> done = handle.onLeaderAnswer(answer).toCompletableFuture();
+    CompletableFuture<Void> done = handle.onLeaderResponse(answer).toCompletableFuture();
     handle.attach(actor.getRef());
     assertThat(actor.getAllReceived())
         .singleElement()
         .isInstanceOfSatisfying(
-            ReplicaCommand.LeaderAnswered.class,
-            answered -> assertThat(answered.answer()).isSameAs(answer));
+            ReplicaCommand.LeaderResponded.class,
+            answered -> assertThat(answered.response()).isSameAs(answer));
     assertThat(done).isNotDone();
   }
 
@@ -64,7 +64,7 @@ class ReplicaHandleTest {
     handle.attach(actor.getRef());
     handle.detach(actor.getRef());
     handle.onFollowerPosition(POSITION);
-    assertThat(handle.onLeaderAnswer(answer()).toCompletableFuture()).isCompletedExceptionally();
+    assertThat(handle.onLeaderResponse(answer()).toCompletableFuture()).isCompletedExceptionally();
     assertThat(actor.getAllReceived()).isEmpty();
   }
 
@@ -72,8 +72,8 @@ class ReplicaHandleTest {
     return new ReplicaView(role, 3, leader, EmptyViews.OPENING.log(), 0, 0, 0);
   }
 
-  private static LeaderAnswer answer() {
-    return new LeaderAnswer(
+  private static LeaderResponse answer() {
+    return new LeaderResponse(
         3, 0, -1, Errors.NONE, 0, 0, null, CompactionState.NONE, MemoryRecords.EMPTY);
   }
 }

@@ -22,7 +22,7 @@ class DescribeClusterHandlerTest {
   void everyVersionNamesClusterControllerAndNodes() {
     for (int version = handler.minVersion(); version <= handler.maxVersion(); version++) {
       DescribeClusterResponseData response =
-          connection.ask(
+          connection.send(
               handler,
               version,
               new DescribeClusterRequestData().setIncludeClusterAuthorizedOperations(true));
@@ -42,10 +42,10 @@ class DescribeClusterHandlerTest {
     metadata.fenceNode(2);
 
     DescribeClusterResponseData without =
-        connection.ask(handler, 2, new DescribeClusterRequestData());
+        connection.send(handler, 2, new DescribeClusterRequestData());
     assertThat(without.brokers().find(2)).isNull();
     DescribeClusterResponseData with =
-        connection.ask(handler, 2, new DescribeClusterRequestData().setIncludeFencedBrokers(true));
+        connection.send(handler, 2, new DescribeClusterRequestData().setIncludeFencedBrokers(true));
     assertThat(with.brokers().find(2).isFenced()).isTrue();
     assertThat(with.brokers().find(1).isFenced()).isFalse();
   }
@@ -53,12 +53,12 @@ class DescribeClusterHandlerTest {
   @Test
   void rejectsEndpointTypesOtherThanBrokers() {
     DescribeClusterResponseData controllers =
-        connection.ask(handler, 1, new DescribeClusterRequestData().setEndpointType((byte) 2));
+        connection.send(handler, 1, new DescribeClusterRequestData().setEndpointType((byte) 2));
     assertThat(controllers.errorCode()).isEqualTo(Errors.MISMATCHED_ENDPOINT_TYPE.code());
     assertThat(controllers.errorMessage()).contains("CONTROLLER");
 
     DescribeClusterResponseData unknown =
-        connection.ask(handler, 1, new DescribeClusterRequestData().setEndpointType((byte) 3));
+        connection.send(handler, 1, new DescribeClusterRequestData().setEndpointType((byte) 3));
     assertThat(unknown.errorCode()).isEqualTo(Errors.UNSUPPORTED_ENDPOINT_TYPE.code());
     assertThat(unknown.errorMessage()).isEqualTo("Unsupported endpoint type 3");
   }

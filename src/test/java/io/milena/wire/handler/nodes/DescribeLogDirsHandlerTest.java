@@ -139,7 +139,7 @@ class DescribeLogDirsHandlerTest {
   void everyVersionDescribesDirectoriesAndReplicas() {
     for (int version = handler.minVersion(); version <= handler.maxVersion(); version++) {
       DescribeLogDirsResponseData response =
-          connection.ask(handler, version, new DescribeLogDirsRequestData().setTopics(null));
+          connection.send(handler, version, new DescribeLogDirsRequestData().setTopics(null));
 
       assertThat(response.errorCode()).isZero();
       assertThat(response.results()).hasSize(2);
@@ -159,12 +159,13 @@ class DescribeLogDirsHandlerTest {
 
   @Test
   void describesOnlyRequestedLocalReplicas() {
-    DescribeLogDirsResponseData some = connection.ask(handler, 5, asking("a", 1, 77));
+    DescribeLogDirsResponseData some = connection.send(handler, 5, asking("a", 1, 77));
     assertThat(text(some.results().getFirst())).containsExactly("a-1 200 lag 4");
 
-    DescribeLogDirsResponseData none = connection.ask(handler, 5, new DescribeLogDirsRequestData());
+    DescribeLogDirsResponseData none =
+        connection.send(handler, 5, new DescribeLogDirsRequestData());
     assertThat(text(none.results().getFirst())).isEmpty();
-    DescribeLogDirsResponseData unknown = connection.ask(handler, 5, asking("nix", 0));
+    DescribeLogDirsResponseData unknown = connection.send(handler, 5, asking("nix", 0));
     assertThat(text(unknown.results().getFirst())).isEmpty();
   }
 }

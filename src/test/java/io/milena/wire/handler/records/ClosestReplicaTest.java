@@ -95,7 +95,7 @@ class ClosestReplicaTest {
                                 new FetchPartition()
                                     .setFetchOffset(offset)
                                     .setPartitionMaxBytes(1_000)))));
-    return connection.<FetchResponseData>askLater(handler, version, request).toCompletableFuture();
+    return connection.<FetchResponseData>sendAsync(handler, version, request).toCompletableFuture();
   }
 
   private static <T> T proxy(Class<T> type, InvocationHandler behaviour) {

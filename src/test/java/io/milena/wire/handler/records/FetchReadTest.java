@@ -158,7 +158,7 @@ class FetchReadTest {
             .setMinBytes(1)
             .setTopics(
                 List.of(new FetchTopic().setTopic("topic").setPartitions(List.of(partitions))));
-    return connection.<FetchResponseData>askLater(handler, version, request).toCompletableFuture();
+    return connection.<FetchResponseData>sendAsync(handler, version, request).toCompletableFuture();
   }
 
   /**

@@ -57,7 +57,7 @@ class ListOffsetsHandlerTest {
                         .setPartitions(List.of(partition(0), partition(DAMAGED)))));
     ListOffsetsResponseData answer =
         TestConnection.onInsideListener()
-            .ask(
+            .send(
                 new ListOffsetsHandler(new LeaderLookup(1, DirectMetadata.withNodes(1), directory)),
                 9,
                 request);
@@ -86,7 +86,7 @@ class ListOffsetsHandlerTest {
                         .setName("topic")
                         .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1)))));
 
-    CompletionStage<ListOffsetsResponseData> refused = connection.askLater(handler, 9, request);
+    CompletionStage<ListOffsetsResponseData> refused = connection.sendAsync(handler, 9, request);
     connection.advance(999);
     assertThat(refused.toCompletableFuture()).isNotDone();
     connection.advance(1);
@@ -94,7 +94,7 @@ class ListOffsetsHandlerTest {
         .as("it has waited for long enough")
         .contains("errorCode=" + Errors.NOT_LEADER_OR_FOLLOWER.code());
 
-    CompletionStage<ListOffsetsResponseData> served = connection.askLater(handler, 9, request);
+    CompletionStage<ListOffsetsResponseData> served = connection.sendAsync(handler, 9, request);
     role.set(ReplicaRole.LEADER);
     List.copyOf(listeners).forEach(Runnable::run);
     assertThat(served.toCompletableFuture().join().toString()).contains("errorCode=0", "offset=9");

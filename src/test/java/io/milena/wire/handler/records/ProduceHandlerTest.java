@@ -120,7 +120,7 @@ class ProduceHandlerTest {
     topics.add(new TopicProduceData().setName("topic").setPartitionData(data));
     LeaderLookup lookup = new LeaderLookup(1, DirectMetadata.withNodes(1), directory, () -> cutOff);
     return connection
-        .<ProduceResponseData>askLater(
+        .<ProduceResponseData>sendAsync(
             new ProduceHandler(
                 lookup,
                 (_, _) -> CompletableFuture.completedFuture(Errors.INVALID_TXN_STATE),

@@ -16,7 +16,7 @@ class QuotaHandlersTest {
   @Test
   void auditLogRecordsQuotaEntityAndNewValue() {
     assertThat(
-            QuotaHandlers.inWords(
+            QuotaHandlers.describeChanges(
                 new QuotaChanges(
                     new QuotaEntity(
                         Map.of("user", Optional.of("ana"), "client-id", Optional.empty())),

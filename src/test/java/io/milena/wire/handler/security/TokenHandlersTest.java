@@ -58,7 +58,7 @@ class TokenHandlersTest {
   private CreateDelegationTokenResponseData create(KafkaPrincipal who, String renewerType) {
     return connection
         .as(who)
-        .ask(
+        .send(
             of(handlers, ApiKeys.CREATE_DELEGATION_TOKEN),
             3,
             new CreateDelegationTokenRequestData()
@@ -73,7 +73,7 @@ class TokenHandlersTest {
   private RenewDelegationTokenResponseData renew(KafkaPrincipal who, byte[] hmac) {
     return connection
         .as(who)
-        .ask(
+        .send(
             of(handlers, ApiKeys.RENEW_DELEGATION_TOKEN),
             2,
             new RenewDelegationTokenRequestData().setHmac(hmac).setRenewPeriodMs(-1));
@@ -82,7 +82,7 @@ class TokenHandlersTest {
   private ExpireDelegationTokenResponseData expire(KafkaPrincipal who, byte[] hmac, long periodMs) {
     return connection
         .as(who)
-        .ask(
+        .send(
             of(handlers, ApiKeys.EXPIRE_DELEGATION_TOKEN),
             2,
             new ExpireDelegationTokenRequestData().setHmac(hmac).setExpiryTimePeriodMs(periodMs));
@@ -91,7 +91,7 @@ class TokenHandlersTest {
   private DescribeDelegationTokenResponseData describe(KafkaPrincipal who, KafkaPrincipal owner) {
     return connection
         .as(who)
-        .ask(
+        .send(
             of(handlers, ApiKeys.DESCRIBE_DELEGATION_TOKEN),
             3,
             new DescribeDelegationTokenRequestData()
@@ -147,7 +147,7 @@ class TokenHandlersTest {
     }
     assertThat(create(ANA, "Group").errorCode()).isEqualTo(Errors.INVALID_PRINCIPAL_TYPE.code());
     CreateDelegationTokenResponseData withoutSecret =
-        connection.ask(
+        connection.send(
             of(handlers(""), ApiKeys.CREATE_DELEGATION_TOKEN),
             3,
             new CreateDelegationTokenRequestData());

@@ -101,7 +101,7 @@ class DescribeTopicPartitionsHandlerTest {
   })
   void paginationResumesAtCursor(String topics, int limit, String cursor, String expected) {
     DescribeTopicPartitionsResponseData response =
-        connection.ask(handler, 0, request(topics, limit, cursor));
+        connection.send(handler, 0, request(topics, limit, cursor));
 
     assertThat(text(response)).isEqualTo(expected);
   }
@@ -113,17 +113,17 @@ class DescribeTopicPartitionsHandlerTest {
             metadata,
             new NodeIdentity(1, Map.of("node.id", "1", "max.request.partition.size.limit", "2")));
     DescribeTopicPartitionsResponseData response =
-        connection.ask(limited, 0, request("five", 2000, "none"));
+        connection.send(limited, 0, request("five", 2000, "none"));
 
     assertThat(text(response)).isEqualTo("five:0+1 next five/2");
   }
 
   @Test
   void rejectsInvalidCursors() {
-    assertThatThrownBy(() -> connection.ask(handler, 0, request("five", 6, "five/-2")))
+    assertThatThrownBy(() -> connection.send(handler, 0, request("five", 6, "five/-2")))
         .hasCauseInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("-2");
-    assertThatThrownBy(() -> connection.ask(handler, 0, request("five", 6, "b/1")))
+    assertThatThrownBy(() -> connection.send(handler, 0, request("five", 6, "b/1")))
         .hasCauseInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("topic: b");
   }
@@ -132,7 +132,7 @@ class DescribeTopicPartitionsHandlerTest {
   void partitionsCarryLeadershipAndEligibleReplicas() {
     metadata.fenceNode(1);
     DescribeTopicPartitionsResponseData response =
-        connection.ask(handler, 0, request("auto", 9, "none"));
+        connection.send(handler, 0, request("auto", 9, "none"));
 
     var partition = response.topics().find("auto").partitions().getFirst();
     assertThat(partition.errorCode()).isEqualTo(Errors.LEADER_NOT_AVAILABLE.code());

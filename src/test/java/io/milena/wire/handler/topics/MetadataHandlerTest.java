@@ -55,7 +55,7 @@ class MetadataHandlerTest {
   }
 
   private MetadataResponseData ask(int version, MetadataRequestData request) {
-    return connection.ask(handler, version, request);
+    return connection.send(handler, version, request);
   }
 
   private static Errors error(MetadataResponseData response, String topic) {
@@ -92,7 +92,7 @@ class MetadataHandlerTest {
 
   @Test
   void returnsEndpointsOfTheClientsListener() {
-    MetadataResponseData response = new TestConnection(OTHER_LISTENER).ask(handler, 13, byName());
+    MetadataResponseData response = new TestConnection(OTHER_LISTENER).send(handler, 13, byName());
 
     assertThat(response.brokers().find(2).host()).isEqualTo("outside2");
     assertThat(response.brokers().find(2).port()).isEqualTo(9102);
@@ -128,7 +128,7 @@ class MetadataHandlerTest {
 
     MetadataHandler forbidding =
         handler(Map.of("node.id", "1", "auto.create.topics.enable", "false"));
-    MetadataResponseData response = connection.ask(forbidding, 13, byName("no"));
+    MetadataResponseData response = connection.send(forbidding, 13, byName("no"));
     assertThat(error(response, "no")).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
     assertThat(metadata.image().topic("no")).isNull();
     assertThat(metadata.commands()).isEmpty();
@@ -156,11 +156,11 @@ class MetadataHandlerTest {
     metadata.hold();
     CompletableFuture<MetadataResponseData> first =
         connection
-            .<MetadataResponseData>askLater(handler, 13, byName("slow"))
+            .<MetadataResponseData>sendAsync(handler, 13, byName("slow"))
             .toCompletableFuture();
     CompletableFuture<MetadataResponseData> second =
         connection
-            .<MetadataResponseData>askLater(handler, 13, byName("slow"))
+            .<MetadataResponseData>sendAsync(handler, 13, byName("slow"))
             .toCompletableFuture();
     assertThat(first).isNotDone();
 
@@ -180,7 +180,7 @@ class MetadataHandlerTest {
     NodeIdentity node = new NodeIdentity(1, NODE_1);
     TopicAutoCreation leaderless = new TopicAutoCreation(metadata.withoutLeader(), node);
     MetadataResponseData response =
-        connection.ask(new MetadataHandler(metadata, node, leaderless), 13, byName("later"));
+        connection.send(new MetadataHandler(metadata, node, leaderless), 13, byName("later"));
 
     assertThat(error(response, "later")).isEqualTo(Errors.LEADER_NOT_AVAILABLE);
   }
@@ -273,10 +273,10 @@ class MetadataHandlerTest {
     MetadataHandler handler = new MetadataHandler(one, node, new TopicAutoCreation(one, node));
     TestConnection outside = new TestConnection(OTHER_LISTENER);
 
-    MetadataResponseData now = outside.ask(handler, 13, byName("orders"));
+    MetadataResponseData now = outside.send(handler, 13, byName("orders"));
     assertThat(now.topics().find("orders").partitions().getFirst().errorCode())
         .isEqualTo(Errors.LISTENER_NOT_FOUND.code());
-    MetadataResponseData before = outside.ask(handler, 5, byName("orders"));
+    MetadataResponseData before = outside.send(handler, 5, byName("orders"));
     assertThat(before.topics().find("orders").partitions().getFirst().errorCode())
         .isEqualTo(Errors.LEADER_NOT_AVAILABLE.code());
   }

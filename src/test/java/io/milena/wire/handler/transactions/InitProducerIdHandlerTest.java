@@ -42,7 +42,7 @@ class InitProducerIdHandlerTest {
   }
 
   private InitProducerIdResponseData ask(int version, InitProducerIdRequestData request) {
-    return connection.ask(handler, version, request);
+    return connection.send(handler, version, request);
   }
 
   @Test
@@ -62,8 +62,8 @@ class InitProducerIdHandlerTest {
     InitProducerIdHandler other = handlerOf(2);
     Set<Long> ids = new HashSet<>();
     for (int i = 0; i < 3 * BLOCK_SIZE; i++) {
-      InitProducerIdResponseData mine = connection.ask(handler, 5, request());
-      InitProducerIdResponseData others = connection.ask(other, 5, request());
+      InitProducerIdResponseData mine = connection.send(handler, 5, request());
+      InitProducerIdResponseData others = connection.send(other, 5, request());
       assertThat(ids.add(mine.producerId())).isTrue();
       assertThat(ids.add(others.producerId())).isTrue();
     }
@@ -85,7 +85,7 @@ class InitProducerIdHandlerTest {
     metadata.hold();
     List<CompletionStage<InitProducerIdResponseData>> answers = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      answers.add(connection.askLater(handler, 5, request()));
+      answers.add(connection.sendAsync(handler, 5, request()));
     }
     assertThat(answers).noneMatch(answer -> answer.toCompletableFuture().isDone());
     assertThat(metadata.commands()).hasSize(1);
@@ -99,7 +99,7 @@ class InitProducerIdHandlerTest {
   void returnsRetriableErrorWhenTooManyProducersWait() {
     metadata.hold();
     for (int i = 0; i < ProducerIds.WAITING_COUNT_MAX; i++) {
-      connection.askLater(handler, 5, request());
+      connection.sendAsync(handler, 5, request());
     }
     assertThat(ask(5, request()).errorCode()).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
   }
@@ -109,7 +109,7 @@ class InitProducerIdHandlerTest {
     InitProducerIdHandler leaderless =
         handlerOf(new ProducerIds(metadata.withoutLeader(), 1, () -> 0));
     for (int i = 0; i < 2; i++) {
-      InitProducerIdResponseData response = connection.ask(leaderless, 5, request());
+      InitProducerIdResponseData response = connection.send(leaderless, 5, request());
       assertThat(response.errorCode()).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
       assertThat(response.producerId()).isEqualTo(-1);
     }
@@ -118,7 +118,7 @@ class InitProducerIdHandlerTest {
   @Test
   void doesNotUseBlockRejectedForStaleNodeEpoch() {
     InitProducerIdHandler stale = handlerOf(new ProducerIds(metadata, 1, () -> 12_345));
-    InitProducerIdResponseData response = connection.ask(stale, 5, request());
+    InitProducerIdResponseData response = connection.send(stale, 5, request());
 
     assertThat(response.errorCode()).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
   }

@@ -1,0 +1,88 @@
+package io.milena.cli.users;
+
+import io.milena.cli.CliException;
+import io.milena.cli.Failures;
+import io.milena.cli.Output;
+import io.milena.security.ScramPasswords;
+import java.io.BufferedReader;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * Reads a new password from a file, a prompt or standard input. It is never taken from the command
+ * line, which other local users can see.
+ */
+final class PasswordInput {
+
+  private static final int ITERATIONS = 4096;
+
+  /** Shorter passwords cause a warning. This is the minimum length in NIST SP 800-63B. */
+  private static final int SHORT = 8;
+
+  @Option(
+      names = "--password-file",
+      paramLabel = "FILE",
+      description =
+          "File whose first line is the password. Default: prompt, or read standard input.")
+  private @Nullable Path file;
+
+  /** Reads the password and sets it for the user. */
+  void set(Admin admin, String user, Output output) {
+    String password = read(user);
+    if (password.isEmpty()) {
+      throw CliException.usage("the password is empty");
+    }
+    if (password.length() < SHORT) {
+      output.warning(
+          "the password has fewer than %d characters and is easy to guess".formatted(SHORT));
+    }
+    Stream<UserScramCredentialAlteration> alterations =
+        ScramPasswords.MECHANISMS.stream()
+            .map(mechanism ->
+                new UserScramCredentialUpsertion(
+                    user, new ScramCredentialInfo(mechanism, ITERATIONS), password));
+    Failures.await(
+        admin.alterUserScramCredentials(alterations.toList()).all(),
+        "set the password of user '" + user + "'");
+  }
+
+  @SuppressWarnings("SystemConsoleNull") // The console is null without the JDK's terminal support.
+  private String read(String user) {
+    Console console = System.console();
+    try {
+      if (file != null) {
+        try (BufferedReader reader = Files.newBufferedReader(file)) {
+          return firstLine(reader);
+        }
+      }
+      if (console == null || !console.isTerminal()) {
+        return firstLine(
+            new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)));
+      }
+    } catch (IOException failure) {
+      throw Failures.failed("read the password", failure);
+    }
+    char[] password = console.readPassword("Password for %s: ", user);
+    if (!Arrays.equals(password, console.readPassword("Confirm password: "))) {
+      throw CliException.usage("the passwords do not match");
+    }
+    return password == null ? "" : new String(password);
+  }
+
+  private static String firstLine(BufferedReader reader) throws IOException {
+    String line = reader.readLine();
+    return line == null ? "" : line;
+  }
+}

@@ -1,0 +1,129 @@
+package io.milena.connect.dryrun;
+
+import static io.milena.pipeline.Finding.Severity.SKIPPED;
+import static io.milena.pipeline.Finding.Step.LOGIN;
+
+import io.milena.connect.search.SearchSinkConnector;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.Finding;
+import io.milena.pipeline.Pipeline;
+import java.net.URL;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
+
+/**
+ * Step 4: connects and authenticates to the external system. Many connectors do so during
+ * validation, and attribute any failure to the host setting. JDBC connectors do not, so this step
+ * connects for them.
+ */
+final class ConnectionStep {
+
+  private static final String URL = "connection.url";
+  private static final Pattern DENIED =
+      Pattern.compile("(?i)access denied|authentication failed|login failed|invalid credentials");
+  private static final Pattern UNREACHED =
+      Pattern.compile(
+          "(?i)(unable|failed) to connect|could not connect|connection.* (refused|failed)|while"
+              + " validating connector config");
+  private static final Pattern CONNECTION_SETTINGS =
+      Pattern.compile(
+          "(database|connection)\\.(hostname|port|user|username|password|dbname|ur[il]|api\\.key)|mongodb\\.(connection\\.string|user|password)");
+
+  private final PipelineDryRun trial;
+
+  ConnectionStep(PipelineDryRun trial) {
+    this.trial = trial;
+  }
+
+  static boolean isConnectionError(String complaint) {
+    return DENIED.matcher(complaint).find() || UNREACHED.matcher(complaint).find();
+  }
+
+  static boolean isConnectionSetting(String setting) {
+    return CONNECTION_SETTINGS.matcher(setting).matches();
+  }
+
+  /** Reports a connection or authentication failure at the setting that is most likely wrong. */
+  static void reportFailure(PipelineDryRun trial, String blamed, String complaint) {
+    String said =
+        Causes.summary(
+            complaint.replaceAll("\\s+", " ").replaceFirst("^Error [^:]*validat[^:]*: ", ""));
+    if (DENIED.matcher(complaint).find()) {
+      String secret =
+          trial.pipeline.settings().keySet().stream()
+              .filter(Pipeline::isSecret)
+              .findFirst()
+              .orElse(blamed);
+      trial.fault(
+          LOGIN,
+          secret,
+          "%s: check the user and %s"
+              .formatted(said, secret.equals(blamed) ? "the password" : secret));
+    } else if (complaint.matches("(?s).*MySQL version \\S*MariaDB.*")) {
+      trial.fault(
+          LOGIN,
+          Pipeline.CONNECTOR,
+          "the server is MariaDB, which has its own connector since Debezium 2.7: set"
+              + " connector.class = io.debezium.connector.mariadb.MariaDbConnector and run"
+              + " 'bin/milena connect install debezium-mariadb'");
+    } else if (complaint.contains("PKIX path building failed")) {
+      trial.fault(
+          LOGIN,
+          blamed,
+          "the worker does not trust the certificate of the external system: specify its CA"
+              + " certificate in "
+              + (trial.connector() instanceof SearchSinkConnector
+                  ? "connection.ca.file"
+                  : "the connector's trust store"));
+    } else {
+      trial.fault(
+          LOGIN,
+          blamed,
+          said + ": check the address and the database, and that the worker can reach them");
+    }
+  }
+
+  void run() throws InterruptedException {
+    if (trial.hasFault(LOGIN)) {
+      return;
+    }
+    if (trial.isFaulty(ConnectionStep::isConnectionSetting)) {
+      trial.add(LOGIN, SKIPPED, "", "a setting that this step needs is invalid");
+    } else if (trial.setting(URL).startsWith("jdbc:")) {
+      try {
+        if (!trial.inConnector(this::connectByJdbc)) {
+          trial.fault(
+              LOGIN,
+              URL,
+              "no driver accepts this connection.url: add one with 'bin/milena connect install jdbc"
+                  + " --with GROUP:ARTIFACT:VERSION'");
+        }
+      } catch (ExecutionException failure) {
+        reportFailure(trial, URL, Causes.summary(failure));
+      }
+    } else if (!trial.isDebeziumSource() && !(trial.connector() instanceof SearchSinkConnector)) {
+      trial.add(
+          LOGIN,
+          SKIPPED,
+          "",
+          "checked only to the extent that this connector's own validation does");
+    } else if (trial.hasFault(Finding.Step.VALUES)) {
+      trial.add(LOGIN, SKIPPED, "", "not fully checked, because some values are invalid");
+    } else if (trial.isDebeziumSource()) {
+      ChangeLogCheck.run(trial);
+      AddedTablesCheck.run(trial);
+    }
+  }
+
+  /** Connects through JDBC, and returns false if no driver accepts the URL. */
+  private boolean connectByJdbc() throws SQLException {
+    Optional<java.sql.Connection> connection =
+        Jdbc.connect(trial, trial.setting(URL), "connection.");
+    if (connection.isPresent()) {
+      connection.get().close();
+    }
+    return connection.isPresent();
+  }
+}

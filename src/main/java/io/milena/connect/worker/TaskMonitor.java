@@ -1,0 +1,221 @@
+package io.milena.connect.worker;
+
+import io.milena.connect.worker.WorkerLogs.Origin;
+import io.milena.pipeline.Causes;
+import io.milena.pipeline.RestartBackoff;
+import io.milena.pipeline.message.PipelineStatus.Part;
+import io.milena.pipeline.message.PipelineStatus.State;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.metrics.KafkaMetric;
+import org.apache.kafka.connect.runtime.AbstractStatus;
+import org.apache.kafka.connect.runtime.Herder;
+import org.apache.kafka.connect.runtime.rest.entities.ConnectorOffsets;
+import org.apache.kafka.connect.util.ConnectorTaskId;
+import org.apache.kafka.connect.util.FutureCallback;
+import org.apache.kafka.connect.util.LoggingContext;
+import org.apache.kafka.connect.util.SinkUtils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Monitors one connector or task on this worker. It measures the record rate and restarts it
+ * according to {@link RestartBackoff}.
+ */
+final class TaskMonitor {
+
+  private static final Logger LOG = LoggerFactory.getLogger(TaskMonitor.class);
+  private static final long RATE_MS_MIN = 1_000;
+  private static final int OFFSETS_WAIT_SECONDS = 2;
+
+  private final Herder herder;
+  private final TaskErrorAppender troubles;
+  private final Origin origin;
+
+  private RestartBackoff restarts = RestartBackoff.NONE;
+
+  /**
+   * The approximate position at which a sink failed without identifying a record, or empty. The
+   * external system may be the cause, so retries continue.
+   */
+  private String near = "";
+
+  private @Nullable AbstractStatus<?> counted;
+  private volatile boolean isRestartRequested;
+  private long records;
+  private long recordsAtMs;
+  private double rate;
+
+  TaskMonitor(Herder herder, TaskErrorAppender troubles, Origin origin, long nowMs) {
+    this.herder = herder;
+    this.troubles = troubles;
+    this.origin = origin;
+    recordsAtMs = nowMs;
+  }
+
+  /** Returns the status of a connector or task based only on Connect's status. */
+  static Part plain(Origin origin, AbstractStatus<?> status) {
+    State state =
+        switch (status.state()) {
+          case RUNNING -> State.RUNNING;
+          case PAUSED -> State.PAUSED;
+          case STOPPED -> State.STOPPED;
+          case FAILED -> State.RETRYING;
+          case UNASSIGNED, RESTARTING, DESTROYED -> State.WAITING;
+        };
+    return new Part(
+        origin.task() == Origin.CONNECTOR ? "connector" : "task " + origin.task(),
+        status.workerId(),
+        state,
+        0,
+        0,
+        "");
+  }
+
+  /** Returns the current status, and restarts the connector or task if a retry is due. */
+  Part poll(AbstractStatus<?> status, long nowMs) {
+    long total = measure(nowMs);
+    Part plain = plain(origin, status);
+    State state = plain.state();
+    String cause = "";
+    if (status.state() == AbstractStatus.State.FAILED) {
+      cause = handleFailure(status, nowMs);
+      state = restarts.isGivenUp() ? State.FAILED : State.RETRYING;
+    } else if (state == State.RUNNING) {
+      cause = troubles.recent(origin).orElse("");
+      state = cause.isEmpty() ? state : State.RETRYING;
+    }
+    return new Part(plain.name(), plain.worker(), state, total, rate, cause);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // The next failure has an equal but distinct status.
+  private String handleFailure(AbstractStatus<?> status, long nowMs) {
+    String trace = Objects.toString(status.trace(), "");
+    if (status != counted) {
+      counted = status;
+      isRestartRequested = false;
+      boolean mayBeRecord = !Causes.isTransient(trace);
+      restarts =
+          restarts.failed(
+              (mayBeRecord && isIntolerance(trace)) || Causes.isTooLarge(trace)
+                  ? troubles.lastRecord(origin)
+                  : "",
+              nowMs);
+      near =
+          mayBeRecord
+                  && restarts.record().isEmpty()
+                  && trace.contains("WorkerSinkTask.deliverMessages")
+              ? uncommitted()
+              : "";
+      try (LoggingContext _ = WorkerLogs.of(origin.pipeline())) {
+        LOG.warn("{}", cause(trace, nowMs));
+      }
+    }
+    if (!isRestartRequested && nowMs >= restarts.dueMs()) {
+      isRestartRequested = true;
+      org.apache.kafka.connect.util.Callback<Void> done =
+          (failure, _) -> {
+            if (failure != null) {
+              isRestartRequested = false;
+            }
+          };
+      if (origin.task() == Origin.CONNECTOR) {
+        herder.restartConnector(origin.pipeline(), done);
+      } else {
+        herder.restartTask(new ConnectorTaskId(origin.pipeline(), origin.task()), done);
+      }
+    }
+    return cause(trace, nowMs);
+  }
+
+  private String cause(String trace, long nowMs) {
+    if (!restarts.isGivenUp()) {
+      return "%s (failure %d%s; retrying in %d s)"
+          .formatted(
+              Causes.summary(trace),
+              restarts.failures(),
+              near.isEmpty() ? "" : ", at " + near,
+              Math.max(0, Math.ceilDiv(restarts.dueMs() - nowMs, 1_000)));
+    }
+    String failure = "failed twice at %s: %s".formatted(restarts.record(), Causes.summary(trace));
+    if (Causes.isIncompatibleSchema(trace) || Causes.isTooLarge(trace)) {
+      return failure.replace("restart NAME", "restart " + origin.pipeline());
+    }
+    // A source has no dead-letter topic, so a record that it skips is lost.
+    return "%s. Fix that and run 'bin/milena connect restart %s'%s"
+        .formatted(
+            failure,
+            origin.pipeline(),
+            trace.contains("WorkerSinkTask")
+                ? ", or set errors.tolerance = all to move such records to a dead-letter topic"
+                : "");
+  }
+
+  private static boolean isIntolerance(String trace) {
+    return trace.contains("Tolerance exceeded");
+  }
+
+  /**
+   * Describes where a sink failed. A sink that simply throws does not identify the record, which
+   * must be at or after the committed offsets.
+   */
+  private String uncommitted() {
+    FutureCallback<ConnectorOffsets> offsets = new FutureCallback<>();
+    herder.connectorOffsets(origin.pipeline(), offsets);
+    try {
+      String places =
+          offsets.get(OFFSETS_WAIT_SECONDS, TimeUnit.SECONDS).offsets().stream()
+              .map(each ->
+                  "offset %s of %s-%s"
+                      .formatted(
+                          each.offset().get(SinkUtils.KAFKA_OFFSET_KEY),
+                          each.partition().get(SinkUtils.KAFKA_TOPIC_KEY),
+                          each.partition().get(SinkUtils.KAFKA_PARTITION_KEY)))
+              .sorted()
+              .collect(Collectors.joining(", "));
+      return places.isEmpty()
+          ? "its first records"
+          : "the records from " + Causes.shortened(places, 300) + " on";
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return "";
+    } catch (ExecutionException | java.util.concurrent.TimeoutException _) {
+      return "";
+    }
+  }
+
+  private long measure(long nowMs) {
+    long total =
+        metric("source-task-metrics", "source-record-write-total")
+            + metric("sink-task-metrics", "sink-record-send-total");
+    if (total > records) {
+      troubles.clear(origin);
+    }
+    if (nowMs - recordsAtMs >= RATE_MS_MIN) {
+      rate = (total < records ? total : total - records) * 1_000.0 / (nowMs - recordsAtMs);
+      records = total;
+      recordsAtMs = nowMs;
+    }
+    return total;
+  }
+
+  private long metric(String group, String name) {
+    KafkaMetric metric =
+        herder
+            .connectMetrics()
+            .metrics()
+            .metric(
+                new MetricName(
+                    name,
+                    group,
+                    "",
+                    Map.of(
+                        "connector", origin.pipeline(), "task", Integer.toString(origin.task()))));
+    return metric != null && metric.metricValue() instanceof Number number ? number.longValue() : 0;
+  }
+}

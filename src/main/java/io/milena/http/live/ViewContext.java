@@ -1,0 +1,231 @@
+package io.milena.http.live;
+
+import io.milena.group.GroupStatus;
+import io.milena.http.HttpNode;
+import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Position;
+import io.milena.monitor.ChangeTimes;
+import io.milena.monitor.ClusterSnapshot;
+import io.milena.monitor.Finding;
+import io.milena.monitor.GroupDiagnosis;
+import io.milena.monitor.NodeDiagnosis;
+import io.milena.monitor.NodeReport;
+import io.milena.monitor.PartitionDiagnosis;
+import io.milena.monitor.StalledGroupTracker;
+import io.milena.wire.NodeDiagnosticsClient;
+import io.milena.wire.report.ReportClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data from which views are built: the latest {@link ClusterSnapshot}, plus data that is
+ * fetched or computed only when a view needs it. Use it only on the {@link
+ * ClusterSnapshotCollector}'s thread.
+ */
+final class ViewContext implements AutoCloseable {
+
+  private static final Duration FRESH = Duration.ofMillis(500);
+  private static final long DIAGNOSTICS_INTERVAL_MS = 5_000;
+
+  /** The maximum number of batch ages read per snapshot. The rest are read for the next one. */
+  private static final int AGES_READ_MAX = 5_000;
+
+  private static final NodeDiagnosticsClient.Diagnostics NO_STALLS =
+      new NodeDiagnosticsClient.Diagnostics(List.of(), List.of(), Set.of());
+
+  private final HttpNode node;
+  private final ReportClient client;
+  private ClusterSnapshot survey;
+  private long surveyedNanos;
+  private StalledGroupTracker stalledGroups = StalledGroupTracker.NONE;
+  private CompletableFuture<NodeDiagnosticsClient.Diagnostics> pendingDiagnostics =
+      CompletableFuture.completedFuture(NO_STALLS);
+  private long requestedAtMs;
+  private NodeDiagnosticsClient.Diagnostics diagnostics = NO_STALLS;
+  private @Nullable List<Finding> findings;
+
+  /** A batch's timestamp never changes, so it is cached as long as each snapshot uses it. */
+  private Carried<Position, Measured> backlogs = new Carried<>(Map.of());
+
+  private int agesRead;
+
+  /** When each finding without a time of its own was first seen, by title. */
+  private Carried<String, Long> firstSeenMs = new Carried<>(Map.of());
+
+  /** A backlog, and the lag in offsets when it was requested. */
+  private record Measured(Backlog backlog, long offsets) {}
+
+  /** A cache whose entries survive only if they are used for consecutive snapshots. */
+  private record Carried<K, V>(Map<K, V> last, Map<K, V> now) {
+    Carried(Map<K, V> last) {
+      this(last, new HashMap<>());
+    }
+
+    @Nullable V get(K key) {
+      return now.computeIfAbsent(key, last::get);
+    }
+  }
+
+  ViewContext(HttpNode node) {
+    this.node = node;
+    this.client = node.reporter().client(node.nodes());
+    this.survey = surveyAfter(null);
+    begin();
+  }
+
+  /** Returns whether the snapshot is old or metadata has changed, so new topics appear at once. */
+  boolean isStale() {
+    return node.clock().monotonicNanos() - surveyedNanos > FRESH.toNanos()
+        || survey.image().appliedIndex() != node.metadata().image().appliedIndex();
+  }
+
+  /** Takes a new snapshot. */
+  void advance() {
+    survey = surveyAfter(survey);
+    begin();
+  }
+
+  private ClusterSnapshot surveyAfter(@Nullable ClusterSnapshot previous) {
+    return new ClusterSnapshot(
+        node.clock().wallClockMs(), node.metadata().image(), client.reports(), previous);
+  }
+
+  private void begin() {
+    surveyedNanos = node.clock().monotonicNanos();
+    stalledGroups = stalledGroups.next(survey);
+    backlogs = new Carried<>(backlogs.now());
+    firstSeenMs = new Carried<>(firstSeenMs.now());
+    agesRead = 0;
+    findings = null;
+    // Nodes need half a second to detect stalls, so a later snapshot uses their response.
+    if (!survey.suspectsStalls()) {
+      pendingDiagnostics = CompletableFuture.completedFuture(NO_STALLS);
+      diagnostics = NO_STALLS;
+    } else if (pendingDiagnostics.isDone()) {
+      diagnostics = pendingDiagnostics.join();
+      if (Math.abs(survey.atMs() - requestedAtMs) >= DIAGNOSTICS_INTERVAL_MS) {
+        requestedAtMs = survey.atMs();
+        pendingDiagnostics = NodeDiagnosticsClient.queryAll(node.nodes(), survey.image());
+      }
+    }
+  }
+
+  ClusterSnapshot survey() {
+    return survey;
+  }
+
+  /** Returns the name of the Kafka listener whose addresses are shown. */
+  String listener() {
+    return node.listener();
+  }
+
+  /**
+   * Returns the backlogs of the positions that have unconsumed records, as far as their leaders
+   * report them. Only the timestamps in the result are guaranteed to be current.
+   */
+  Map<Position, Backlog> backlogs(List<Position> places) {
+    Map<Position, Backlog> found = new HashMap<>();
+    Map<Position, Long> unknown = new HashMap<>();
+    for (Position place : places) {
+      NodeReport.Partition led =
+          survey.partition(place.partition().topic(), place.partition().partition());
+      // An offset beyond the surveyed end may just be newer than the survey: the leader knows.
+      if (led == null
+          || (led.lag(place.committed()) == 0 && place.committed() <= led.logEndOffset())) {
+        continue;
+      }
+      Measured known = backlogs.get(place);
+      if (known != null && isCurrent(known, place, led)) {
+        found.put(place, known.backlog());
+      } else if (agesRead++ < AGES_READ_MAX) {
+        unknown.put(place, led.lag(place.committed()));
+      }
+    }
+    if (!unknown.isEmpty()) {
+      Map<Position, Backlog> read = client.backlogs(unknown.keySet());
+      read.forEach((place, backlog) ->
+          backlogs.now().put(place, new Measured(backlog, unknown.getOrDefault(place, 0L))));
+      found.putAll(read);
+    }
+    return found;
+  }
+
+  /** Returns whether the oldest unconsumed batch is still the same. */
+  private static boolean isCurrent(Measured known, Position place, NodeReport.Partition led) {
+    return known.offsets() == led.lag(place.committed())
+        || (known.backlog().oldestMs() != Backlog.NONE
+            && place.committed() >= led.logStartOffset());
+  }
+
+  PartitionDiagnosis partitions() {
+    return new PartitionDiagnosis(
+        survey.image(), node.identity().staticConfig(), diagnostics.stallReasons());
+  }
+
+  /** Returns the finding for a group, if it has a problem. */
+  Optional<Finding> finding(GroupStatus group, Predicate<String> topics) {
+    return new GroupDiagnosis(survey, stalledGroups, this::backlogs).of(group, topics);
+  }
+
+  /**
+   * Returns the findings for a topic.
+   *
+   * @param withTransactions whether to include transactions, which reveal other topics and their
+   *     producers
+   */
+  List<Finding> findings(TopicImage topic, boolean withTransactions) {
+    return dated(
+        Stream.concat(
+            partitions().findings(List.of(topic), node.reporter().changeTimes()).stream(),
+            transactions()
+                .filter(each -> withTransactions && each.names().contains(topic.name()))));
+  }
+
+  /** Returns the findings for the whole cluster, most severe first. */
+  List<Finding> findings() {
+    if (findings == null) {
+      ChangeTimes times = node.reporter().changeTimes();
+      List<Finding> all = new ArrayList<>(NodeDiagnosis.of(survey, times));
+      if (node.reporter().isIsolated()) {
+        all.add(NodeDiagnosis.quorumLost(node.identity().nodeId()));
+      }
+      all.addAll(partitions().findings(survey.image().topicsByName().values(), times));
+      transactions().forEach(all::add);
+      survey.groups().forEach(group -> finding(group, _ -> true).ifPresent(all::add));
+      findings = dated(all.stream());
+    }
+    return findings;
+  }
+
+  private Stream<Finding> transactions() {
+    return diagnostics.transactions().stream().map(PartitionDiagnosis::finding);
+  }
+
+  private List<Finding> dated(Stream<Finding> found) {
+    return found
+        .map(each -> each.sinceMs() != null ? each : each.since(firstSeenMs(each.title())))
+        .sorted(Finding.ORDER)
+        .toList();
+  }
+
+  private long firstSeenMs(String title) {
+    return firstSeenMs
+        .now()
+        .computeIfAbsent(title, _ -> firstSeenMs.last().getOrDefault(title, survey.atMs()));
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}

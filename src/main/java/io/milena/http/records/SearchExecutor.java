@@ -1,0 +1,79 @@
+package io.milena.http.records;
+
+import io.milena.http.HttpFailure;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+
+/**
+ * The thread pool for searches. All searches on a node share half a core and the memory of {@value
+ * #THREADS} pages. The threads exit when idle.
+ */
+final class SearchExecutor {
+
+  /** More than one, because a search may wait for other nodes. */
+  private static final int THREADS = 3;
+
+  private static final int WAITING_MAX = 32;
+  private static final int IDLE_SECONDS = 10;
+  private static final double CORES = 0.5;
+
+  /** The maximum idle time credited to the budget, so that interactive paging is never delayed. */
+  private static final Duration SAVED_MAX = Duration.ofSeconds(2);
+
+  private final ThreadPoolExecutor threads =
+      new ThreadPoolExecutor(
+          THREADS,
+          THREADS,
+          IDLE_SECONDS,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(WAITING_MAX),
+          Thread.ofPlatform().name("milena-search-", 1).daemon().factory());
+
+  /** The time at which the CPU used so far is within the budget again. */
+  private final AtomicLong paidNanos = new AtomicLong(System.nanoTime() - SAVED_MAX.toNanos());
+
+  SearchExecutor() {
+    threads.allowCoreThreadTimeOut(true);
+  }
+
+  /**
+   * Queues a search.
+   *
+   * @throws HttpFailure 503 if the queue is full
+   */
+  <T> CompletionStage<T> run(Supplier<T> search) {
+    try {
+      return CompletableFuture.supplyAsync(() -> paced(search), threads);
+    } catch (RejectedExecutionException _) {
+      throw new HttpFailure(
+          503,
+          503,
+          WAITING_MAX
+              + " searches are already queued on this node: try again, or use another node");
+    }
+  }
+
+  private <T> T paced(Supplier<T> search) {
+    while (paidNanos.get() - System.nanoTime() > 0) {
+      LockSupport.parkNanos(paidNanos.get() - System.nanoTime());
+    }
+    paidNanos.accumulateAndGet(System.nanoTime() - SAVED_MAX.toNanos(), Math::max);
+    ThreadMXBean meter = ManagementFactory.getThreadMXBean();
+    long beforeNanos = meter.getCurrentThreadCpuTime();
+    try {
+      return search.get();
+    } finally {
+      paidNanos.addAndGet((long) ((meter.getCurrentThreadCpuTime() - beforeNanos) / CORES));
+    }
+  }
+}

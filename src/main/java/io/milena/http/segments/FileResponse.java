@@ -1,0 +1,161 @@
+package io.milena.http.segments;
+
+import akka.NotUsed;
+import akka.http.javadsl.model.ContentType;
+import akka.http.javadsl.model.ContentTypes;
+import akka.http.javadsl.model.DateTime;
+import akka.http.javadsl.model.HttpEntities;
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.headers.IfModifiedSince;
+import akka.http.javadsl.model.headers.IfUnmodifiedSince;
+import akka.http.javadsl.model.headers.LastModified;
+import akka.http.javadsl.model.headers.RawHeader;
+import akka.stream.javadsl.Source;
+import akka.util.ByteString;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
+import io.milena.log.segment.FileRegion;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A response that consists of segment file regions. It supports conditional requests, ranges and
+ * HEAD (RFC 9110), and never copies the data to the heap.
+ *
+ * @param regions the regions, in order
+ * @param tag the entity tag, which changes whenever the data changes
+ * @param modified the modification time, which also changes whenever the data changes; null if
+ *     there is no such time
+ */
+record FileResponse(List<FileRegion> regions, String tag, @Nullable DateTime modified) {
+
+  private static final ContentType TYPE = ContentTypes.APPLICATION_OCTET_STREAM;
+
+  HttpResponse to(Exchange exchange) {
+    String etag = "\"" + tag + "\"";
+    String date = modified == null ? "" : modified.toRfc1123DateTimeString();
+    if (isPreconditionFailed(exchange, etag)) {
+      throw new HttpFailure(
+          412,
+          412,
+          "the bytes have changed: their ETag is %s%s"
+              .formatted(etag, date.isEmpty() ? "" : ", last modified " + date));
+    }
+    HttpResponse response =
+        HttpResponse.create()
+            .addHeader(RawHeader.create("ETag", etag))
+            .addHeader(RawHeader.create("Accept-Ranges", "bytes"));
+    if (modified != null) {
+      response = response.addHeader(LastModified.create(modified));
+    }
+    if (isNotModified(exchange, etag)) {
+      return response.withStatus(304);
+    }
+    long size = regions.stream().mapToLong(FileRegion::sizeInBytes).sum();
+    if (size == 0) {
+      // An empty body has no ranges.
+      return response.withEntity(HttpEntities.create(TYPE, new byte[0]));
+    }
+    Optional<ByteRange> range;
+    try {
+      // Only GET has ranges: RFC 9110, section 14.2.
+      range =
+          !exchange.request().method().value().equals("GET")
+                  || exchange
+                      .header("If-Range")
+                      .filter(known -> !known.equals(etag) && !known.equals(date))
+                      .isPresent()
+              ? Optional.empty()
+              : exchange.header("Range").flatMap(header -> ByteRange.parse(header, size));
+    } catch (HttpFailure refused) {
+      if (refused.status() != 416) {
+        throw refused;
+      }
+      return Responses.error(refused)
+          .addHeader(RawHeader.create("Content-Range", "bytes */" + size));
+    }
+    if (range.isEmpty()) {
+      return response.withEntity(HttpEntities.create(TYPE, size, body(exchange, regions)));
+    }
+    ByteRange part = range.get();
+    return response
+        .withStatus(206)
+        .addHeader(
+            RawHeader.create(
+                "Content-Range", "bytes %d-%d/%d".formatted(part.first(), part.last(), size)))
+        .withEntity(
+            HttpEntities.create(
+                TYPE, part.length(), body(exchange, slices(part.first(), part.length()))));
+  }
+
+  /**
+   * Returns whether a precondition fails. An ETag takes precedence over a date (section 13.2.2).
+   */
+  private boolean isPreconditionFailed(Exchange exchange, String etag) {
+    DateTime date = modified;
+    return exchange
+        .header("If-Match")
+        .map(wanted -> !matches(wanted, etag))
+        .orElseGet(() ->
+            date != null
+                && exchange
+                    .request()
+                    .getHeader(IfUnmodifiedSince.class)
+                    .filter(since -> date.clicks() > since.date().clicks())
+                    .isPresent());
+  }
+
+  /**
+   * Returns whether the client's copy is current. A date must match exactly, because a client dates
+   * its copy of an incomplete segment itself, possibly later than the file's last change.
+   */
+  private boolean isNotModified(Exchange exchange, String etag) {
+    DateTime date = modified;
+    return exchange
+        .header("If-None-Match")
+        .map(known -> matches(known, etag))
+        .orElseGet(() ->
+            date != null
+                && exchange
+                    .request()
+                    .getHeader(IfModifiedSince.class)
+                    .filter(since -> date.clicks() == since.date().clicks())
+                    .isPresent());
+  }
+
+  private static boolean matches(String header, String etag) {
+    return header.equals("*")
+        || Arrays.stream(header.split(","))
+            .map(String::trim)
+            .map(each -> each.startsWith("W/") ? each.substring(2) : each)
+            .anyMatch(etag::equals);
+  }
+
+  /** Returns the body, which registers each region with the connection only when it is pulled. */
+  private static Source<ByteString, Object> body(Exchange exchange, List<FileRegion> regions) {
+    Source<FileRegion, NotUsed> source = Source.from(regions);
+    return source.map(exchange.socket().files()::promise).mapMaterializedValue(unused -> unused);
+  }
+
+  private List<FileRegion> slices(long first, long length) {
+    List<FileRegion> slices = new ArrayList<>();
+    long skip = first;
+    long left = length;
+    for (FileRegion region : regions) {
+      int size = region.sizeInBytes();
+      if (skip >= size) {
+        skip -= size;
+      } else if (left > 0) {
+        int part = (int) Math.min(left, size - skip);
+        slices.add(region.slice((int) skip, part));
+        left -= part;
+        skip = 0;
+      }
+    }
+    return slices;
+  }
+}

@@ -1,0 +1,210 @@
+package io.milena.http.stream;
+
+import io.milena.http.HttpFailure;
+import io.milena.http.group.GroupMember;
+import io.milena.http.group.Groups;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.ToLongFunction;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A stream's membership in a consumer group. It commits only the records that the connection
+ * accepted some time ago, because more recent ones may not have reached a reader that has
+ * disconnected. Those are redelivered to another member.
+ *
+ * <p>All methods except those of {@link GroupMember.Listener} run inside the stream's stage.
+ */
+final class GroupStreamReader implements GroupMember.Listener {
+
+  private static final Logger LOG = LoggerFactory.getLogger(GroupStreamReader.class);
+
+  /** The callbacks into the stream's stage. */
+  interface Stage {
+    /** Runs a task within the stage, or never if the stage has ended. */
+    void run(Runnable task);
+
+    /** Called when the assignment has changed. */
+    void changed();
+
+    /** Called when the group rejects the stream. */
+    void rejected(HttpFailure failure);
+  }
+
+  private final Groups groups;
+  private final String group;
+  private final ToLongFunction<TopicPartition> uncommitted;
+  private final Stage stage;
+  private @Nullable GroupMember member;
+  private boolean isAssigned;
+  private Map<TopicPartition, Long> assignment = Map.of();
+  private Map<TopicPartition, Long> sent = Map.of();
+  private Map<TopicPartition, Long> delivered = Map.of();
+  private Map<TopicPartition, Long> settled = Map.of();
+
+  /** The group's committed offsets, as far as they are known. */
+  private Map<TopicPartition, Long> committed = Map.of();
+
+  /**
+   * Creates a membership. {@code uncommitted} returns the start offset of a partition without a
+   * committed offset.
+   */
+  GroupStreamReader(
+      Groups groups, String group, ToLongFunction<TopicPartition> uncommitted, Stage stage) {
+    this.groups = groups;
+    this.group = group;
+    this.uncommitted = uncommitted;
+    this.stage = stage;
+  }
+
+  void start(GroupMember joining) {
+    member = joining;
+    joining.start();
+  }
+
+  /** Returns the assigned partitions and their start offsets. */
+  Map<TopicPartition, Long> assignment() {
+    return assignment;
+  }
+
+  /** Returns whether the group has provided an assignment, which may be empty. */
+  boolean isAssigned() {
+    return isAssigned;
+  }
+
+  /** Records that the stream is emitting the records up to these positions. */
+  void sending(Map<TopicPartition, Long> positions) {
+    sent = positions;
+  }
+
+  /** Records that the last emitted element has been accepted. */
+  void taken() {
+    delivered = sent;
+  }
+
+  /**
+   * Handles the deletion of a partition's topic. A recreated topic is read from its first record,
+   * and no offset of the deleted topic is committed for it.
+   */
+  void deleted(TopicPartition partition) {
+    if (assignment.containsKey(partition)) {
+      assignment = fromFirst(assignment, partition);
+      sent = fromFirst(sent, partition);
+      delivered = fromFirst(delivered, partition);
+      settled = fromFirst(settled, partition);
+      committed = new HashMap<>(committed);
+      committed.remove(partition);
+    }
+  }
+
+  private static Map<TopicPartition, Long> fromFirst(
+      Map<TopicPartition, Long> positions, TopicPartition partition) {
+    Map<TopicPartition, Long> changed = new HashMap<>(positions);
+    changed.put(partition, 0L);
+    return changed;
+  }
+
+  /** Commits the positions that had been delivered at the previous call. Called periodically. */
+  void tick() {
+    var _ = commit(settled);
+    settled = delivered;
+  }
+
+  private CompletionStage<?> commit(Map<TopicPartition, Long> positions) {
+    Map<TopicPartition, Groups.Committed> offsets = new HashMap<>();
+    positions.forEach((partition, next) -> {
+      if (!next.equals(committed.get(partition))) {
+        offsets.put(partition, new Groups.Committed(next, ""));
+      }
+    });
+    GroupMember joined = member;
+    if (joined == null || offsets.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    committed = positions;
+    return joined
+        .commit(offsets)
+        .exceptionally(failure -> {
+          LOG.debug(
+              "Failed to commit offsets for a stream of group {}: {}", group, failure.toString());
+          // Commit all offsets again next time.
+          stage.run(() -> committed = Map.of());
+          return null;
+        });
+  }
+
+  /**
+   * Commits and leaves the group when the stream ends.
+   *
+   * @param complete whether the stream ended normally after sending all requested records
+   */
+  void leave(boolean complete) {
+    GroupMember joined = member;
+    if (joined != null) {
+      commit(complete ? sent : settled).whenComplete((_, _) -> joined.leave());
+    }
+  }
+
+  @Override
+  public void assigned(List<TopicPartition> partitions) {
+    groups
+        .stableCommitted(group, partitions)
+        .whenComplete((known, failure) ->
+            stage.run(() -> {
+              if (failure != null) {
+                stage.rejected(
+                    new HttpFailure(503, 503, "group " + group + ": " + failure.getMessage()));
+                return;
+              }
+              Map<TopicPartition, Long> begin = new HashMap<>();
+              Map<TopicPartition, Long> before = new HashMap<>();
+              for (TopicPartition partition : partitions) {
+                Groups.Committed offset = known.get(partition);
+                if (offset == null) {
+                  begin.put(partition, uncommitted.applyAsLong(partition));
+                } else {
+                  begin.put(partition, offset.offset());
+                  before.put(partition, offset.offset());
+                }
+              }
+              take(begin, before, true);
+            }));
+  }
+
+  /**
+   * Applies an assignment. The start offsets count as settled, so that they are committed even for
+   * partitions from which nothing is sent, and the next reader resumes there.
+   */
+  private void take(
+      Map<TopicPartition, Long> begin, Map<TopicPartition, Long> known, boolean assigned) {
+    isAssigned = assigned;
+    assignment = begin;
+    sent = begin;
+    delivered = begin;
+    settled = begin;
+    committed = known;
+    stage.changed();
+  }
+
+  @Override
+  public CompletionStage<?> revoked() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    stage.run(() -> {
+      CompletionStage<?> committing = commit(delivered);
+      take(Map.of(), Map.of(), false);
+      committing.whenComplete((_, _) -> done.complete(null));
+    });
+    return done;
+  }
+
+  @Override
+  public void failed(HttpFailure failure) {
+    stage.run(() -> stage.rejected(failure));
+  }
+}

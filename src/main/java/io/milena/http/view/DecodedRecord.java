@@ -1,0 +1,70 @@
+package io.milena.http.view;
+
+import io.milena.notation.CsvRecord;
+import io.milena.notation.DataFormat;
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
+
+/** A record as displayed to a reader. Its key and value are decoded lazily, at most once. */
+public final class DecodedRecord {
+
+  /**
+   * A key or a value.
+   *
+   * @param bytes the stored bytes, or the text produced by a deserializer
+   * @param format the deserializer that was applied; null for none
+   * @param schema the schema that was applied; null for none
+   * @param error why the chosen deserializer could not be applied; null if it could
+   */
+  record Data(
+      @Nullable ByteBuffer bytes,
+      @Nullable DataFormat format,
+      @Nullable Schema schema,
+      @Nullable String error) {}
+
+  /** A schema's ID and its type: AVRO, PROTOBUF or JSON. */
+  record Schema(int id, String type) {}
+
+  private final Record stored;
+  private final Decoding decoding;
+  private @Nullable Data key;
+  private @Nullable Data value;
+
+  DecodedRecord(Record stored, Decoding decoding) {
+    this.stored = stored;
+    this.decoding = decoding;
+  }
+
+  /** Returns the record as it is stored in the log. */
+  Record stored() {
+    return stored;
+  }
+
+  Data key() {
+    if (key == null) {
+      key = decoding.decode(stored.key(), stored, true);
+    }
+    return key;
+  }
+
+  Data value() {
+    if (value == null) {
+      value = decoding.decode(stored.value(), stored, false);
+    }
+    return value;
+  }
+
+  /** Returns the record as a row of CSV, with the state of its transaction in the last column. */
+  public String csvRow(TopicPartition partition, @Nullable String transaction) {
+    return CsvRecord.row(
+        partition,
+        stored.offset(),
+        stored.timestamp(),
+        CsvRecord.Cell.of(key().bytes(), key().format()),
+        CsvRecord.Cell.of(value().bytes(), value().format()),
+        stored.headers(),
+        transaction == null ? "" : transaction);
+  }
+}

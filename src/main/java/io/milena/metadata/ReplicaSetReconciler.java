@@ -1,0 +1,47 @@
+package io.milena.metadata;
+
+import io.milena.metadata.command.MetadataCommand.AlterReassignments;
+import io.milena.metadata.command.MetadataCommand.Reassignment;
+import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.placement.InternalTopicReplicas;
+import java.util.List;
+
+/**
+ * Adds the follow-up changes that any decision may enable for the replica sets. It elects unclean
+ * leaders where the topic allows it, completes reassignments, merges detached partitions back, and
+ * adds missing replicas to internal topics. These changes are committed as part of the same
+ * decision.
+ */
+final class ReplicaSetReconciler {
+
+  private ReplicaSetReconciler() {}
+
+  static <R extends MetadataReply> Decision<R> of(Decision<R> decision, DecisionContext context) {
+    if (decision.records().isEmpty()) {
+      return decision;
+    }
+    Draft draft = new Draft(decision);
+    if (isNeeded(draft.image())) {
+      ElectionRules.electUncleanWhereEnabled(draft, context.nodeConfig());
+      DetachedSets.review(draft, context.nodeConfig());
+    }
+    List<Reassignment> missing = InternalTopicReplicas.missing(draft.image(), context.nodeConfig());
+    if (!missing.isEmpty()) {
+      ReassignmentRules.alter(draft.image(), new AlterReassignments(missing, true))
+          .records()
+          .forEach(draft::add);
+    }
+    return draft.decided(decision.reply());
+  }
+
+  private static boolean isNeeded(MetadataImage image) {
+    for (ReplicaSetImage set : image.replicaSets().values()) {
+      if (set.detached() || set.leader() == ReplicaSetImage.NO_LEADER) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

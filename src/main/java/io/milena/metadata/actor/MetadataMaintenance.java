@@ -1,0 +1,135 @@
+package io.milena.metadata.actor;
+
+import io.milena.metadata.MembershipPlan;
+import io.milena.metadata.NodeLiveness;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.raft.HardState;
+import io.milena.raft.MembershipChange;
+import io.milena.raft.RaftStatus;
+import io.milena.raft.core.RaftCore;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * The quorum leader's background work: fencing failed nodes, and adjusting the quorum's membership
+ * to the registered nodes. Only {@link MetadataGroup} may use this class.
+ */
+final class MetadataMaintenance {
+
+  private static final Logger LOG = LoggerFactory.getLogger(MetadataMaintenance.class);
+
+  private final MetadataGroupSettings settings;
+  private final NodeLiveness liveness;
+  private int leaderId = HardState.NO_NODE;
+  private int lastOtherLeader = HardState.NO_NODE;
+  private int epoch;
+
+  MetadataMaintenance(MetadataGroupSettings settings) {
+    this.settings = settings;
+    this.liveness =
+        new NodeLiveness(settings.raft().nodeId(), settings.heartbeatTimeout().toNanos());
+  }
+
+  /**
+   * Advances the liveness clock by a period in which this node was running and able to send
+   * messages.
+   */
+  void advanceClock(long nanos, MetadataImage image) {
+    liveness.advanceClock(nanos);
+    settings.peerActivity().take().forEach(liveness::recordActivity);
+    liveness.observe(image);
+  }
+
+  void recordHeartbeat(int nodeId) {
+    liveness.recordHeartbeat(nodeId);
+  }
+
+  /** Returns the milliseconds since the last message from each node. */
+  Map<Integer, Long> msSinceHeartbeat() {
+    return liveness.msSinceHeartbeat();
+  }
+
+  void recordExit(int nodeId, long nodeEpoch) {
+    liveness.recordExit(nodeId, nodeEpoch);
+  }
+
+  /**
+   * Records the current leader.
+   *
+   * @return whether the leader or the epoch has changed since the previous call
+   */
+  boolean noteLeader(RaftCore raft) {
+    int now = raft.leaderId();
+    if (now == HardState.NO_NODE || (now == leaderId && raft.epoch() == epoch)) {
+      return false;
+    }
+    boolean isFirst = leaderId == HardState.NO_NODE;
+    if (leaderId != raft.nodeId()) {
+      lastOtherLeader = leaderId;
+    }
+    leaderId = now;
+    epoch = raft.epoch();
+    if (raft.isLeader()) {
+      liveness.becomeLeader(lastOtherLeader);
+    }
+    boolean isAlone = raft.isLeader() && raft.membership().members().size() == 1;
+    if (!isAlone) {
+      LOG.info(
+          "Node {} is the metadata quorum leader{}",
+          now == raft.nodeId() ? now + " (this node)" : now,
+          isFirst ? "" : " as of epoch " + epoch);
+    }
+    return true;
+  }
+
+  /** Returns the fence commands that the leader should submit now. */
+  List<MetadataCommand<?>> commands(MetadataImage image) {
+    List<MetadataCommand<?>> commands = new ArrayList<>();
+    for (NodeLiveness.FenceDecision verdict : liveness.fenceDecisions(image)) {
+      NodeImage node = image.nodes().get(verdict.command().nodeId());
+      LOG.atLevel(node != null && node.controlledShutdown() ? Level.INFO : Level.WARN)
+          .log(
+              "Node {} {}: fencing it and moving its leaderships to other nodes",
+              verdict.command().nodeId(),
+              verdict.reason());
+      commands.add(verdict.command());
+    }
+    return commands;
+  }
+
+  /** Returns the next membership change, if one is needed and none is in progress. */
+  Optional<MembershipChange> membershipChange(MetadataImage image, RaftCore raft) {
+    if (settings.votersTarget() == 0 || raft.isMembershipChanging()) {
+      return Optional.empty();
+    }
+    return MembershipPlan.next(
+        image, raft.membership(), raft.nodeId(), caughtUp(raft), settings.votersTarget());
+  }
+
+  private Set<Integer> caughtUp(RaftCore raft) {
+    if (raft.membership().learners().isEmpty()
+        || raft.membership().voters().size() >= settings.votersTarget()) {
+      return Set.of();
+    }
+    RaftStatus status = raft.status();
+    Set<Integer> caughtUp = new HashSet<>();
+    status
+        .peers()
+        .forEach((nodeId, peer) -> {
+          if (peer.isActive()
+              && status.last().index() - peer.matchIndex() <= settings.raft().caughtUpEntries()) {
+            caughtUp.add(nodeId);
+          }
+        });
+    return caughtUp;
+  }
+}

@@ -1,0 +1,41 @@
+package io.milena.metadata.actor;
+
+import akka.actor.typed.ActorRef;
+import io.milena.metadata.actor.MetadataGroup.Answered;
+import io.milena.metadata.actor.MetadataGroup.Command;
+import io.milena.metadata.actor.MetadataGroup.Outcome;
+
+/** The originator of a metadata command, to which the outcome is delivered. */
+sealed interface ReplyTarget {
+
+  /**
+   * Delivers the outcome of the command.
+   *
+   * @param imageIndex the index of an image that reflects the outcome
+   */
+  void reply(Outcome outcome, long imageIndex);
+
+  /** A caller on this node, which receives the outcome after the local image reflects it. */
+  record Local(ActorRef<Outcome> replyTo) implements ReplyTarget {
+    @Override
+    public void reply(Outcome outcome, long imageIndex) {
+      replyTo.tell(outcome);
+    }
+  }
+
+  /** The quorum member on another node, which holds the outcome until its own image reflects it. */
+  record Forwarded(ActorRef<Command> member, long requestId) implements ReplyTarget {
+    @Override
+    public void reply(Outcome outcome, long imageIndex) {
+      member.tell(new Answered(requestId, outcome, imageIndex));
+    }
+  }
+
+  /** The leader itself, which needs no reply because it observes the result in the image. */
+  enum NoReply implements ReplyTarget {
+    INSTANCE;
+
+    @Override
+    public void reply(Outcome outcome, long imageIndex) {}
+  }
+}

@@ -1,0 +1,136 @@
+package io.milena.node;
+
+import akka.cluster.typed.Cluster;
+import akka.cluster.typed.Leave;
+import io.milena.cluster.MetadataMember;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.image.MetadataImage;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Performs a controlled shutdown: hands this node's leaderships over to other nodes, and leaves the
+ * cluster. This happens before the listeners close, because the other nodes would treat that as a
+ * crash, and because this node can still redirect clients in the meantime.
+ *
+ * <p>These steps only benefit the nodes that keep running. If all other nodes are down or stopping,
+ * nothing is handed over. If that becomes true during the shutdown, it stops waiting.
+ */
+final class ControlledShutdown {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ControlledShutdown.class);
+
+  /**
+   * The timeout for all steps together. The other nodes recover from anything unfinished as they
+   * would from a crash.
+   */
+  private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+  /**
+   * How long other replicas get to join the ISR. That is only enough for a replica with little lag.
+   */
+  private static final Duration ISR_TIMEOUT = Duration.ofSeconds(4);
+
+  /**
+   * The pause after partition leadership has moved. The remaining steps also load the other nodes,
+   * which on a busy machine would delay clients that are switching to their new leaders. With this
+   * pause, the longest wait for an acknowledgement while the metadata leader stops fell from 0.27
+   * to 0.17 s (medians).
+   */
+  private static final Duration CLIENT_SWITCH_DELAY = Duration.ofMillis(500);
+
+  /**
+   * If there has been no contact with a metadata leader for this long, the shutdown does not wait
+   * for one.
+   */
+  private static final Duration NO_LEADER_TIMEOUT = Duration.ofSeconds(2);
+
+  private final Node.Parts parts;
+  private final long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+  private final CompletableFuture<?> noOtherNodes;
+
+  private ControlledShutdown(Node.Parts parts) {
+    this.parts = parts;
+    this.noOtherNodes = parts.others().whenNoneRemains().toCompletableFuture();
+  }
+
+  /** Performs the shutdown steps, unless no other node remains. */
+  static void leave(Node.Parts life) {
+    new ControlledShutdown(life).leave();
+  }
+
+  private void leave() {
+    MetadataMember metadata = parts.metadata();
+    if (!noOtherNodes.isDone() && metadata.isDisconnectedFor(NO_LEADER_TIMEOUT)) {
+      LOG.warn(
+          "The metadata quorum has no leader, so this node stops without a controlled shutdown");
+      return;
+    }
+    step("Waiting for other replicas to be in sync", ISR_TIMEOUT, parts.isrCheck()::whenReady);
+    boolean isLeading = isLeading(metadata.service().image());
+    step(
+        "Handing over partition leadership",
+        () ->
+            metadata
+                .service()
+                .submit(
+                    new MetadataCommand.BeginShutdown(parts.self().nodeId(), parts.nodeEpoch())));
+    if (isLeading) {
+      step(
+          "Waiting for clients to switch to the new leaders",
+          ControlledShutdown::awaitClientSwitch);
+    }
+    step("Handing over the metadata leadership", metadata::resign);
+    step("Handing over replica sets", () -> parts.leaders().handOver(TIMEOUT));
+    step(
+        "Leaving the cluster",
+        () -> {
+          Cluster cluster = Cluster.get(parts.system());
+          cluster.manager().tell(Leave.create(cluster.selfMember().address()));
+          return parts.removed();
+        });
+  }
+
+  private boolean isLeading(MetadataImage image) {
+    return image.replicaSets().values().stream()
+        .anyMatch(set -> set.leader() == parts.self().nodeId());
+  }
+
+  private static CompletionStage<?> awaitClientSwitch() {
+    return new CompletableFuture<Void>()
+        .completeOnTimeout(null, CLIENT_SWITCH_DELAY.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private void step(String doing, Supplier<CompletionStage<?>> begin) {
+    step(doing, TIMEOUT, begin);
+  }
+
+  private void step(String doing, Duration max, Supplier<CompletionStage<?>> begin) {
+    LOG.debug("{}", doing);
+    long begunNanos = System.nanoTime();
+    long leftNanos = Math.min(deadlineNanos - begunNanos, max.toNanos());
+    if (noOtherNodes.isDone() || leftNanos <= 0) {
+      return;
+    }
+    try {
+      CompletableFuture.anyOf(begin.get().toCompletableFuture(), noOtherNodes)
+          .get(leftNanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (TimeoutException late) {
+      LOG.warn(
+          "{} did not finish within {} ms; continuing the shutdown",
+          doing,
+          (System.nanoTime() - begunNanos) / 1_000_000);
+    } catch (ExecutionException failure) {
+      LOG.warn("{} failed: {}", doing, String.valueOf(failure.getCause()));
+    }
+  }
+}

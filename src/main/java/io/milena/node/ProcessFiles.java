@@ -1,0 +1,88 @@
+package io.milena.node;
+
+import io.milena.files.AtomicFileWriter;
+import io.milena.node.disks.StartingFile;
+import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * The files in the data directory through which scripts find a node's process. {@code bin/milena}
+ * writes {@code milena.pid} before it executes the JVM. The node writes {@code milena.ready}, with
+ * its PID and addresses as {@code key=value} lines, when it is ready. Both are deleted when the
+ * process exits.
+ */
+final class ProcessFiles {
+
+  private static final String PID = "milena.pid";
+  private static final String READY = "milena.ready";
+
+  private final Path directory;
+
+  /** Whether {@code bin/milena} created the data directory for this start. */
+  private final boolean isDirectoryNew;
+
+  private ProcessFiles(Path directory, boolean isDirectoryNew) {
+    this.directory = directory;
+    this.isDirectoryNew = isDirectoryNew;
+  }
+
+  /** Returns the files for the given command line, which need not be valid otherwise. */
+  static ProcessFiles of(String[] arguments) {
+    String data = "data";
+    for (int i = 0; i + 1 < arguments.length; i++) {
+      data = arguments[i].equals("--data") ? arguments[i + 1] : data;
+    }
+    return new ProcessFiles(Path.of(data), Boolean.getBoolean("milena.data.new"));
+  }
+
+  /** Writes {@code milena.ready}. */
+  void writeReady(Node node) throws IOException {
+    StringBuilder text = new StringBuilder();
+    text.append("pid=").append(ProcessHandle.current().pid()).append('\n');
+    text.append("node.id=").append(node.nodeId()).append('\n');
+    text.append("kafka=").append(node.kafkaAddresses().getFirst()).append('\n');
+    node.httpAddress().ifPresent(http -> text.append("http=").append(http).append('\n'));
+    AtomicFileWriter.writeWithoutSync(directory.resolve(READY), text.toString());
+  }
+
+  /**
+   * Deletes the files when the process exits, and also the data directory if it was created for
+   * this start and is still empty.
+   */
+  void remove() {
+    try {
+      if (isOwn(READY, "pid=")) {
+        Files.deleteIfExists(directory.resolve(READY));
+      }
+      if (isOwn(StartingFile.NAME, "pid=")) {
+        new StartingFile(directory).end();
+      }
+      if (isOwn(PID, "")) {
+        Files.deleteIfExists(directory.resolve(PID));
+      }
+      if (isDirectoryNew) {
+        Files.deleteIfExists(directory.resolve("logs"));
+        Files.deleteIfExists(directory);
+      }
+    } catch (DirectoryNotEmptyException used) {
+      // The directory contains a log file or data, so it is retained.
+    } catch (IOException ignored) {
+      // The files only help scripts find this node, which is exiting anyway.
+    }
+  }
+
+  /**
+   * Returns whether the first line of a file names this process. A newer process may already have
+   * started in this directory.
+   */
+  private boolean isOwn(String name, String prefix) throws IOException {
+    Path file = directory.resolve(name);
+    if (!Files.isRegularFile(file)) {
+      return false;
+    }
+    String first = Files.readString(file).lines().findFirst().orElse("");
+    return first.strip().equals(prefix + ProcessHandle.current().pid());
+  }
+}

@@ -1,0 +1,90 @@
+package io.milena.node.certificates;
+
+import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.SecuredDefaults;
+import io.milena.node.settings.StartupException;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sets up the certificates of a secured node before it starts, and renews them while it runs. */
+public final class SecuritySetup {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SecuritySetup.class);
+
+  /** How long before an operator-provided certificate expires the node starts to warn about it. */
+  private static final Duration EXPIRY_WARNING = Duration.ofDays(30);
+
+  private SecuritySetup() {}
+
+  /**
+   * Creates any missing keys, certificates and client settings. Does nothing unless {@code
+   * milena.secure} is set.
+   *
+   * @param isAlone whether this is the only node of the cluster, in which case it may create the CA
+   * @throws StartupException if the files cannot be read or written, or if the CA is missing
+   */
+  public static void prepare(NodeConfig config, String clusterId, boolean isAlone) {
+    if (!config.isSecured()) {
+      return;
+    }
+    NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
+    try {
+      if (!certificates.hasAuthority()) {
+        if (!isAlone) {
+          throw StartupException.wrongConfiguration(
+              "the cluster's CA is missing from %s, and all nodes of a cluster must share one CA: copy ca.key, ca.pem and trusted.pem there from a node that has them. If no node has them, create them on one node with 'bin/milena certs init --data DIR'"
+                  .formatted(SecuredDefaults.directory(config.dataDirectory())));
+        }
+        certificates.createAuthority(clusterId, Instant.now());
+      }
+      certificates.advertise(CertificateNames.advertised(config));
+      if (renew(certificates, CertificateNames.of(config), Instant.now())) {
+        config.security().load();
+      }
+      ClientProperties.write(config.dataDirectory());
+    } catch (IOException failure) {
+      throw new StartupException(
+          "the node's certificates cannot be used: " + failure.getMessage(), failure);
+    }
+  }
+
+  /**
+   * Renews the certificates that are due, which the listeners then reload automatically. Blocks on
+   * file I/O.
+   */
+  public static void renew(NodeConfig config) {
+    try {
+      renew(new NodeCertificates(config.dataDirectory()), Set.of(), Instant.now());
+    } catch (IOException failure) {
+      LOG.warn("Cannot renew the certificates: {}", failure.getMessage());
+    }
+  }
+
+  /** Renews the certificates that are due, and returns whether there were any. */
+  private static boolean renew(NodeCertificates certificates, Set<String> hosts, Instant now)
+      throws IOException {
+    List<String> made = certificates.renew(hosts, false, now);
+    if (made.contains(SecuredDefaults.AUTHORITY)) {
+      LOG.warn(
+          "The cluster's CA certificate was renewed because the old one expires in a few years."
+              + " Distribute the updated {} to clients before then",
+          certificates.file(SecuredDefaults.TRUSTED));
+    }
+    X509Certificate shown = certificates.certificates(SecuredDefaults.LISTENER).getFirst();
+    Duration left = Duration.between(now, shown.getNotAfter().toInstant());
+    if (left.compareTo(EXPIRY_WARNING) < 0) { // our own would have been renewed by now
+      LOG.warn(
+          "The certificate in {} expires in {} days and is not renewed automatically: install a"
+              + " new one with 'bin/milena certs use'",
+          certificates.file(SecuredDefaults.LISTENER),
+          left.toDays());
+    }
+    return !made.isEmpty();
+  }
+}

@@ -1,0 +1,147 @@
+package io.milena.node.joining;
+
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * The state that a node without a cluster reports to other such nodes, and the rule that decides
+ * which of them bootstraps the cluster.
+ *
+ * <p>Nodes without data that are started with the same join addresses bootstrap a cluster together.
+ * All of them must be reachable and agree on the set of candidates. The one with the smallest token
+ * then bootstraps the cluster, and the others join it. A node with data does not respond as a
+ * candidate, and an address that does not respond may be such a node, so no node bootstraps while
+ * one is missing.
+ *
+ * <p>Two candidates never both bootstrap, because their agreed group contains both of them and has
+ * only one smallest token. A token is valid for one process only, so a restarted node is not
+ * mistaken for the candidate that the others agreed on.
+ *
+ * @param token identifies this process while it searches for a cluster
+ * @param group the last observed tokens of all join addresses, plus this node's own; empty while
+ *     one is missing
+ */
+public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
+
+  static final short VERSION = 0;
+
+  private static final int UUID_BYTES = 2 * Long.BYTES;
+
+  public BootstrapCandidate {
+    group = Set.copyOf(group);
+  }
+
+  /** Returns the initial state, with a new token. */
+  static BootstrapCandidate begin() {
+    return new BootstrapCandidate(Uuid.randomUuid(), Set.of());
+  }
+
+  /**
+   * Returns this node's state after a round of requests.
+   *
+   * @param answers the response from each join address, which may include this node's own; empty
+   *     where no candidate responded
+   */
+  public BootstrapCandidate after(Collection<Optional<BootstrapCandidate>> answers) {
+    Set<Uuid> found = new HashSet<>();
+    answers.forEach(answer -> answer.ifPresent(newcomer -> found.add(newcomer.token)));
+    // If two addresses lead to the same node, it is unknown which other node was intended.
+    boolean isComplete = found.size() == answers.size();
+    found.add(token);
+    return new BootstrapCandidate(token, isComplete ? found : Set.of());
+  }
+
+  /**
+   * Returns whether this node bootstraps the cluster. It must only be called after this state has
+   * been published to the other nodes.
+   *
+   * @param answers the responses that were passed to {@link #after}
+   */
+  public boolean bootstraps(Collection<Optional<BootstrapCandidate>> answers) {
+    // A node whose only join address is its own may be a member that has lost its disk.
+    return group.size() > 1
+        && answers.stream().allMatch(answer -> answer.filter(this::agrees).isPresent())
+        && token.equals(Collections.min(group));
+  }
+
+  private boolean agrees(BootstrapCandidate other) {
+    return other.token.equals(token) || other.group.equals(group);
+  }
+
+  /**
+   * Returns a human-readable description of what prevents the bootstrap, and of the remedy.
+   *
+   * @param answers the responses that were passed to {@link #after}, by address
+   */
+  String obstacle(Map<String, Optional<BootstrapCandidate>> answers) {
+    List<String> silent = names(answers, answer -> answer.isEmpty());
+    if (!silent.isEmpty()) {
+      return "no response yet from " + String.join(", ", silent) + ": Milena must be running there";
+    }
+    if (group.size() == 1) {
+      return "that is only this node: list the other nodes too, or bootstrap a single-node cluster"
+          + " with --join none";
+    }
+    if (group.isEmpty()) {
+      return "some of these addresses lead to the same node: list each node once";
+    }
+    List<String> different = names(answers, answer -> answer.filter(this::agrees).isEmpty());
+    return different.isEmpty()
+        ? "all nodes are reachable, and one of them is bootstrapping the cluster"
+        : String.join(", ", different)
+            + " has different join addresses, or has not reached all of them: give all nodes"
+            + " the same join addresses";
+  }
+
+  private static List<String> names(
+      Map<String, Optional<BootstrapCandidate>> answers,
+      Predicate<Optional<BootstrapCandidate>> which) {
+    return answers.entrySet().stream()
+        .filter(answer -> which.test(answer.getValue()))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /**
+   * Encodes version 0 of the response: the token, followed by the group (two int64 values per
+   * token).
+   */
+  byte[] encode() {
+    ByteBuffer bytes = ByteBuffer.allocate(UUID_BYTES * (1 + group.size()));
+    put(bytes, token);
+    group.forEach(each -> put(bytes, each));
+    return bytes.array();
+  }
+
+  private static void put(ByteBuffer bytes, Uuid id) {
+    bytes.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+  }
+
+  /**
+   * Decodes the result of {@link #encode}.
+   *
+   * @throws IOException if the bytes are malformed
+   */
+  static BootstrapCandidate decode(ByteBuffer body) throws IOException {
+    try {
+      Uuid token = new Uuid(body.getLong(), body.getLong());
+      Set<Uuid> group = new HashSet<>();
+      while (body.hasRemaining()) {
+        group.add(new Uuid(body.getLong(), body.getLong()));
+      }
+      return new BootstrapCandidate(token, group);
+    } catch (BufferUnderflowException cut) {
+      throw new IOException("malformed response from a bootstrap candidate", cut);
+    }
+  }
+}

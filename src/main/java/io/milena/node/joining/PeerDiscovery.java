@@ -1,0 +1,192 @@
+package io.milena.node.joining;
+
+import io.milena.cluster.MetadataMember;
+import io.milena.cluster.NodeAddressInfo;
+import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeImage.ClusterAddress;
+import io.milena.metadata.image.NodeImage.Endpoint;
+import io.milena.node.settings.HostPort;
+import io.milena.wire.PrivateClient;
+import io.milena.wire.handler.PrivateApi;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a starting node and its peers rediscover each other, even if all their stored addresses are
+ * wrong, as after a restore on other machines. The node exchanges its ID and address with the nodes
+ * at its join addresses and at the listeners it knew before. Raft can then reach the peers, and
+ * subsequent registrations correct the metadata.
+ *
+ * <p>A node that is still running at its known address is never replaced by another process that
+ * claims its ID, which would be a copy of its data directory.
+ */
+public final class PeerDiscovery implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PeerDiscovery.class);
+
+  private static final int REQUEST_TIMEOUT_MS = 1_000;
+  private static final Duration INTERVAL = Duration.ofMillis(200);
+
+  private final NodeAddressInfo self;
+  private final List<HostPort> names;
+  private final MetadataMember member;
+  private final PrivateClient client;
+
+  /** Tests whether the node with a given ID responds at an address. May block. */
+  private final BiPredicate<ClusterAddress, Integer> runsAt;
+
+  /** The addresses with a request in flight, and the IDs of nodes that are being verified. */
+  private final Set<Object> inFlight = ConcurrentHashMap.newKeySet();
+
+  /** The duplicate nodes that have already been logged. */
+  private final Set<NodeAddressInfo> copies = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean closed;
+
+  /**
+   * @param names the configured join addresses, which are Kafka listeners
+   * @param member is notified of the addresses of other nodes
+   * @param client the client for inter-node requests
+   * @param runsAt tests whether the node with a given ID responds at an address; may block
+   */
+  public PeerDiscovery(
+      NodeAddressInfo self,
+      List<HostPort> names,
+      MetadataMember member,
+      PrivateClient client,
+      BiPredicate<ClusterAddress, Integer> runsAt) {
+    this.self = self;
+    this.names = names;
+    this.member = member;
+    this.client = client;
+    this.runsAt = runsAt;
+  }
+
+  /** Starts sending requests, until this object is closed. */
+  public void begin() {
+    Thread.ofVirtual()
+        .name("milena-roll-call")
+        .start(() -> {
+          while (!closed) {
+            addresses().forEach(address -> once(address, () -> query(address)));
+            pause();
+          }
+        });
+  }
+
+  private Set<HostPort> addresses() {
+    Set<HostPort> addresses = new HashSet<>(names);
+    for (NodeImage node : member.service().image().nodes().values()) {
+      if (node.id() != self.nodeId()) {
+        Endpoint endpoint = node.endpointForNodes();
+        addresses.add(new HostPort(endpoint.host(), endpoint.port()));
+      }
+    }
+    return addresses;
+  }
+
+  private void query(HostPort address) {
+    try {
+      NodeAddressInfo other =
+          NodeAddressInfo.decode(
+              client.call(
+                  new InetSocketAddress(address.host(), address.port()),
+                  PrivateApi.NODE_ADDRESS,
+                  NodeAddressInfo.VERSION,
+                  ByteBuffer.wrap(self.encode()),
+                  REQUEST_TIMEOUT_MS));
+      note(other);
+    } catch (IOException notNow) {
+      LOG.debug("{}", notNow.getMessage());
+    }
+  }
+
+  /**
+   * Returns the response to a peer's request, without blocking. This node's address is only
+   * disclosed if the peer is at the address that this node has for it, which may take another
+   * request. A copy of the cluster must not find the nodes of the original.
+   */
+  public NodeAddressInfo respond(NodeAddressInfo asker) {
+    note(asker);
+    return isAtKnownAddress(asker)
+        ? self
+        : new NodeAddressInfo(self.clusterId(), self.nodeId(), ClusterAddress.UNKNOWN);
+  }
+
+  private boolean isAtKnownAddress(NodeAddressInfo other) {
+    return member.address(other.nodeId()).map(other.address()::equals).orElse(true);
+  }
+
+  private void note(NodeAddressInfo other) {
+    Optional<ClusterAddress> known = member.address(other.nodeId());
+    if (!other.clusterId().equals(self.clusterId())
+        || other.nodeId() == self.nodeId()
+        || other.address().equals(ClusterAddress.UNKNOWN)
+        || known.equals(Optional.of(other.address()))) {
+      return;
+    }
+    once(
+        other.nodeId(),
+        () -> {
+          if (known.isPresent() && runsAt.test(known.get(), other.nodeId())) {
+            if (copies.add(other)) {
+              LOG.warn(
+                  "Node {} is running at {}. Ignoring another process at {} that claims to be that"
+                      + " node and has a copy of its data directory",
+                  other.nodeId(),
+                  known.get(),
+                  other.address());
+            }
+            return;
+          }
+          if (known.isPresent()) {
+            LOG.info(
+                "Node {} has moved from {} to {}", other.nodeId(), known.get(), other.address());
+          }
+          member.updateAddress(other.nodeId(), other.address());
+        });
+  }
+
+  /**
+   * Runs a task unless one with the same key is still running, which bounds the number of threads.
+   */
+  private void once(Object what, Runnable task) {
+    if (inFlight.add(what)) {
+      Thread.ofVirtual()
+          .name("milena-roll-call-" + what)
+          .start(() -> {
+            try {
+              task.run();
+            } catch (RuntimeException failure) {
+              LOG.debug("Peer discovery failed for {}, and will be retried", what, failure);
+            } finally {
+              inFlight.remove(what);
+            }
+          });
+    }
+  }
+
+  private static void pause() {
+    try {
+      Thread.sleep(INTERVAL);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Stops sending requests, once the node is registered. It still responds to its peers. */
+  @Override
+  public void close() {
+    closed = true;
+  }
+}

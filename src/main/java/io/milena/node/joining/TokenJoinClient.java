@@ -1,0 +1,103 @@
+package io.milena.node.joining;
+
+import io.milena.cluster.ClusterInfo;
+import io.milena.node.certificates.NodeCertificates;
+import io.milena.node.settings.ClusterSettings;
+import io.milena.node.settings.HostPort;
+import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.StartupException;
+import io.milena.security.JoinToken;
+import io.milena.security.Pem;
+import io.milena.wire.PeerSecurity;
+import io.milena.wire.PrivateClient;
+import io.milena.wire.handler.PrivateApi;
+import io.milena.wire.handler.nodes.JoinResponse;
+import io.milena.wire.transport.ServerCertificateChain;
+import io.milena.wire.transport.TlsContext;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
+
+/** Joins a secured cluster with a join token that the cluster has issued. */
+final class TokenJoinClient {
+
+  private static final short VERSION = 0;
+
+  private final JoinToken token;
+  private final NodeCertificates certificates;
+
+  private TokenJoinClient(JoinToken token, NodeCertificates certificates) {
+    this.token = token;
+    this.certificates = certificates;
+  }
+
+  /**
+   * Creates the client for a node without data.
+   *
+   * @throws StartupException if no valid token is configured
+   */
+  static TokenJoinClient of(NodeConfig config) {
+    if (!config.akka().hasPath(ClusterSettings.TOKEN)) {
+      throw StartupException.wrongConfiguration(
+          "joining a secured cluster requires a token: create one with 'bin/milena token' on one of"
+              + " its nodes, and start this node with MILENA_TOKEN=... in the environment. To"
+              + " bootstrap a new cluster, start its first node without --join, or with --join"
+              + " none");
+    }
+    try {
+      return new TokenJoinClient(
+          JoinToken.parse(config.akka().getString(ClusterSettings.TOKEN)),
+          new NodeCertificates(config.dataDirectory()));
+    } catch (IllegalArgumentException wrong) {
+      throw StartupException.wrongConfiguration(
+          "the token (MILENA_TOKEN) is invalid: " + wrong.getMessage(), wrong);
+    }
+  }
+
+  /**
+   * Redeems the token, and stores the cluster's CA.
+   *
+   * @param name the Kafka listener of a node of the cluster
+   * @throws IOException if that node does not respond; the caller may try another
+   * @throws StartupException if the cluster rejects this node
+   */
+  ClusterInfo join(HostPort name, int timeoutMs) throws IOException {
+    InetSocketAddress address = new InetSocketAddress(name.host(), name.port());
+    X509Certificate authority = ServerCertificateChain.at(address, timeoutMs).getLast();
+    if (!JoinToken.fingerprint(authority).equals(token.fingerprint())) {
+      throw StartupException.wrongConfiguration(
+          "%s does not belong to the cluster that issued the token, or is being impersonated: check --join, or create a token with 'bin/milena token' on that node"
+              .formatted(name));
+    }
+    TlsContext trusting =
+        TlsContext.ofClient(
+            Map.of(
+                "ssl.truststore.type",
+                "PEM",
+                "ssl.truststore.certificates",
+                Pem.of(List.of(authority))));
+    JoinResponse admission =
+        JoinResponse.decode(
+            PrivateClient.ofNonMember(new PeerSecurity(trusting), null)
+                .call(address, PrivateApi.JOIN, VERSION, request(), timeoutMs));
+    if (!admission.rejectionReason().isEmpty()) {
+      throw StartupException.wrongConfiguration(
+          "%s rejected the join request: %s".formatted(name, admission.rejectionReason()));
+    }
+    certificates.join(admission);
+    return admission.cluster().orElseThrow();
+  }
+
+  private ByteBuffer request() throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    DataOutputStream out = new DataOutputStream(bytes);
+    out.writeUTF(token.id());
+    out.writeUTF(token.secret());
+    return ByteBuffer.wrap(bytes.toByteArray());
+  }
+}

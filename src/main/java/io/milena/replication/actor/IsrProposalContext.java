@@ -1,0 +1,16 @@
+package io.milena.replication.actor;
+
+import io.milena.metadata.command.MetadataService;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * The dependencies that a node needs to change the ISRs of the replica sets that it leads.
+ *
+ * @param metadata the service to which proposals are submitted
+ * @param nodeEpoch supplies the epoch of this node's registration
+ * @param lagMax {@code replica.lag.time.max.ms}; a replica that has not caught up with the leader
+ *     for longer is removed from the ISR
+ */
+public record IsrProposalContext(
+    MetadataService metadata, LongSupplier nodeEpoch, Duration lagMax) {}

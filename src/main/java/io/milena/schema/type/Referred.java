@@ -1,8 +1,0 @@
-package io.milena.schema.type;
-
-/**
- * A schema that another schema references.
- *
- * @param name the name by which it is referenced
- */
-public record Referred(String name, String text) {}

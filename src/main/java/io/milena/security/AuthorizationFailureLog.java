@@ -1,0 +1,65 @@
+package io.milena.security;
+
+import io.milena.common.Clock;
+import java.net.InetAddress;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs denied operations to the logger {@code milena.authorizer}, at most once per minute for each
+ * principal and resource, and at most {@value #LINES_MAX} lines per minute in total. This class is
+ * thread-safe.
+ */
+final class AuthorizationFailureLog {
+
+  private static final Logger LOG = LoggerFactory.getLogger("milena.authorizer");
+  private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final int LINES_MAX = 1_000;
+
+  private final Clock clock;
+  private volatile Minute minute;
+
+  AuthorizationFailureLog(Clock clock) {
+    this.clock = clock;
+    this.minute = new Minute(clock.monotonicNanos(), ConcurrentHashMap.newKeySet());
+  }
+
+  /**
+   * @param logged the denials that have been logged in this minute
+   */
+  private record Minute(long beganNanos, Set<Denial> logged) {}
+
+  private record Denial(KafkaPrincipal principal, ResourceType type, String name) {}
+
+  void logDenied(
+      KafkaPrincipal principal,
+      InetAddress host,
+      AclOperation operation,
+      ResourceType type,
+      String name,
+      Decision decision) {
+    long nowNanos = clock.monotonicNanos();
+    Minute current = minute;
+    if (nowNanos - current.beganNanos() >= MINUTE_NANOS) {
+      current = new Minute(nowNanos, ConcurrentHashMap.newKeySet());
+      minute = current;
+    }
+    if (current.logged().size() < LINES_MAX
+        && current.logged().add(new Denial(principal, type, name))) {
+      LOG.info(
+          "{} at {} was denied {} on {} {}: {}",
+          principal,
+          host.getHostAddress(),
+          operation,
+          type,
+          name,
+          Explanation.of(decision, principal, operation, type, name).reason());
+    }
+  }
+}

@@ -1,0 +1,258 @@
+package io.milena.clients;
+
+import static io.milena.node.RequiredPermissions.NAME;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.FreePorts;
+import io.milena.node.Await;
+import io.milena.node.RequiredPermissions;
+import io.milena.node.TestNode;
+import io.milena.wire.WireClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.Resource;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Sends every request of {@link RequiredPermissions} to a node and to Apache Kafka, in its oldest
+ * and newest version. The users have all required permissions, lack one, or have only DESCRIBE in
+ * its place. Both servers must deny the same requests and omit the same resources.
+ */
+@Timeout(300)
+class PermissionsComparedWithKafkaIT {
+
+  private static final String ADMINISTRATOR = "admin";
+  private static final String PASSWORD = "secret";
+
+  /** The permissions of each user. A user's name is its index. */
+  private static final List<Set<String>> USERS =
+      RequiredPermissions.all().stream().flatMap(row -> askers(row).stream()).distinct().toList();
+
+  @TempDir static Path directory;
+  private static KafkaBroker broker;
+  private static TestNode node;
+  private static Side kafka;
+  private static Side milena;
+
+  private static Set<Set<String>> askers(RequiredPermissions row) {
+    Set<Set<String>> askers = new LinkedHashSet<>();
+    for (String missing : row.needed().keySet()) {
+      Set<String> others = new TreeSet<>(row.needed().keySet());
+      others.remove(missing);
+      askers.add(Set.copyOf(others));
+      others.add("DESCRIBE " + missing.split(" ")[1]);
+      askers.add(others);
+    }
+    askers.add(row.needed().keySet());
+    return askers;
+  }
+
+  @BeforeAll
+  static void start() throws Exception {
+    int kafkaPort = FreePorts.next();
+    int milenaPort = FreePorts.next();
+    broker = new KafkaBroker(directory.resolve("kafka"), settings(kafkaPort));
+    node = TestNode.start(directory.resolve("node"), settings(milenaPort));
+    milena = new Side(milenaPort);
+    kafka = new Side(kafkaPort);
+  }
+
+  private static Map<String, String> settings(int port) {
+    String users =
+        Stream.concat(Stream.of(ADMINISTRATOR), IntStream.range(0, USERS.size()).boxed())
+            .map(user -> " user_%s=\"%s\"".formatted(user, PASSWORD))
+            .collect(Collectors.joining());
+    return Map.of(
+        "listeners", "SASL_PLAINTEXT://127.0.0.1:" + port,
+        "security.inter.broker.protocol", "SASL_PLAINTEXT",
+        "sasl.enabled.mechanisms", "PLAIN",
+        "sasl.mechanism.inter.broker.protocol", "PLAIN",
+        "listener.name.sasl_plaintext.plain.sasl.jaas.config", jaas(users),
+        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "super.users",
+            "User:ANONYMOUS;User:" + ADMINISTRATOR, // The first is Kafka at its controller.
+        "offsets.topic.num.partitions", "1",
+        "transaction.state.log.num.partitions", "1");
+  }
+
+  private static String jaas(String more) {
+    return "%s required username=\"%s\" password=\"%s\"%s;"
+        .formatted(PlainLoginModule.class.getName(), ADMINISTRATOR, PASSWORD, more);
+  }
+
+  @AfterAll
+  static void stop() {
+    Stream.of(kafka, milena, node, broker).forEach(each -> Utils.closeQuietly(each, "a side"));
+  }
+
+  /** Returns the APIs that require at least one permission. */
+  static Stream<RequiredPermissions> rows() {
+    return RequiredPermissions.all().stream().filter(row -> !row.needed().isEmpty());
+  }
+
+  @ParameterizedTest
+  @MethodSource("rows")
+  void bothDenyTheSameRequests(RequiredPermissions row) throws Exception {
+    ApiVersion served = milena.served.apiKeys().find(row.api().id);
+    List<Integer> versions =
+        row.versions(Math.max(served.minVersion(), row.api().oldestVersion()), served.maxVersion());
+    for (int version : new TreeSet<>(List.of(versions.getFirst(), versions.getLast()))) {
+      milena.createTopicAndGroup();
+      kafka.createTopicAndGroup();
+      for (Set<String> rights : askers(row)) {
+        AbstractResponse ours = milena.ask(rights, row, version);
+        AbstractResponse theirs = kafka.ask(rights, row, version);
+        String what =
+            "%s version %d with %s:%n%s%n%s".formatted(row, version, rights, ours, theirs);
+        assertThat(RequiredPermissions.authorizationErrors(ours))
+            .as(what)
+            .isEqualTo(RequiredPermissions.authorizationErrors(theirs));
+        if (row.needed().containsValue(RequiredPermissions.NOTHING)) {
+          assertThat(ours.toString().contains(NAME))
+              .as(what)
+              .isEqualTo(theirs.toString().contains(NAME));
+        }
+      }
+    }
+  }
+
+  /** One of the two servers, set up with the users' ACLs and a transactional ID. */
+  private static final class Side implements AutoCloseable {
+    private final int port;
+    private final Admin admin;
+    private final ApiVersionsResponseData served;
+    private Uuid topicId;
+
+    Side(int port) throws Exception {
+      this.port = port;
+      admin =
+          Admin.create(
+              Map.of(
+                  "bootstrap.servers",
+                  "127.0.0.1:" + port,
+                  "security.protocol",
+                  "SASL_PLAINTEXT",
+                  "sasl.mechanism",
+                  "PLAIN",
+                  "sasl.jaas.config",
+                  jaas(""),
+                  "default.api.timeout.ms",
+                  "180000"));
+      List<AclBinding> rules = new ArrayList<>();
+      for (int user = 0; user < USERS.size(); user++) {
+        for (String right : USERS.get(user)) {
+          ResourceType type = ResourceType.valueOf(right.split(" ")[1]);
+          rules.add(
+              new AclBinding(
+                  new ResourcePattern(
+                      type,
+                      type == ResourceType.CLUSTER ? Resource.CLUSTER_NAME : NAME,
+                      PatternType.LITERAL),
+                  new AccessControlEntry(
+                      "User:" + user,
+                      "*",
+                      AclOperation.valueOf(right.split(" ")[0]),
+                      AclPermissionType.ALLOW)));
+        }
+      }
+      admin.createAcls(rules).all().get();
+      admin.fenceProducers(List.of(NAME)).all().get();
+      try (WireClient client = new WireClient(port)) {
+        served =
+            client.call(
+                ApiKeys.API_VERSIONS,
+                0,
+                new ApiVersionsRequestData(),
+                new ApiVersionsResponseData());
+      }
+    }
+
+    /**
+     * Recreates the topic and group if they were deleted. Kafka's broker sees them after a short
+     * delay.
+     */
+    void createTopicAndGroup() throws Exception {
+      try {
+        topicId = admin.createTopics(List.of(new NewTopic(NAME, 1, (short) 1))).topicId(NAME).get();
+      } catch (ExecutionException there) {
+        assertThat(there).hasCauseInstanceOf(TopicExistsException.class);
+      }
+      Await.until(
+          () ->
+              admin.listTopics().listings().get().stream()
+                  .anyMatch(topic -> topic.topicId().equals(topicId)),
+          "the topic is known");
+      admin
+          .alterConsumerGroupOffsets(
+              NAME, Map.of(new TopicPartition(NAME, 0), new OffsetAndMetadata(0)))
+          .all()
+          .get();
+    }
+
+    AbstractResponse ask(Set<String> rights, RequiredPermissions row, int version)
+        throws IOException {
+      byte[] login = ("\0" + USERS.indexOf(rights) + "\0" + PASSWORD).getBytes(UTF_8);
+      try (WireClient client = new WireClient(port)) {
+        client.call(
+            ApiKeys.SASL_HANDSHAKE,
+            1,
+            new SaslHandshakeRequestData().setMechanism("PLAIN"),
+            new SaslHandshakeResponseData());
+        client.call(
+            ApiKeys.SASL_AUTHENTICATE,
+            1,
+            new SaslAuthenticateRequestData().setAuthBytes(login),
+            new SaslAuthenticateResponseData());
+        client.send(WireClient.frame(row.api(), version, 0, row.request(version, topicId)));
+        return AbstractResponse.parseResponse(
+            client.receive(), new RequestHeader(row.api(), (short) version, "", 0));
+      }
+    }
+
+    @Override
+    public void close() {
+      admin.close();
+    }
+  }
+}

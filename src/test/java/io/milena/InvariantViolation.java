@@ -1,0 +1,25 @@
+package io.milena;
+
+import java.util.List;
+
+/**
+ * A violation of a guarantee to clients: a record was lost, duplicated, changed or reordered, or
+ * two nodes contradict each other. Bad timing cannot excuse such a failure, so a retry cannot make
+ * the test pass; see {@link NoRetryOnViolation}.
+ */
+public final class InvariantViolation extends AssertionError {
+
+  private static final long serialVersionUID = 1;
+
+  /** Creates the error. The cause may be null. */
+  public InvariantViolation(String message, Throwable cause) {
+    super(message, cause);
+  }
+
+  /** Fails if there are any violations. */
+  public static void assertNone(String where, List<String> violations) {
+    if (!violations.isEmpty()) {
+      throw new InvariantViolation(where + ":\n" + String.join("\n", violations), null);
+    }
+  }
+}

@@ -1,0 +1,73 @@
+package io.milena.monitor;
+
+import static io.milena.monitor.Reports.group;
+import static io.milena.monitor.Reports.orders;
+import static io.milena.monitor.Reports.report;
+import static io.milena.monitor.Reports.survey;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.common.Clock;
+import io.milena.group.GroupState;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ClusterSnapshotTest {
+
+  @Test
+  void ratesAreInitiallyUnknownAndThenCoverRecentSeconds() {
+    ClusterSnapshot survey = survey(null, 0, orders(0, 500, 500));
+    assertThat(survey.recordsIn(List.of(orders(0, 500, 500)))).isNull();
+    NodeReport.Partition later = orders(0, 520, 520);
+    survey = survey(survey, 2_000, later);
+    assertThat(survey.recordsIn(List.of(later))).isEqualTo(10);
+    assertThat(survey.bytes(List.copyOf(survey.uses()), true)).isEqualTo(1_000);
+    assertThat(survey.bytes(List.copyOf(survey.uses()), false)).isZero();
+    assertThat(survey.load(1)).isEqualTo(new Load(0.5, 10, 1_000, 0, 4));
+    for (long atMs = 3_000; atMs <= 10_000; atMs += 1_000) {
+      survey = survey(survey, atMs, later);
+    }
+    assertThat(survey.recordsIn(List.of(later))).isZero();
+  }
+
+  @Test
+  void requestsStallReasonsOnlyForStalledOffsets() {
+    ClusterSnapshot first = survey(null, 0, orders(0, 5, 5));
+    assertThat(survey(first, 1_000, orders(0, 5, 5)).suspectsStalls()).isFalse();
+    assertThat(survey(first, 1_000, orders(0, 7, 9)).suspectsStalls()).isFalse();
+    assertThat(survey(first, 1_000, orders(0, 5, 9)).suspectsStalls()).isTrue();
+  }
+
+  @Test
+  void historiesWithDifferentSampleTimesAddUpWithoutGaps() {
+    List<List<Sample>> histories =
+        Stream.of(
+                LongStream.of(9_999, 20_001, 29_999, 40_001),
+                LongStream.of(5_000, 15_000, 25_000, 35_000))
+            .map(times -> times.mapToObj(atMs -> new Sample(atMs, 0, atMs, 0, 0, 1)).toList())
+            .toList();
+    Load both = new Load(0, 2_000, 0, 0, 2);
+    assertThat(Load.overTime(histories))
+        .isEqualTo(Map.of(10_000L, both, 20_000L, both, 30_000L, both));
+  }
+
+  @Test
+  void reportRoundTrips() {
+    NodeReport sent = report(77, orders(1, 2, 3), group(GroupState.PREPARING_REBALANCE, 2, 10, 11));
+    assertThat(NodeReportCodec.decode(NodeReportCodec.encode(sent)))
+        .usingRecursiveComparison()
+        .isEqualTo(sent);
+  }
+
+  @Test
+  void clientsBeyondLimitCountOnlyInTotals() {
+    Traffic traffic = new Traffic(Clock.system());
+    for (int client = 0; client <= Traffic.USES_MAX; client++) {
+      traffic.written("orders", "client-" + client, "ana", Reports.WRITER.host(), 1, 10);
+    }
+    assertThat(traffic.uses()).hasSize(Traffic.USES_MAX);
+    assertThat(traffic.sample(0, 0).recordsIn()).isEqualTo(Traffic.USES_MAX + 1);
+  }
+}

@@ -1,0 +1,86 @@
+package io.milena.node.joining;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Test;
+
+class BootstrapCandidateTest {
+
+  private static final Uuid A = new Uuid(0, 1);
+  private static final Uuid B = new Uuid(0, 2);
+  private static final Uuid C = new Uuid(0, 3);
+  private static final Set<Uuid> ALL = Set.of(A, B, C);
+
+  private static final BootstrapCandidate FIRST = new BootstrapCandidate(A, ALL);
+  private static final BootstrapCandidate SECOND = new BootstrapCandidate(B, ALL);
+  private static final BootstrapCandidate THIRD = new BootstrapCandidate(C, ALL);
+
+  private static Map<String, Optional<BootstrapCandidate>> answers(
+      BootstrapCandidate... newcomers) {
+    Map<String, Optional<BootstrapCandidate>> answers = new LinkedHashMap<>();
+    for (BootstrapCandidate newcomer : newcomers) {
+      answers.put("name-" + (1 + answers.size()), Optional.of(newcomer));
+    }
+    return answers;
+  }
+
+  private static boolean founds(
+      BootstrapCandidate self, Map<String, Optional<BootstrapCandidate>> answers) {
+    return self.after(answers.values()).bootstraps(answers.values());
+  }
+
+  private static String obstacle(
+      BootstrapCandidate self, Map<String, Optional<BootstrapCandidate>> answers) {
+    assertThat(founds(self, answers)).isFalse();
+    return self.after(answers.values()).obstacle(answers);
+  }
+
+  @Test
+  void smallestTokenBootstrapsOnceAllAgree() {
+    assertThat(founds(FIRST, answers(FIRST, SECOND, THIRD))).isTrue();
+    assertThat(founds(FIRST, answers(SECOND, THIRD))).as("its own name is left out").isTrue();
+    assertThat(obstacle(SECOND, answers(FIRST, SECOND, THIRD)))
+        .contains("one of them is bootstrapping");
+  }
+
+  @Test
+  void doesNotBootstrapWhileNodeIsMissing() {
+    Map<String, Optional<BootstrapCandidate>> answers = answers(FIRST, SECOND);
+    answers.put("c:9092", Optional.empty());
+    assertThat(FIRST.after(answers.values()).group()).isEmpty();
+    assertThat(obstacle(FIRST, answers)).contains("no response yet from c:9092");
+  }
+
+  @Test
+  void doesNotBootstrapIfJoinListsDiffer() {
+    assertThat(obstacle(FIRST, answers(FIRST, SECOND, new BootstrapCandidate(C, Set.of(B, C)))))
+        .startsWith("name-3 has different join addresses");
+    assertThat(obstacle(FIRST, answers(FIRST, SECOND, new BootstrapCandidate(C, Set.of()))))
+        .as("the peer waits for a node that is not in this node's join list")
+        .startsWith("name-3 has different join addresses");
+  }
+
+  @Test
+  void doesNotBootstrapAloneOrWithDuplicateNode() {
+    assertThat(obstacle(FIRST, answers(FIRST))).contains("only this node", "--join none");
+    assertThat(obstacle(FIRST, answers(FIRST, SECOND, SECOND))).contains("list each node once");
+  }
+
+  @Test
+  void encodingRoundTrips() throws IOException {
+    for (BootstrapCandidate each : List.of(FIRST, new BootstrapCandidate(C, Set.of()))) {
+      assertThat(BootstrapCandidate.decode(ByteBuffer.wrap(each.encode()))).isEqualTo(each);
+    }
+    assertThatThrownBy(() -> BootstrapCandidate.decode(ByteBuffer.allocate(17)))
+        .isInstanceOf(IOException.class);
+  }
+}
