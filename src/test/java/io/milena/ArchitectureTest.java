@@ -14,17 +14,24 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.util.List;
 
-/** The layering and purity rules of docs/architecture.md, held against the compiled classes. */
+/** Checks the compiled classes against the layering and purity rules of docs/architecture.md. */
 @AnalyzeClasses(packages = "io.milena", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
 
-  /** The metadata group's rules: everything of it but its actors. */
+  /** The metadata packages without their actors. */
   private static final String METADATA_RULES =
       "io.milena.metadata(|.image|.image.security|.command|.config|.placement)";
 
-  /** Whose packages below know each other in one direction only. */
+  /** The schema registry without its store. */
+  private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";
+
+  /** The code that runs only in a Connect worker. */
+  private static final String WORKER =
+      "io.milena.connect.[converters|dryrun|search|transforms|worker]";
+
+  /** The packages whose subpackages must not form dependency cycles. */
   private static final List<String> DIVIDED =
-      List.of("log", "raft", "cluster", "metadata", "wire.handler", "node", "pipeline", "connect");
+      List.of("log", "raft", "cluster", "metadata", "api", "node", "connect");
 
   private static final SliceAssignment EACH_PACKAGE =
       new SliceAssignment() {
@@ -44,7 +51,7 @@ class ArchitectureTest {
       };
 
   @ArchTest
-  static final ArchRule dependenciesPointUpTheTable =
+  static final ArchRule dependenciesFollowTheLayers =
       layeredArchitecture()
           .consideringOnlyDependenciesInLayers()
           .ensureAllClassesAreContainedInArchitecture()
@@ -80,15 +87,21 @@ class ArchitectureTest {
               "io.milena.group.actor",
               "io.milena.transaction.actor")
           .layer("cluster")
-          .definedBy("io.milena.cluster..", "io.milena.monitor")
+          .definedBy("io.milena.cluster..", "io.milena.monitor", "io.milena.monitor.health")
           .layer("schema")
-          .definedBy("io.milena.schema..")
+          .definedBy(SCHEMA_RULES)
           .layer("pipeline")
-          .definedBy("io.milena.pipeline..")
+          .definedBy("io.milena.connect.pipeline..")
           .layer("connect")
-          .definedBy("io.milena.connect..")
+          .definedBy(WORKER)
           .layer("edges")
-          .definedBy("io.milena.wire..", "io.milena.http..")
+          .definedBy(
+              "io.milena.network..",
+              "io.milena.api..",
+              "io.milena.http..",
+              "io.milena.replication.transport",
+              "io.milena.schema.store",
+              "io.milena.monitor.report")
           .layer("node")
           .definedBy("io.milena.node..")
           .layer("cli")
@@ -140,13 +153,17 @@ class ArchitectureTest {
               "metadata", "journal", "actors", "cluster", "edges", "node", "cli");
 
   @ArchTest
-  static final ArchRule onlyTheShellsKnowAkka =
+  static final ArchRule onlyActorsAndEdgesUseAkka =
       noClasses()
           .that()
           .resideOutsideOfPackages(
               "io.milena..actor..",
               "io.milena.cluster..",
-              "io.milena.wire..",
+              "io.milena.network..",
+              "io.milena.api..",
+              "io.milena.replication.transport",
+              "io.milena.schema.store",
+              "io.milena.monitor.report",
               "io.milena.http..",
               "io.milena.journal..",
               "io.milena.node..")
@@ -155,7 +172,7 @@ class ArchitectureTest {
           .resideInAPackage("akka..");
 
   @ArchTest
-  static final ArchRule onlyTheEdgesAndTheLogTouchFilesAndSockets =
+  static final ArchRule pureCoresUseNoFilesOrSockets =
       noClasses()
           .that()
           .resideInAnyPackage(
@@ -183,7 +200,7 @@ class ArchitectureTest {
               "io.milena.group",
               "io.milena.transaction",
               "io.milena.monitor",
-              "io.milena.schema..")
+              SCHEMA_RULES)
           .should()
           .callMethod(System.class, "currentTimeMillis")
           .orShould()
@@ -198,7 +215,7 @@ class ArchitectureTest {
           .areAssignableTo(java.util.concurrent.ExecutorService.class);
 
   @ArchTest
-  static final ArchRule onlyTheWallSeamReadsTheWallClock =
+  static final ArchRule logsAndActorsReadTimeThroughClock =
       classes()
           .that()
           .resideInAnyPackage("io.milena.log..", "io.milena..actor..")
@@ -207,12 +224,12 @@ class ArchitectureTest {
                   com.tngtech.archunit.lang.conditions.ArchConditions.callMethod(
                       System.class, "currentTimeMillis")));
 
-  /** The compiler sees these libraries; a node and the commands do not. */
+  /** These libraries are on the compile class path, but not on that of a node or the CLI. */
   @ArchTest
-  static final ArchRule onlyWorkersKnowConnect =
+  static final ArchRule onlyWorkersUseConnect =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.milena.connect..")
+          .resideOutsideOfPackage(WORKER)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -222,9 +239,9 @@ class ArchitectureTest {
               "org.glassfish..",
               "io.github.classgraph..");
 
-  /** Who could send a replica's actor a command could give it a role that the metadata has not. */
+  /** Any sender of replica commands could assign a role that contradicts the metadata. */
   @ArchTest
-  static final ArchRule onlyTheNodesReplicasKnowTheirActors =
+  static final ArchRule replicaActorsAreInternalToReplication =
       noClasses()
           .that()
           .resideOutsideOfPackage("io.milena.replication.actor..")
@@ -232,8 +249,8 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage("io.milena.replication.actor.replica");
 
-  /** Packages that were one: what they were divided by stays. */
+  /** Subpackages that were split from one package must keep their dependency order. */
   @ArchTest
-  static final ArchRule packagesOfOneLayerHaveNoCircles =
+  static final ArchRule subpackagesHaveNoCycles =
       slices().assignedFrom(EACH_PACKAGE).should().beFreeOfCycles();
 }

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cli.Commands;
 import io.milena.cli.kafka.KafkaTools;
+import io.milena.network.TestCertificates;
 import io.milena.node.Node;
 import io.milena.node.settings.DataLocation;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartOptions;
 import io.milena.node.settings.UnknownSettings;
-import io.milena.wire.TestCertificates;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;

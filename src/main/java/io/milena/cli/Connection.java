@@ -1,11 +1,11 @@
 package io.milena.cli;
 
+import io.milena.network.PeerSecurity;
+import io.milena.network.PrivateClient;
+import io.milena.network.sasl.SaslConfig;
+import io.milena.network.transport.ServerCertificateChain;
+import io.milena.network.transport.TlsContext;
 import io.milena.node.certificates.ClientProperties;
-import io.milena.wire.PeerSecurity;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.login.SaslConfig;
-import io.milena.wire.transport.ServerCertificateChain;
-import io.milena.wire.transport.TlsContext;
 import java.io.IOException;
 import java.io.Reader;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.milena.http;
 
+import io.milena.api.Caller;
 import io.milena.security.Authorizer;
-import io.milena.wire.handler.Caller;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;

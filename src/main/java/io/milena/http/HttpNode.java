@@ -1,18 +1,18 @@
 package io.milena.http;
 
+import io.milena.api.ApiHandler;
+import io.milena.api.NodeIdentity;
 import io.milena.cluster.LoadInfo;
 import io.milena.common.Clock;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
+import io.milena.monitor.report.NodeReporter;
+import io.milena.network.PrivateClient;
+import io.milena.network.WireMetrics;
+import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.replication.ReplicaDirectory;
+import io.milena.schema.store.SchemaStore;
 import io.milena.security.Authorizer;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.WireMetrics;
-import io.milena.wire.handler.ApiHandler;
-import io.milena.wire.handler.NodeIdentity;
-import io.milena.wire.login.RequestAuthenticator;
-import io.milena.wire.report.NodeReporter;
-import io.milena.wire.schema.SchemaStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;

@@ -1,7 +1,7 @@
 package io.milena.http;
 
 import io.milena.http.transport.HttpLimits;
-import io.milena.wire.transport.TlsContext;
+import io.milena.network.transport.TlsContext;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,5 @@
 package io.milena.monitor;
 
-import io.milena.cluster.trouble.NodeState;
-import io.milena.cluster.trouble.PartitionHealthIssue;
-import io.milena.cluster.trouble.PartitionState;
-import io.milena.cluster.trouble.ReplicaStallReason;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
@@ -11,6 +7,10 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.monitor.Finding.About;
 import io.milena.monitor.Finding.Severity;
+import io.milena.monitor.health.NodeState;
+import io.milena.monitor.health.PartitionHealthIssue;
+import io.milena.monitor.health.PartitionState;
+import io.milena.monitor.health.ReplicaStallReason;
 import io.milena.transaction.LongTransaction;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,7 +1,13 @@
 package io.milena.node;
 
+import io.milena.api.ApiHandler;
+import io.milena.api.PrivateApi;
 import io.milena.common.Clock;
 import io.milena.metadata.image.NodeImage.Endpoint;
+import io.milena.network.AccessControl;
+import io.milena.network.KafkaServer;
+import io.milena.network.ListenAddress;
+import io.milena.network.sasl.Credentials;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.ListenerSettings;
@@ -10,12 +16,6 @@ import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.WireSettings;
 import io.milena.security.ServerPlugins;
-import io.milena.wire.AccessControl;
-import io.milena.wire.KafkaServer;
-import io.milena.wire.ListenAddress;
-import io.milena.wire.handler.ApiHandler;
-import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.login.Credentials;
 import java.io.IOException;
 import java.net.BindException;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.milena.node;
 
 import akka.remote.artery.tcp.SSLEngineProvider;
-import io.milena.wire.transport.TlsContext;
+import io.milena.network.transport.TlsContext;
 import java.net.InetAddress;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;

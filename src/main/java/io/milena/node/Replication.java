@@ -1,17 +1,17 @@
 package io.milena.node;
 
+import io.milena.api.PrivateApi;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
+import io.milena.network.KafkaServer;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.replication.ReplicaDirectory;
-import io.milena.wire.KafkaServer;
-import io.milena.wire.exchange.FollowerLinks;
-import io.milena.wire.exchange.ReplicaFetchServer;
-import io.milena.wire.exchange.ReplicaFetchSettings;
-import io.milena.wire.exchange.ReplicationThrottle;
-import io.milena.wire.handler.PrivateApi;
+import io.milena.replication.transport.FollowerLinks;
+import io.milena.replication.transport.ReplicaFetchServer;
+import io.milena.replication.transport.ReplicaFetchSettings;
+import io.milena.replication.transport.ReplicationThrottle;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;

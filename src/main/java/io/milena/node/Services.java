@@ -1,16 +1,16 @@
 package io.milena.node;
 
+import io.milena.api.LeaderLookup;
 import io.milena.cluster.MetadataMember;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
+import io.milena.monitor.report.NodeReporter;
+import io.milena.network.PrivateClient;
 import io.milena.node.disks.NodeLogDirectories;
 import io.milena.node.joining.Registration;
 import io.milena.replication.actor.LocalReplicas;
+import io.milena.schema.store.SchemaRegistry;
 import io.milena.transaction.actor.ProducerIds;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.LeaderLookup;
-import io.milena.wire.report.NodeReporter;
-import io.milena.wire.schema.SchemaRegistry;
 
 /**
  * The services behind a node's listeners, which have been created but not started.

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.cli.ExitCode;
-import io.milena.pipeline.KnownConnector;
+import io.milena.connect.pipeline.KnownConnector;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.FreePorts;
 import io.milena.cli.ExitCode;
-import io.milena.pipeline.WorkerDirectory;
-import io.milena.pipeline.message.Messages;
+import io.milena.connect.pipeline.WorkerDirectory;
+import io.milena.connect.pipeline.message.Messages;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

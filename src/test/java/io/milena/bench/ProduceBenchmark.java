@@ -1,5 +1,8 @@
 package io.milena.bench;
 
+import io.milena.api.LeaderLookup;
+import io.milena.api.RequestContext;
+import io.milena.api.records.ProduceHandler;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.metadata.command.MetadataCommand;
@@ -14,9 +17,6 @@ import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.ServedLoad;
 import io.milena.security.Authorizer;
-import io.milena.wire.handler.LeaderLookup;
-import io.milena.wire.handler.RequestContext;
-import io.milena.wire.handler.records.ProduceHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.milena.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.network.ManualClock;
 import io.milena.node.Await;
-import io.milena.wire.ManualClock;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;

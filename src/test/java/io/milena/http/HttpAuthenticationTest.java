@@ -7,11 +7,11 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.milena.common.Clock;
+import io.milena.network.sasl.Credentials;
+import io.milena.network.sasl.SaslConfig;
 import io.milena.node.TestNode;
 import io.milena.security.ServerPlugins;
 import io.milena.security.TokenProvider;
-import io.milena.wire.login.Credentials;
-import io.milena.wire.login.SaslConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpRequest;
@@ -133,7 +133,7 @@ class HttpAuthenticationTest {
 
   @Test
   void logsRejectedUserButNoSecret() throws Exception {
-    Logger logger = (Logger) LoggerFactory.getLogger("io.milena.wire");
+    Logger logger = (Logger) LoggerFactory.getLogger("io.milena.network");
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     logger.addAppender(lines);

@@ -2,8 +2,8 @@ package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.network.TestCertificates;
 import io.milena.node.TestNode;
-import io.milena.wire.TestCertificates;
 import java.io.InputStream;
 import java.net.Socket;
 import java.net.URI;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
-import io.milena.cluster.trouble.ReplicaStallReason;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.handler.nodes.ReplicaStallsApi;
+import io.milena.api.PrivateApi;
+import io.milena.api.nodes.ReplicaStallsApi;
+import io.milena.monitor.health.ReplicaStallReason;
+import io.milena.network.PrivateClient;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;

@@ -2,7 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.wire.WireClient;
+import io.milena.network.WireClient;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.milena.wire.WireClient;
+import io.milena.network.WireClient;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -2,10 +2,10 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.api.PrivateApi;
+import io.milena.api.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.handler.nodes.ClusterLoadApi;
+import io.milena.network.PrivateClient;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -4,9 +4,9 @@ import static io.milena.node.RequiredPermissions.NAME;
 import static io.milena.node.RequiredPermissions.authorizationErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.api.ApiHandler;
+import io.milena.api.TestConnection;
 import io.milena.security.Authorizer;
-import io.milena.wire.handler.ApiHandler;
-import io.milena.wire.handler.TestConnection;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.milena.node;
 
-import io.milena.wire.handler.FilledRequest;
+import io.milena.api.FilledRequest;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;

@@ -3,11 +3,11 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.api.PrivateApi;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.security.Acl;
+import io.milena.network.PrivateClient;
 import io.milena.node.settings.StartupException;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.PrivateApi;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

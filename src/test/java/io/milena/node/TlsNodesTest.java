@@ -3,8 +3,8 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.wire.TestCertificates;
-import io.milena.wire.transport.ServerCertificateChain;
+import io.milena.network.TestCertificates;
+import io.milena.network.transport.ServerCertificateChain;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

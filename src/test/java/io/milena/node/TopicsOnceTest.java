@@ -3,8 +3,8 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.network.WireClient;
 import io.milena.recorded.ComparableResponse;
-import io.milena.wire.WireClient;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.network.WireClient;
 import io.milena.node.TestNode;
-import io.milena.wire.WireClient;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;

@@ -1,9 +1,9 @@
 package io.milena.cli.cluster;
 
+import io.milena.api.PrivateApi;
+import io.milena.api.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.handler.nodes.ClusterLoadApi;
+import io.milena.network.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

@@ -2,10 +2,10 @@ package io.milena.cli.connect;
 
 import io.milena.cli.BulkOperation;
 import io.milena.cli.Output;
+import io.milena.connect.pipeline.message.Verdict;
+import io.milena.connect.pipeline.message.WorkerRequest;
+import io.milena.connect.pipeline.message.WorkerRequest.Action;
 import io.milena.notation.Utf8;
-import io.milena.pipeline.message.Verdict;
-import io.milena.pipeline.message.WorkerRequest;
-import io.milena.pipeline.message.WorkerRequest.Action;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;

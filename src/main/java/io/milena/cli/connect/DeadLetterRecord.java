@@ -2,9 +2,9 @@ package io.milena.cli.connect;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.milena.connect.pipeline.Causes;
 import io.milena.notation.DeadLetter;
 import io.milena.notation.Utf8;
-import io.milena.pipeline.Causes;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 /**
  * {@code milena connect}. The pipeline commands communicate only through the cluster, using {@link
- * io.milena.pipeline.message}. The commands for the local worker are in {@code local}.
+ * io.milena.connect.pipeline.message}. The commands for the local worker are in {@code local}.
  */
 @NullMarked
 package io.milena.cli.connect;

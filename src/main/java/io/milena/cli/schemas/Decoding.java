@@ -9,7 +9,7 @@ import io.milena.notation.InputException;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
-import io.milena.wire.schema.SchemaChoice;
+import io.milena.schema.store.SchemaChoice;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;

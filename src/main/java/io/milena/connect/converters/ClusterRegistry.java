@@ -1,7 +1,7 @@
 package io.milena.connect.converters;
 
-import io.milena.pipeline.Pipeline;
-import io.milena.pipeline.WorkerDirectory;
+import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.WorkerDirectory;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

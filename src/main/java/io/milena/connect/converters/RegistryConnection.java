@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.milena.pipeline.Causes;
+import io.milena.connect.pipeline.Causes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

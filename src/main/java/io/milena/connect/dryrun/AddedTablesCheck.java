@@ -1,9 +1,9 @@
 package io.milena.connect.dryrun;
 
-import io.milena.pipeline.ConnectorSettings;
-import io.milena.pipeline.Finding;
-import io.milena.pipeline.cdc.Table;
-import io.milena.pipeline.cdc.TableFilter;
+import io.milena.connect.pipeline.ConnectorSettings;
+import io.milena.connect.pipeline.Finding;
+import io.milena.connect.pipeline.cdc.Table;
+import io.milena.connect.pipeline.cdc.TableFilter;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -1,11 +1,11 @@
 package io.milena.connect.dryrun;
 
-import static io.milena.pipeline.Finding.Step.LOGIN;
+import static io.milena.connect.pipeline.Finding.Step.LOGIN;
 
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.Finding.Severity;
-import io.milena.pipeline.cdc.PostgresRules;
-import io.milena.pipeline.cdc.Problem;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Finding.Severity;
+import io.milena.connect.pipeline.cdc.PostgresRules;
+import io.milena.connect.pipeline.cdc.Problem;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

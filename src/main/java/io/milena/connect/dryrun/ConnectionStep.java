@@ -1,12 +1,12 @@
 package io.milena.connect.dryrun;
 
-import static io.milena.pipeline.Finding.Severity.SKIPPED;
-import static io.milena.pipeline.Finding.Step.LOGIN;
+import static io.milena.connect.pipeline.Finding.Severity.SKIPPED;
+import static io.milena.connect.pipeline.Finding.Step.LOGIN;
 
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Finding;
+import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.search.SearchSinkConnector;
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.Finding;
-import io.milena.pipeline.Pipeline;
 import java.net.URL;
 import java.sql.SQLException;
 import java.util.Optional;

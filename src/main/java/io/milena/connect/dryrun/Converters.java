@@ -2,8 +2,8 @@ package io.milena.connect.dryrun;
 
 import io.milena.connect.converters.RegistryConverter;
 import io.milena.connect.converters.RegistryUnavailableError;
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.Finding.Step;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Finding.Step;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.milena.connect.dryrun;
 
 import io.milena.connect.converters.RegistryUnavailableError;
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.Finding;
-import io.milena.pipeline.Finding.Severity;
-import io.milena.pipeline.Finding.Step;
-import io.milena.pipeline.Pipeline;
-import io.milena.pipeline.RequiredAcl;
-import io.milena.pipeline.message.Verdict;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Finding;
+import io.milena.connect.pipeline.Finding.Severity;
+import io.milena.connect.pipeline.Finding.Step;
+import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.RequiredAcl;
+import io.milena.connect.pipeline.message.Verdict;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

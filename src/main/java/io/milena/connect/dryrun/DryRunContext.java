@@ -1,6 +1,6 @@
 package io.milena.connect.dryrun;
 
-import io.milena.pipeline.WorkerGroup;
+import io.milena.connect.pipeline.WorkerGroup;
 import java.lang.reflect.Field;
 import java.util.HashMap;
 import java.util.Map;

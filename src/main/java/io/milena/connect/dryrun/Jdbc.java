@@ -2,7 +2,7 @@ package io.milena.connect.dryrun;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.milena.pipeline.KnownConnector;
+import io.milena.connect.pipeline.KnownConnector;
 import java.net.URLEncoder;
 import java.sql.Connection;
 import java.sql.Driver;

@@ -2,12 +2,12 @@ package io.milena.connect.dryrun;
 
 import static java.util.Objects.requireNonNull;
 
-import io.milena.pipeline.ConnectorSettings;
-import io.milena.pipeline.Finding;
-import io.milena.pipeline.Finding.Severity;
-import io.milena.pipeline.Finding.Step;
-import io.milena.pipeline.Pipeline;
-import io.milena.pipeline.message.Verdict;
+import io.milena.connect.pipeline.ConnectorSettings;
+import io.milena.connect.pipeline.Finding;
+import io.milena.connect.pipeline.Finding.Severity;
+import io.milena.connect.pipeline.Finding.Step;
+import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.message.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.milena.connect.dryrun;
 
-import io.milena.pipeline.cdc.PostgresRules.Publication;
-import io.milena.pipeline.cdc.PostgresTable;
-import io.milena.pipeline.cdc.Table;
+import io.milena.connect.pipeline.cdc.PostgresRules.Publication;
+import io.milena.connect.pipeline.cdc.PostgresTable;
+import io.milena.connect.pipeline.cdc.Table;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -1,14 +1,14 @@
 package io.milena.connect.dryrun;
 
-import static io.milena.pipeline.Finding.Step.RECORDS;
+import static io.milena.connect.pipeline.Finding.Step.RECORDS;
 
 import io.milena.connect.converters.RegistryConverter;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Finding;
+import io.milena.connect.pipeline.Finding.Severity;
+import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.message.Verdict.Stage;
 import io.milena.connect.transforms.PlainJson;
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.Finding;
-import io.milena.pipeline.Finding.Severity;
-import io.milena.pipeline.Pipeline;
-import io.milena.pipeline.message.Verdict.Stage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.milena.connect.dryrun;
 
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.Finding;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Finding;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,13 +1,13 @@
 package io.milena.connect.dryrun;
 
-import static io.milena.pipeline.Finding.Severity.WARNING;
-import static io.milena.pipeline.Finding.Step.SETTINGS;
+import static io.milena.connect.pipeline.Finding.Severity.WARNING;
+import static io.milena.connect.pipeline.Finding.Step.SETTINGS;
 
 import io.milena.common.Spelling;
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.KnownConnector;
-import io.milena.pipeline.Pipeline;
-import io.milena.pipeline.UrlPasswords;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.KnownConnector;
+import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.UrlPasswords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.milena.connect.dryrun;
 
-import static io.milena.pipeline.Finding.Step.TOPICS;
+import static io.milena.connect.pipeline.Finding.Step.TOPICS;
 
 import io.milena.common.Spelling;
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.Finding.Severity;
-import io.milena.pipeline.RequiredAcl;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Finding.Severity;
+import io.milena.connect.pipeline.RequiredAcl;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;

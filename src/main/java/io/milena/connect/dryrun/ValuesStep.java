@@ -1,9 +1,9 @@
 package io.milena.connect.dryrun;
 
-import static io.milena.pipeline.Finding.Step.VALUES;
+import static io.milena.connect.pipeline.Finding.Step.VALUES;
 
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.Finding;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Finding;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

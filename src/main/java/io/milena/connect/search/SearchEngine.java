@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.milena.pipeline.Causes;
+import io.milena.connect.pipeline.Causes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.pipeline.WorkerDirectory;
+import io.milena.connect.pipeline.WorkerDirectory;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.time.Duration;

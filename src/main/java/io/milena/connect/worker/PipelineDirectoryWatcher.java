@@ -1,10 +1,10 @@
 package io.milena.connect.worker;
 
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.Finding;
-import io.milena.pipeline.PipelineFile;
-import io.milena.pipeline.RestartBackoff;
-import io.milena.pipeline.message.Verdict;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Finding;
+import io.milena.connect.pipeline.PipelineFile;
+import io.milena.connect.pipeline.RestartBackoff;
+import io.milena.connect.pipeline.message.Verdict;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.milena.connect.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.milena.pipeline.WorkerDirectory;
+import io.milena.connect.pipeline.WorkerDirectory;
 import jakarta.ws.rs.container.ContainerRequestContext;
 import jakarta.ws.rs.container.ContainerRequestFilter;
 import jakarta.ws.rs.container.PreMatching;

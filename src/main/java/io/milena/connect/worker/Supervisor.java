@@ -1,12 +1,12 @@
 package io.milena.connect.worker;
 
 import io.milena.connect.dryrun.DryRunContext;
+import io.milena.connect.pipeline.ConnectorSettings;
+import io.milena.connect.pipeline.KnownConnector;
+import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.message.PipelineStatus;
+import io.milena.connect.pipeline.message.PipelineStatus.Part;
 import io.milena.connect.worker.WorkerLogs.Origin;
-import io.milena.pipeline.ConnectorSettings;
-import io.milena.pipeline.KnownConnector;
-import io.milena.pipeline.Pipeline;
-import io.milena.pipeline.message.PipelineStatus;
-import io.milena.pipeline.message.PipelineStatus.Part;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.milena.connect.worker;
 
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.RestartBackoff;
+import io.milena.connect.pipeline.message.PipelineStatus.Part;
+import io.milena.connect.pipeline.message.PipelineStatus.State;
 import io.milena.connect.worker.WorkerLogs.Origin;
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.RestartBackoff;
-import io.milena.pipeline.message.PipelineStatus.Part;
-import io.milena.pipeline.message.PipelineStatus.State;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;

@@ -1,12 +1,12 @@
 package io.milena.connect.worker;
 
 import io.milena.connect.dryrun.DryRunContext;
-import io.milena.pipeline.KnownConnector;
-import io.milena.pipeline.WorkerDirectory;
-import io.milena.pipeline.message.PipelineStatus;
-import io.milena.pipeline.message.WorkerReport;
-import io.milena.pipeline.message.WorkerRequest;
-import io.milena.pipeline.message.WorkerResponse;
+import io.milena.connect.pipeline.KnownConnector;
+import io.milena.connect.pipeline.WorkerDirectory;
+import io.milena.connect.pipeline.message.PipelineStatus;
+import io.milena.connect.pipeline.message.WorkerReport;
+import io.milena.connect.pipeline.message.WorkerRequest;
+import io.milena.connect.pipeline.message.WorkerResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.milena.connect.worker;
 
-import io.milena.pipeline.ConnectorSettings;
-import io.milena.pipeline.Pipeline;
-import io.milena.pipeline.WorkerDirectory;
-import io.milena.pipeline.WorkerGroup;
+import io.milena.connect.pipeline.ConnectorSettings;
+import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.WorkerDirectory;
+import io.milena.connect.pipeline.WorkerGroup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,13 +2,13 @@ package io.milena.connect.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.milena.pipeline.Causes;
-import io.milena.pipeline.WorkerGroup;
-import io.milena.pipeline.message.Messages;
-import io.milena.pipeline.message.Overview;
-import io.milena.pipeline.message.WorkerReport;
-import io.milena.pipeline.message.WorkerRequest;
-import io.milena.pipeline.message.WorkerResponse;
+import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.WorkerGroup;
+import io.milena.connect.pipeline.message.Messages;
+import io.milena.connect.pipeline.message.Overview;
+import io.milena.connect.pipeline.message.WorkerReport;
+import io.milena.connect.pipeline.message.WorkerRequest;
+import io.milena.connect.pipeline.message.WorkerResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

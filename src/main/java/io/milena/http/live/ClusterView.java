@@ -2,7 +2,6 @@ package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.cluster.trouble.NodeState;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.Responses;
@@ -13,6 +12,7 @@ import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.Finding;
 import io.milena.monitor.Load;
 import io.milena.monitor.NodeReport;
+import io.milena.monitor.health.NodeState;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

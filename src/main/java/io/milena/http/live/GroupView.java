@@ -2,7 +2,6 @@ package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.cluster.trouble.PartitionHealthIssue;
 import io.milena.group.CommittedOffset;
 import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;
@@ -16,6 +15,7 @@ import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.GroupLag;
 import io.milena.monitor.NodeReport;
+import io.milena.monitor.health.PartitionHealthIssue;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

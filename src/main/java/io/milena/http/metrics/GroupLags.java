@@ -6,7 +6,7 @@ import io.milena.http.group.Groups;
 import io.milena.monitor.Backlog;
 import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.GroupLag;
-import io.milena.wire.report.ReportClient;
+import io.milena.monitor.report.ReportClient;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;

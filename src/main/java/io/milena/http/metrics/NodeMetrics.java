@@ -21,7 +21,7 @@ import io.milena.http.KafkaApis;
 import io.milena.http.RequestMeter;
 import io.milena.http.group.Groups;
 import io.milena.http.transport.HttpTraffic;
-import io.milena.wire.WireMetrics;
+import io.milena.network.WireMetrics;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.milena.http.metrics;
 
-import io.milena.cluster.trouble.PartitionState;
 import io.milena.http.HttpNode;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.health.PartitionState;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;

@@ -1,8 +1,8 @@
 package io.milena.http.metrics;
 
 import io.milena.http.HttpNode;
+import io.milena.network.WireMetrics;
 import io.milena.quota.QuotaUtilization;
-import io.milena.wire.WireMetrics;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;

@@ -1,9 +1,9 @@
 package io.milena.http.peer;
 
-import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.ConnectionContext;
-import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.handler.PrivateResponse;
+import io.milena.api.ConnectionContext;
+import io.milena.api.PrivateApi;
+import io.milena.api.PrivateResponse;
+import io.milena.network.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

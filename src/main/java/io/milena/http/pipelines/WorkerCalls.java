@@ -2,6 +2,13 @@ package io.milena.http.pipelines;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.milena.connect.pipeline.WorkerGroup;
+import io.milena.connect.pipeline.message.Messages;
+import io.milena.connect.pipeline.message.Overview;
+import io.milena.connect.pipeline.message.Verdict;
+import io.milena.connect.pipeline.message.WorkerReport;
+import io.milena.connect.pipeline.message.WorkerRequest;
+import io.milena.connect.pipeline.message.WorkerResponse;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
@@ -12,13 +19,6 @@ import io.milena.http.records.Tails;
 import io.milena.metadata.image.TopicImage;
 import io.milena.notation.NewRecord;
 import io.milena.notation.StartOffset;
-import io.milena.pipeline.WorkerGroup;
-import io.milena.pipeline.message.Messages;
-import io.milena.pipeline.message.Overview;
-import io.milena.pipeline.message.Verdict;
-import io.milena.pipeline.message.WorkerReport;
-import io.milena.pipeline.message.WorkerRequest;
-import io.milena.pipeline.message.WorkerResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;

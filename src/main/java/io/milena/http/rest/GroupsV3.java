@@ -15,7 +15,7 @@ import io.milena.metadata.image.TopicImage;
 import io.milena.monitor.Backlog;
 import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.GroupLag;
-import io.milena.wire.report.ReportClient;
+import io.milena.monitor.report.ReportClient;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;

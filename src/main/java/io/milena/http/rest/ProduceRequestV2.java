@@ -4,7 +4,7 @@ import io.milena.http.Client;
 import io.milena.http.HttpFailure;
 import io.milena.http.schema.RecordEncoder;
 import io.milena.notation.NewRecord;
-import io.milena.wire.schema.SchemaChoice;
+import io.milena.schema.store.SchemaChoice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

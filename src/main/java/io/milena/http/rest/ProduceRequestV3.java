@@ -9,7 +9,7 @@ import io.milena.http.schema.RecordEncoder;
 import io.milena.notation.NewRecord;
 import io.milena.notation.StrictJson;
 import io.milena.schema.SchemaVersion;
-import io.milena.wire.schema.SchemaChoice;
+import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.milena.notation.InputException;
 import io.milena.notation.JsonKey;
 import io.milena.notation.NewRecord;
 import io.milena.notation.StrictJson;
-import io.milena.wire.schema.SchemaChoice;
+import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

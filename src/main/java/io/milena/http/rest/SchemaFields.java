@@ -5,7 +5,7 @@ import io.milena.metadata.config.SubjectStrategy;
 import io.milena.notation.InputException;
 import io.milena.notation.StrictJson;
 import io.milena.schema.SchemaContent;
-import io.milena.wire.schema.SchemaChoice;
+import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

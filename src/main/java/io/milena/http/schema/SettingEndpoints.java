@@ -12,7 +12,7 @@ import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SubjectConfig;
 import io.milena.schema.Subjects;
-import io.milena.wire.schema.SchemaStore;
+import io.milena.schema.store.SchemaStore;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;

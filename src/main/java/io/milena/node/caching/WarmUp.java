@@ -1,8 +1,8 @@
 package io.milena.node.caching;
 
+import io.milena.network.PrivateClient;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;
-import io.milena.wire.PrivateClient;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,5 +1,6 @@
 package io.milena.node.certificates;
 
+import io.milena.api.configs.ConfigCheck;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataService;
@@ -8,7 +9,6 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.node.settings.NodeSecurity;
-import io.milena.wire.handler.configs.ConfigCheck;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package io.milena.node.certificates;
 import static io.milena.node.settings.SecuredDefaults.AUTHORITY;
 import static io.milena.node.settings.SecuredDefaults.NODE;
 
+import io.milena.api.nodes.JoinResponse;
 import io.milena.cluster.ClusterInfo;
 import io.milena.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
@@ -10,7 +11,6 @@ import io.milena.security.CertificateAuthority;
 import io.milena.security.CertificateAuthority.Identity;
 import io.milena.security.ClusterSecret;
 import io.milena.security.Pem;
-import io.milena.wire.handler.nodes.JoinResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Exposes a node's log directories and replicas to the request handlers. */
 public record NodeLogDirectories(LogDirectories directories, LocalReplicas replicas)
-    implements io.milena.wire.handler.nodes.LogDirectories {
+    implements io.milena.api.nodes.LogDirectories {
 
   @Override
   public List<LogDirectory> list() {

@@ -1,6 +1,11 @@
 package io.milena.node.joining;
 
+import io.milena.api.PrivateApi;
 import io.milena.cluster.ClusterInfo;
+import io.milena.network.ListenAddress;
+import io.milena.network.PrivateClient;
+import io.milena.network.PrivateServer;
+import io.milena.network.sasl.Credentials;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;
@@ -9,11 +14,6 @@ import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.security.ClusterSecret;
 import io.milena.security.ServerPlugins;
-import io.milena.wire.ListenAddress;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.PrivateServer;
-import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.login.Credentials;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;

@@ -2,12 +2,12 @@ package io.milena.node.joining;
 
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.image.security.ScramCredentialImage;
+import io.milena.network.sasl.Credentials;
 import io.milena.node.certificates.ClientProperties;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import io.milena.security.ScramPasswords;
-import io.milena.wire.login.Credentials;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;

@@ -1,13 +1,13 @@
 package io.milena.node.joining;
 
+import io.milena.api.PrivateApi;
 import io.milena.cluster.MetadataMember;
 import io.milena.cluster.NodeAddressInfo;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.image.NodeImage.Endpoint;
+import io.milena.network.PrivateClient;
 import io.milena.node.settings.HostPort;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.PrivateApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

@@ -1,12 +1,12 @@
 package io.milena.node.joining;
 
 import akka.actor.typed.ActorSystem;
+import io.milena.api.PrivateApi;
 import io.milena.cluster.ClusterInfo;
 import io.milena.cluster.MetadataMember;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.PrivateApi;
+import io.milena.network.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

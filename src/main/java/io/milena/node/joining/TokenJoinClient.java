@@ -1,6 +1,12 @@
 package io.milena.node.joining;
 
+import io.milena.api.PrivateApi;
+import io.milena.api.nodes.JoinResponse;
 import io.milena.cluster.ClusterInfo;
+import io.milena.network.PeerSecurity;
+import io.milena.network.PrivateClient;
+import io.milena.network.transport.ServerCertificateChain;
+import io.milena.network.transport.TlsContext;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.HostPort;
@@ -8,12 +14,6 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.security.JoinToken;
 import io.milena.security.Pem;
-import io.milena.wire.PeerSecurity;
-import io.milena.wire.PrivateClient;
-import io.milena.wire.handler.PrivateApi;
-import io.milena.wire.handler.nodes.JoinResponse;
-import io.milena.wire.transport.ServerCertificateChain;
-import io.milena.wire.transport.TlsContext;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.milena.node.settings;
 
+import io.milena.api.security.TokenHandlers;
 import io.milena.common.Clock;
 import io.milena.security.AclAuthorizer;
 import io.milena.security.AclRules;
@@ -7,7 +8,6 @@ import io.milena.security.Authorizer;
 import io.milena.security.PluginAuthorizer;
 import io.milena.security.ServerPlugins;
 import io.milena.security.TokenSecret;
-import io.milena.wire.handler.security.TokenHandlers;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;

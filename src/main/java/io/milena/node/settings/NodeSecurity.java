@@ -1,11 +1,11 @@
 package io.milena.node.settings;
 
+import io.milena.network.ListenAddress;
+import io.milena.network.ListenerSecurity;
+import io.milena.network.PeerSecurity;
+import io.milena.network.sasl.ListenerAuthenticator;
+import io.milena.network.transport.TlsContext;
 import io.milena.security.PrincipalPlugin;
-import io.milena.wire.ListenAddress;
-import io.milena.wire.ListenerSecurity;
-import io.milena.wire.PeerSecurity;
-import io.milena.wire.login.ListenerAuthenticator;
-import io.milena.wire.transport.TlsContext;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.milena.node.settings;
 
+import io.milena.network.ConnectionLimits;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaWindow;
 import io.milena.replication.actor.CleanerSettings;
-import io.milena.wire.ConnectionLimits;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

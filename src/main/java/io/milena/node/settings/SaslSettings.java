@@ -1,13 +1,13 @@
 package io.milena.node.settings;
 
 import io.milena.common.Clock;
+import io.milena.network.ListenAddress;
+import io.milena.network.sasl.Credentials;
+import io.milena.network.sasl.PeerAuthenticator;
+import io.milena.network.sasl.RequestAuthenticator;
+import io.milena.network.sasl.SaslConfig;
 import io.milena.security.PrincipalPlugin;
 import io.milena.security.ServerPlugins;
-import io.milena.wire.ListenAddress;
-import io.milena.wire.login.Credentials;
-import io.milena.wire.login.PeerAuthenticator;
-import io.milena.wire.login.RequestAuthenticator;
-import io.milena.wire.login.SaslConfig;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.milena.node.settings;
 
-import io.milena.wire.WireConfig;
+import io.milena.network.WireConfig;
 import java.util.Map;
 
 /** The settings of the Kafka listeners, from the node's configuration. */

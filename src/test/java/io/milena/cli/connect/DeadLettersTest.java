@@ -3,8 +3,8 @@ package io.milena.cli.connect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.connect.pipeline.message.PipelineStatus;
 import io.milena.node.TestNode;
-import io.milena.pipeline.message.PipelineStatus;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

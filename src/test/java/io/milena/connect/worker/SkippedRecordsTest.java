@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.connect.pipeline.message.Messages;
+import io.milena.connect.pipeline.message.Overview;
+import io.milena.connect.pipeline.message.PipelineStatus;
+import io.milena.connect.pipeline.message.WorkerReport;
 import io.milena.connect.search.SearchSinkTask;
-import io.milena.pipeline.message.Messages;
-import io.milena.pipeline.message.Overview;
-import io.milena.pipeline.message.PipelineStatus;
-import io.milena.pipeline.message.WorkerReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

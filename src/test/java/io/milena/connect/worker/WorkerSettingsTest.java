@@ -3,7 +3,7 @@ package io.milena.connect.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.pipeline.WorkerDirectory;
+import io.milena.connect.pipeline.WorkerDirectory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.metadata.image.security.QuotaEntity;
+import io.milena.network.ManualClock;
+import io.milena.network.PeerLog;
 import io.milena.node.Await;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaWindow;
-import io.milena.wire.ManualClock;
-import io.milena.wire.PeerLog;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,9 +2,9 @@ package io.milena.node.caching;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.milena.network.PrivateClient;
 import io.milena.node.TestNode;
 import io.milena.node.settings.KafkaListener;
-import io.milena.wire.PrivateClient;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.apache.kafka.common.security.auth.SecurityProtocol;

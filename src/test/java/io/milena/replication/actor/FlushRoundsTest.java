@@ -2,8 +2,8 @@ package io.milena.replication.actor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.network.ManualClock;
 import io.milena.node.Await;
-import io.milena.wire.ManualClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;

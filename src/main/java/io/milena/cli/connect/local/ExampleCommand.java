@@ -2,9 +2,9 @@ package io.milena.cli.connect.local;
 
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
-import io.milena.pipeline.Pipeline;
-import io.milena.pipeline.PipelineFile;
-import io.milena.pipeline.message.Messages;
+import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.PipelineFile;
+import io.milena.connect.pipeline.message.Messages;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -1,6 +1,6 @@
 package io.milena.cli.connect.local;
 
-import io.milena.pipeline.WorkerGroup;
+import io.milena.connect.pipeline.WorkerGroup;
 import picocli.CommandLine.Option;
 
 /** The option that selects the worker group. */

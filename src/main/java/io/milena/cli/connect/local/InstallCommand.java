@@ -5,7 +5,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
-import io.milena.pipeline.KnownConnector;
+import io.milena.connect.pipeline.KnownConnector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

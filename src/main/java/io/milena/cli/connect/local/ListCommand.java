@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
-import io.milena.pipeline.KnownConnector;
+import io.milena.connect.pipeline.KnownConnector;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.milena.cli.connect.local;
 
 import io.milena.cli.DataDirectory;
+import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.files.AtomicFileWriter;
-import io.milena.pipeline.WorkerDirectory;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.channels.FileChannel;

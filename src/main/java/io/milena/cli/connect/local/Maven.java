@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
-import io.milena.pipeline.Causes;
+import io.milena.connect.pipeline.Causes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

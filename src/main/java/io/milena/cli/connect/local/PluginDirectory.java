@@ -3,7 +3,7 @@ package io.milena.cli.connect.local;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.common.Spelling;
-import io.milena.pipeline.KnownConnector;
+import io.milena.connect.pipeline.KnownConnector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

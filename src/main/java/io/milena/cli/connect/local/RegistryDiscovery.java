@@ -2,9 +2,9 @@ package io.milena.cli.connect.local;
 
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
+import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.http.peer.HttpAddressApi;
-import io.milena.pipeline.WorkerDirectory;
-import io.milena.wire.PrivateClient;
+import io.milena.network.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;

@@ -1,0 +1,69 @@
+package io.milena.api.groups;
+
+import io.milena.api.ApiHandler;
+import io.milena.api.RequestContext;
+import io.milena.api.Stages;
+import io.milena.group.GroupRequest;
+import io.milena.group.actor.GroupCoordinator;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResultCollection;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+
+/**
+ * Handles DeleteGroups, which deletes empty groups (KIP-229). Each group succeeds or fails
+ * independently.
+ */
+public final class DeleteGroupsHandler implements ApiHandler {
+
+  private final GroupCoordinator coordinator;
+
+  public DeleteGroupsHandler(GroupCoordinator coordinator) {
+    this.coordinator = coordinator;
+  }
+
+  @Override
+  public ApiKeys api() {
+    return ApiKeys.DELETE_GROUPS;
+  }
+
+  @Override
+  public short minVersion() {
+    return 0;
+  }
+
+  @Override
+  public short maxVersion() {
+    return 3;
+  }
+
+  @Override
+  public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
+    DeleteGroupsRequestData data = (DeleteGroupsRequestData) message;
+    List<CompletableFuture<DeletableGroupResult>> answers = new ArrayList<>();
+    for (String groupId : new LinkedHashSet<>(data.groupsNames())) {
+      GroupRequest.Delete request = new GroupRequest.Delete(groupId);
+      Errors refusal = context.check(AclOperation.DELETE, ResourceType.GROUP, groupId);
+      answers.add(
+          refusal == Errors.NONE
+              ? coordinator.submit(request).toCompletableFuture()
+              : CompletableFuture.completedFuture(request.errorResponse(refusal)));
+    }
+    return Stages.all(answers)
+        .thenApply(results -> {
+          DeletableGroupResultCollection collection = new DeletableGroupResultCollection();
+          results.forEach(collection::add);
+          return new DeleteGroupsResponseData().setResults(collection);
+        });
+  }
+}

@@ -1,0 +1,68 @@
+package io.milena.api.groups;
+
+import io.milena.api.ApiHandler;
+import io.milena.api.AuthorizedOperations;
+import io.milena.api.RequestContext;
+import io.milena.api.Stages;
+import io.milena.group.GroupRequest;
+import io.milena.group.actor.GroupCoordinator;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+
+/** Handles DescribeGroups, which returns the state, protocol and members of classic groups. */
+public final class DescribeGroupsHandler implements ApiHandler {
+
+  private final GroupCoordinator coordinator;
+
+  public DescribeGroupsHandler(GroupCoordinator coordinator) {
+    this.coordinator = coordinator;
+  }
+
+  @Override
+  public ApiKeys api() {
+    return ApiKeys.DESCRIBE_GROUPS;
+  }
+
+  @Override
+  public short minVersion() {
+    return 0;
+  }
+
+  @Override
+  public short maxVersion() {
+    return 6;
+  }
+
+  @Override
+  public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
+    DescribeGroupsRequestData data = (DescribeGroupsRequestData) message;
+    List<CompletableFuture<DescribedGroup>> answers = new ArrayList<>(data.groups().size());
+    for (String groupId : data.groups()) {
+      GroupRequest.Describe request = new GroupRequest.Describe(groupId, context.apiVersion());
+      Errors refusal = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, groupId);
+      answers.add(
+          refusal == Errors.NONE
+              ? coordinator
+                  .submit(request)
+                  .thenApply(group ->
+                      data.includeAuthorizedOperations() && group.errorCode() == Errors.NONE.code()
+                          ? group.setAuthorizedOperations(
+                              AuthorizedOperations.onGroup(context, groupId))
+                          : group)
+                  .toCompletableFuture()
+              : CompletableFuture.completedFuture(request.errorResponse(refusal)));
+    }
+    return Stages.all(answers)
+        .thenApply(groups -> new DescribeGroupsResponseData().setGroups(groups));
+  }
+}

@@ -1,0 +1,27 @@
+package io.milena.api.groups;
+
+import io.milena.api.ApiHandler;
+import io.milena.group.actor.GroupCoordinator;
+import io.milena.metadata.command.MetadataService;
+import java.util.List;
+
+/** Creates the handlers of the group APIs. */
+public final class GroupHandlers {
+
+  private GroupHandlers() {}
+
+  /** Returns the handlers of all group APIs except FindCoordinator. */
+  public static List<ApiHandler> all(GroupCoordinator coordinator, MetadataService metadata) {
+    return List.of(
+        new JoinGroupHandler(coordinator),
+        new SyncGroupHandler(coordinator),
+        new HeartbeatHandler(coordinator),
+        new LeaveGroupHandler(coordinator),
+        new OffsetCommitHandler(coordinator, new OffsetCommits(metadata)),
+        new OffsetFetchHandler(coordinator, metadata),
+        new OffsetDeleteHandler(coordinator, metadata),
+        new DescribeGroupsHandler(coordinator),
+        new ListGroupsHandler(coordinator),
+        new DeleteGroupsHandler(coordinator));
+  }
+}

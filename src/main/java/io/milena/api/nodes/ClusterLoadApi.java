@@ -1,0 +1,61 @@
+package io.milena.api.nodes;
+
+import io.milena.api.ConnectionContext;
+import io.milena.api.PrivateApi;
+import io.milena.api.PrivateResponse;
+import io.milena.cluster.ClusterLoad;
+import io.milena.cluster.LoadInfo;
+import io.milena.metadata.command.MetadataService;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Handles CLUSTER_LOAD, which reports the load on each node and the leaders that were moved to
+ * balance it.
+ */
+public final class ClusterLoadApi implements PrivateApi {
+
+  /** The only version. */
+  public static final short VERSION = 0;
+
+  private final MetadataService metadata;
+  private final ClusterLoad load;
+
+  public ClusterLoadApi(MetadataService metadata, ClusterLoad load) {
+    this.metadata = metadata;
+    this.load = load;
+  }
+
+  @Override
+  public short key() {
+    return CLUSTER_LOAD;
+  }
+
+  @Override
+  public String name() {
+    return "CLUSTER_LOAD";
+  }
+
+  @Override
+  public AccessLevel accessLevel() {
+    return AccessLevel.CLIENT;
+  }
+
+  @Override
+  public short minVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public short maxVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public CompletionStage<? extends PrivateResponse> handle(
+      ConnectionContext context, short version, ByteBuffer body) {
+    return CompletableFuture.completedStage(
+        PrivateResponse.of(LoadInfo.of(metadata.image(), load.bySet()).encode()));
+  }
+}

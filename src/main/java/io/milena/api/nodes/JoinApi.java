@@ -1,0 +1,145 @@
+package io.milena.api.nodes;
+
+import io.milena.api.AuditLog;
+import io.milena.api.ConnectionContext;
+import io.milena.api.MalformedFrameException;
+import io.milena.api.PrivateApi;
+import io.milena.api.PrivateResponse;
+import io.milena.cluster.ClusterInfo;
+import io.milena.common.Clock;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.security.DelegationToken;
+import io.milena.security.JoinToken;
+import io.milena.security.TokenSecret;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Handles JOIN, which admits a node that presents a {@link JoinToken} to a secured cluster and
+ * gives it the credentials that all nodes share. A token can be used once. The request contains the
+ * token's ID and secret as UTF strings.
+ */
+public final class JoinApi implements PrivateApi {
+
+  private static final String INVALID_TOKEN_MESSAGE =
+      "the token has already been used, has expired, or belongs to another cluster: create a new"
+          + " one with 'bin/milena token' on a node of the cluster";
+
+  /**
+   * Rejections are logged at most once per interval, so that unauthenticated clients cannot flood
+   * the log.
+   */
+  private static final long LINE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final MetadataService metadata;
+  private final TokenSecret tokens;
+  private final Clock clock;
+  private final Function<ClusterInfo, JoinResponse> admission;
+  private final Executor files;
+  private final AtomicLong nextLineNanos;
+
+  /**
+   * Creates the handler.
+   *
+   * @param admission builds the response for an admitted node by adding credentials to the node
+   *     addresses; it reads files
+   * @param files the executor for that function
+   */
+  public JoinApi(
+      MetadataService metadata,
+      TokenSecret tokens,
+      Clock clock,
+      Function<ClusterInfo, JoinResponse> admission,
+      Executor files) {
+    this.metadata = metadata;
+    this.tokens = tokens;
+    this.clock = clock;
+    this.admission = admission;
+    this.files = files;
+    this.nextLineNanos = new AtomicLong(clock.monotonicNanos());
+  }
+
+  @Override
+  public short key() {
+    return JOIN;
+  }
+
+  @Override
+  public String name() {
+    return "JOIN";
+  }
+
+  @Override
+  public AccessLevel accessLevel() {
+    return AccessLevel.ANYBODY;
+  }
+
+  @Override
+  public short minVersion() {
+    return 0;
+  }
+
+  @Override
+  public short maxVersion() {
+    return 0;
+  }
+
+  @Override
+  public CompletionStage<? extends PrivateResponse> handle(
+      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
+    return admit(context, body).thenApply(admission -> PrivateResponse.of(admission.encode()));
+  }
+
+  private CompletionStage<JoinResponse> admit(ConnectionContext context, ByteBuffer body)
+      throws MalformedFrameException {
+    byte[] bytes = new byte[body.remaining()];
+    body.get(bytes);
+    String id;
+    String secret;
+    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
+      id = in.readUTF();
+      secret = in.readUTF();
+    } catch (IOException wrong) {
+      throw new MalformedFrameException("the JOIN request contains no token");
+    }
+    DelegationToken known = metadata.image().security().delegationTokens().get(id);
+    if (known == null
+        || !known.owner().equals(JoinToken.OWNER)
+        || known.expiresMs() <= clock.wallClockMs()
+        || !JoinToken.isProvedBy(secret, tokens.hmac(id))) {
+      logRejection(context);
+      return CompletableFuture.completedStage(JoinResponse.rejected(INVALID_TOKEN_MESSAGE));
+    }
+    return metadata
+        .submit(new MetadataCommand.ChangeDelegationToken(id, Optional.empty()))
+        .thenApplyAsync(
+            reply -> {
+              if (reply.error() != Errors.NONE) { // Another node has just used the token.
+                return JoinResponse.rejected(INVALID_TOKEN_MESSAGE);
+              }
+              AuditLog.joined(context, "joined the cluster with token " + id);
+              return admission.apply(ClusterInfo.of(metadata.image()));
+            },
+            files);
+  }
+
+  private void logRejection(ConnectionContext context) {
+    long nowNanos = clock.monotonicNanos();
+    long nextNanos = nextLineNanos.get();
+    if (nowNanos - nextNanos >= 0
+        && nextLineNanos.compareAndSet(nextNanos, nowNanos + LINE_INTERVAL_NANOS)) {
+      AuditLog.joined(context, "was rejected: its join token is invalid or has expired");
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package io.milena.api.nodes;
+
+import io.milena.api.ConnectionContext;
+import io.milena.api.MalformedFrameException;
+import io.milena.api.PrivateApi;
+import io.milena.api.PrivateResponse;
+import io.milena.cluster.NodeAddressInfo;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+
+/**
+ * Handles {@link PrivateApi#NODE_ADDRESS}, with which nodes exchange their identities and
+ * addresses. It is also served during startup.
+ */
+public final class NodeAddressApi implements PrivateApi {
+
+  private final UnaryOperator<NodeAddressInfo> responder;
+
+  /**
+   * Creates the handler.
+   *
+   * @param responder records the caller's identity and returns this node's; must not block
+   */
+  public NodeAddressApi(UnaryOperator<NodeAddressInfo> responder) {
+    this.responder = responder;
+  }
+
+  @Override
+  public short key() {
+    return NODE_ADDRESS;
+  }
+
+  @Override
+  public String name() {
+    return "NODE_ADDRESS";
+  }
+
+  @Override
+  public short minVersion() {
+    return NodeAddressInfo.VERSION;
+  }
+
+  @Override
+  public short maxVersion() {
+    return NodeAddressInfo.VERSION;
+  }
+
+  @Override
+  public boolean isServedAtStart() {
+    return true;
+  }
+
+  @Override
+  public CompletionStage<? extends PrivateResponse> handle(
+      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
+    try {
+      return CompletableFuture.completedStage(
+          PrivateResponse.of(responder.apply(NodeAddressInfo.decode(body)).encode()));
+    } catch (IOException notThat) {
+      throw new MalformedFrameException(
+          "the request does not identify its sender: " + notThat.getMessage());
+    }
+  }
+}

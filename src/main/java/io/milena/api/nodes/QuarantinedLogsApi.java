@@ -1,0 +1,69 @@
+package io.milena.api.nodes;
+
+import io.milena.api.ConnectionContext;
+import io.milena.api.PrivateApi;
+import io.milena.api.PrivateResponse;
+import io.milena.monitor.health.QuarantinedLogs;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/** QUARANTINED_LOGS: lists the logs that this node has set aside for the operator. */
+public final class QuarantinedLogsApi implements PrivateApi {
+
+  /** The only version. */
+  public static final short VERSION = 0;
+
+  private final Supplier<List<Path>> quarantined;
+  private final Executor io;
+  private CompletableFuture<QuarantinedLogs> listing =
+      CompletableFuture.completedFuture(QuarantinedLogs.of(List.of()));
+
+  /**
+   * @param quarantined lists the log directories, and may block
+   * @param io runs the listing
+   */
+  public QuarantinedLogsApi(Supplier<List<Path>> quarantined, Executor io) {
+    this.quarantined = quarantined;
+    this.io = io;
+  }
+
+  @Override
+  public short key() {
+    return QUARANTINED_LOGS;
+  }
+
+  @Override
+  public String name() {
+    return "QUARANTINED_LOGS";
+  }
+
+  @Override
+  public AccessLevel accessLevel() {
+    return AccessLevel.CLIENT;
+  }
+
+  @Override
+  public short minVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public short maxVersion() {
+    return VERSION;
+  }
+
+  /** Concurrent requests share one listing, so that they occupy at most one I/O thread. */
+  @Override
+  public synchronized CompletionStage<? extends PrivateResponse> handle(
+      ConnectionContext context, short version, ByteBuffer body) {
+    if (listing.isDone()) {
+      listing = CompletableFuture.supplyAsync(() -> QuarantinedLogs.of(quarantined.get()), io);
+    }
+    return listing.thenApply(logs -> PrivateResponse.of(logs.encode()));
+  }
+}

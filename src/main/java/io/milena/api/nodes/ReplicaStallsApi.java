@@ -1,0 +1,125 @@
+package io.milena.api.nodes;
+
+import io.milena.api.ConnectionContext;
+import io.milena.api.PrivateApi;
+import io.milena.api.PrivateResponse;
+import io.milena.monitor.health.ReplicaStallReason;
+import io.milena.replication.Replica;
+import io.milena.replication.ReplicaDirectory;
+import io.milena.replication.ReplicaRole;
+import io.milena.replication.ReplicaView;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Handles {@link PrivateApi#REPLICA_STALLS}, which reports why replicas on this node are stalled.
+ * Published replica views show which high watermarks are stalled, and only those leaders are
+ * queried for the followers that they are waiting for.
+ */
+public final class ReplicaStallsApi implements PrivateApi {
+
+  /** The only version. */
+  public static final short VERSION = 0;
+
+  /**
+   * A high watermark below the log end offset counts as stalled if it does not advance within this
+   * time.
+   */
+  private static final long STALL_THRESHOLD_MS = 500;
+
+  private final int nodeId;
+  private final ReplicaDirectory replicas;
+
+  public ReplicaStallsApi(int nodeId, ReplicaDirectory replicas) {
+    this.nodeId = nodeId;
+    this.replicas = replicas;
+  }
+
+  @Override
+  public short key() {
+    return REPLICA_STALLS;
+  }
+
+  @Override
+  public String name() {
+    return "REPLICA_STALLS";
+  }
+
+  @Override
+  public AccessLevel accessLevel() {
+    return AccessLevel.CLIENT;
+  }
+
+  @Override
+  public short minVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public short maxVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public CompletionStage<? extends PrivateResponse> handle(
+      ConnectionContext context, short version, ByteBuffer body) {
+    Map<Replica, Long> behind = new LinkedHashMap<>();
+    for (Replica replica : replicas.all()) {
+      if (isBehind(replica.view())) {
+        behind.put(replica, replica.view().highWatermark());
+      }
+    }
+    CompletableFuture<PrivateResponse> answer = new CompletableFuture<>();
+    if (behind.isEmpty()) {
+      answer.complete(buildResponse(Map.of()));
+    } else {
+      context.schedule(STALL_THRESHOLD_MS, () -> queryLeaders(behind, answer));
+    }
+    return answer;
+  }
+
+  private static boolean isBehind(ReplicaView view) {
+    return view.role() == ReplicaRole.LEADER && view.highWatermark() < view.log().logEndOffset();
+  }
+
+  private void queryLeaders(Map<Replica, Long> behind, CompletableFuture<PrivateResponse> answer) {
+    Map<Replica, CompletableFuture<List<Integer>>> asked = new LinkedHashMap<>();
+    behind.forEach((replica, highWatermark) -> {
+      if (isBehind(replica.view()) && replica.view().highWatermark() == highWatermark) {
+        asked.put(replica, replica.waitsFor().toCompletableFuture());
+      }
+    });
+    var _ =
+        CompletableFuture.allOf(asked.values().toArray(new CompletableFuture<?>[0]))
+            .whenComplete((_, failure) -> {
+              if (failure == null) {
+                answer.complete(buildResponse(asked));
+              } else {
+                answer.completeExceptionally(failure);
+              }
+            });
+  }
+
+  private PrivateResponse buildResponse(Map<Replica, CompletableFuture<List<Integer>>> waiting) {
+    List<ReplicaStallReason> found = new ArrayList<>();
+    for (Replica replica : replicas.all()) {
+      CompletableFuture<List<Integer>> asked = waiting.get(replica);
+      List<Integer> waitsFor = asked == null ? List.of() : asked.join();
+      if (replica.isDiskFull() || !waitsFor.isEmpty()) {
+        found.add(
+            new ReplicaStallReason(
+                nodeId,
+                replica.partition().topic(),
+                replica.partition().partition(),
+                replica.isDiskFull(),
+                waitsFor));
+      }
+    }
+    return PrivateResponse.of(ReplicaStallReason.encode(found));
+  }
+}

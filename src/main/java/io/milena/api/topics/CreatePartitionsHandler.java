@@ -1,0 +1,168 @@
+package io.milena.api.topics;
+
+import io.milena.api.ApiHandler;
+import io.milena.api.RequestContext;
+import io.milena.api.Stages;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataCommand.MorePartitions;
+import io.milena.metadata.command.MetadataReply.ItemResult;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.TopicImage;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+
+/**
+ * Handles CreatePartitions (KIP-195). The metadata quorum accepts or rejects each topic
+ * independently.
+ */
+public final class CreatePartitionsHandler implements ApiHandler {
+
+  private static final int STRICT_QUOTAS_SINCE = 3;
+
+  private final MetadataService metadata;
+
+  public CreatePartitionsHandler(MetadataService metadata) {
+    this.metadata = metadata;
+  }
+
+  @Override
+  public ApiKeys api() {
+    return ApiKeys.CREATE_PARTITIONS;
+  }
+
+  @Override
+  public short minVersion() {
+    return 0;
+  }
+
+  @Override
+  public short maxVersion() {
+    return 3;
+  }
+
+  @Override
+  public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
+    CreatePartitionsRequestData request = (CreatePartitionsRequestData) message;
+    List<ItemResult<String>> refused = new ArrayList<>();
+    List<MorePartitions> asked = translate(context, request, refused);
+    if (asked.isEmpty()) {
+      return CompletableFuture.completedStage(response(refused, List.of()));
+    }
+    if (request.timeoutMs() <= 0) {
+      // As in Kafka, a request without a positive timeout fails and changes nothing.
+      return CompletableFuture.completedStage(
+          rejectAll(
+              refused,
+              asked,
+              Errors.REQUEST_TIMED_OUT,
+              "The request timeout of "
+                  + request.timeoutMs()
+                  + " ms is not positive, so nothing was created."));
+    }
+    CompletionStage<CreatePartitionsResponseData> decided =
+        metadata
+            .submit(new MetadataCommand.CreatePartitions(asked, request.validateOnly()))
+            .handle((reply, failure) ->
+                failure == null
+                    ? response(refused, reply.results())
+                    : rejectAll(refused, asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
+    return Stages.within(
+        context,
+        request.timeoutMs(),
+        decided,
+        () -> rejectAll(refused, asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
+  }
+
+  private List<MorePartitions> translate(
+      RequestContext context,
+      CreatePartitionsRequestData request,
+      List<ItemResult<String>> refused) {
+    Set<String> seen = new HashSet<>();
+    Set<String> repeated = new HashSet<>();
+    for (CreatePartitionsTopic topic : request.topics()) {
+      if (!seen.add(topic.name()) && repeated.add(topic.name())) {
+        refused.add(
+            new ItemResult<>(topic.name(), Errors.INVALID_REQUEST, "Duplicate topic name."));
+      }
+    }
+    List<MorePartitions> asked = new ArrayList<>();
+    for (CreatePartitionsTopic topic : request.topics()) {
+      if (repeated.contains(topic.name())) {
+        continue;
+      }
+      Errors refusal = context.check(AclOperation.ALTER, ResourceType.TOPIC, topic.name());
+      if (refusal != Errors.NONE) {
+        refused.add(new ItemResult<>(topic.name(), refusal, ""));
+        continue;
+      }
+      List<CreatePartitionsAssignment> byHand = topic.assignments();
+      if (byHand != null && byHand.isEmpty()) {
+        // Null requests automatic assignment. An empty list is a manual assignment that omits every
+        // partition.
+        refused.add(
+            new ItemResult<>(
+                topic.name(),
+                Errors.INVALID_REPLICA_ASSIGNMENT,
+                "The list of manual assignments for topic "
+                    + topic.name()
+                    + " is empty: specify one for each new partition, or omit the list."));
+        continue;
+      }
+      List<List<Integer>> assignments = new ArrayList<>();
+      if (byHand != null) {
+        for (CreatePartitionsAssignment assignment : byHand) {
+          assignments.add(List.copyOf(assignment.brokerIds()));
+        }
+      }
+      TopicImage present = metadata.image().topic(topic.name());
+      int added = present == null ? 0 : topic.count() - present.partitions().size();
+      Errors quota = added > 0 ? context.countMutations(added, STRICT_QUOTAS_SINCE) : Errors.NONE;
+      if (quota != Errors.NONE) {
+        refused.add(new ItemResult<>(topic.name(), quota, quota.message()));
+        continue;
+      }
+      asked.add(new MorePartitions(topic.name(), topic.count(), assignments));
+    }
+    return asked;
+  }
+
+  private static CreatePartitionsResponseData rejectAll(
+      List<ItemResult<String>> refused, List<MorePartitions> asked, Errors error, String reason) {
+    List<ItemResult<String>> others = new ArrayList<>();
+    for (MorePartitions topic : asked) {
+      others.add(new ItemResult<>(topic.topic(), error, reason));
+    }
+    return response(refused, others);
+  }
+
+  private static CreatePartitionsResponseData response(
+      List<ItemResult<String>> refused, List<ItemResult<String>> decided) {
+    CreatePartitionsResponseData response = new CreatePartitionsResponseData();
+    for (List<ItemResult<String>> results : List.of(refused, decided)) {
+      for (ItemResult<String> result : results) {
+        response
+            .results()
+            .add(
+                new CreatePartitionsTopicResult()
+                    .setName(result.key())
+                    .setErrorCode(result.error().code())
+                    .setErrorMessage(Stages.messageOf(result.error(), result.message())));
+      }
+    }
+    return response;
+  }
+}

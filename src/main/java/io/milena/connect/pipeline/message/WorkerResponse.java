@@ -1,0 +1,23 @@
+package io.milena.connect.pipeline.message;
+
+import java.util.List;
+
+/**
+ * The response to a {@link WorkerRequest}.
+ *
+ * @param status an HTTP status code: 200 even if files have errors, or 404, 409, 500 or another
+ *     error code if the request failed
+ * @param refusal the error message, or empty on success
+ */
+public record WorkerResponse(int status, String refusal, List<Verdict> pipelines) {
+
+  /** Returns a successful response. */
+  public static WorkerResponse success(List<Verdict> pipelines) {
+    return new WorkerResponse(200, "", pipelines);
+  }
+
+  /** Returns an error response. */
+  public static WorkerResponse error(int status, String refusal) {
+    return new WorkerResponse(status, refusal, List.of());
+  }
+}

@@ -1,0 +1,64 @@
+package io.milena.monitor.report;
+
+import io.milena.api.ConnectionContext;
+import io.milena.api.MalformedFrameException;
+import io.milena.api.PrivateApi;
+import io.milena.api.PrivateResponse;
+import io.milena.monitor.Backlog.Position;
+import io.milena.replication.ReplicaDirectory;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Handles BACKLOGS, which reports consumer group lag in the partitions that this node leads to the
+ * node that coordinates the groups.
+ */
+public final class BacklogApi implements PrivateApi {
+
+  /** The only version. */
+  static final short VERSION = 0;
+
+  private final BacklogReader reader;
+
+  public BacklogApi(ReplicaDirectory replicas) {
+    this.reader = new BacklogReader(replicas);
+  }
+
+  @Override
+  public short key() {
+    return BACKLOGS;
+  }
+
+  @Override
+  public String name() {
+    return "BACKLOGS";
+  }
+
+  @Override
+  public short minVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public short maxVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public CompletionStage<? extends PrivateResponse> handle(
+      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
+    List<Position> places;
+    try {
+      places = BacklogFrames.places(body);
+    } catch (IOException wrong) {
+      throw new MalformedFrameException("malformed list of committed offsets: " + wrong);
+    }
+    // Old batches may have to be read from disk, which must not block the network thread.
+    return CompletableFuture.supplyAsync(
+        () -> PrivateResponse.of(BacklogFrames.response(places, reader.read(places))),
+        BacklogReader.THREADS);
+  }
+}

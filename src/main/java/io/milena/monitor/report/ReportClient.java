@@ -1,0 +1,185 @@
+package io.milena.monitor.report;
+
+import io.milena.api.PrivateApi;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.Backlog;
+import io.milena.monitor.Backlog.Position;
+import io.milena.monitor.NodeReport;
+import io.milena.monitor.NodeReportCodec;
+import io.milena.network.PrivateClient;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Queries all unfenced nodes in parallel and waits for their responses. Connections are reused,
+ * because a TLS handshake costs more than most responses. A node that does not respond within
+ * {@value #TIMEOUT_MS} ms is omitted. This class is not thread-safe.
+ */
+public final class ReportClient implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ReportClient.class);
+
+  private static final int TIMEOUT_MS = 2_000;
+
+  /**
+   * The maximum number of offsets in one request, each of which requires reading a batch header.
+   */
+  private static final int PLACES_MAX = 5_000;
+
+  private interface Query<A> {
+    A run(int node, Socket connection) throws IOException;
+  }
+
+  private final int nodeId;
+  private final MetadataService metadata;
+  private final PrivateClient client;
+  private final Supplier<NodeReport> ownReport;
+  private final BacklogReader ownBacklogs;
+  private final Map<Integer, Socket> connections = new ConcurrentHashMap<>();
+
+  /**
+   * Nodes that failed to respond. They are skipped until the next round of reports, because each
+   * attempt could take the full timeout.
+   */
+  private final Set<Integer> unresponsive = ConcurrentHashMap.newKeySet();
+
+  ReportClient(
+      int nodeId,
+      MetadataService metadata,
+      PrivateClient client,
+      Supplier<NodeReport> ownReport,
+      BacklogReader ownBacklogs) {
+    this.nodeId = nodeId;
+    this.metadata = metadata;
+    this.client = client;
+    this.ownReport = ownReport;
+    this.ownBacklogs = ownBacklogs;
+  }
+
+  /** Returns the report of each node, by node ID. */
+  public Map<Integer, NodeReport> reports() {
+    unresponsive.clear();
+    Map<Integer, NodeReport> reports = new HashMap<>();
+    reports.put(nodeId, ownReport.get());
+    queryOthers(
+            metadata.image().nodes().keySet(),
+            (_, connection) ->
+                PrivateClient.call(
+                    connection,
+                    PrivateApi.NODE_REPORT,
+                    NodeReporter.VERSION,
+                    ByteBuffer.allocate(0),
+                    TIMEOUT_MS))
+        .forEach(
+            (node, answer) -> reports.put(node, NodeReportCodec.decode(Utils.toArray(answer))));
+    return reports;
+  }
+
+  /**
+   * Returns the lag that the leaders report for committed offsets. Leaderless partitions are
+   * omitted.
+   */
+  public Map<Position, Backlog> backlogs(Collection<Position> places) {
+    MetadataImage image = metadata.image();
+    Map<Integer, List<Position>> byLeader =
+        places.stream().collect(Collectors.groupingBy(place -> leader(image, place.partition())));
+    List<Position> own = byLeader.getOrDefault(nodeId, List.of());
+    Map<Position, Backlog> all =
+        CompletableFuture.supplyAsync(() -> ownBacklogs.read(own), BacklogReader.THREADS).join();
+    queryOthers(
+            byLeader.keySet(),
+            (node, connection) -> backlogs(connection, byLeader.getOrDefault(node, List.of())))
+        .values()
+        .forEach(all::putAll);
+    return all;
+  }
+
+  private static Map<Position, Backlog> backlogs(Socket connection, List<Position> places)
+      throws IOException {
+    Map<Position, Backlog> told = HashMap.newHashMap(places.size());
+    for (int from = 0; from < places.size(); from += PLACES_MAX) {
+      List<Position> some = places.subList(from, Math.min(places.size(), from + PLACES_MAX));
+      told.putAll(
+          BacklogFrames.backlogs(
+              some,
+              PrivateClient.call(
+                  connection,
+                  PrivateApi.BACKLOGS,
+                  BacklogApi.VERSION,
+                  BacklogFrames.request(some),
+                  TIMEOUT_MS)));
+    }
+    return told;
+  }
+
+  private static int leader(MetadataImage image, TopicPartition partition) {
+    TopicImage topic = image.topic(partition.topic());
+    return topic == null || !topic.has(partition.partition())
+        ? ReplicaSetImage.NO_LEADER
+        : image.replicaSetOf(topic.partitions().get(partition.partition())).leader();
+  }
+
+  private <A> Map<Integer, A> queryOthers(Set<Integer> nodes, Query<A> question) {
+    Map<Integer, A> answers = new ConcurrentHashMap<>();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int id : nodes) {
+        NodeImage node = metadata.image().nodes().get(id);
+        if (node == null || node.fenced()) {
+          disconnect(id);
+        } else if (id != nodeId && !unresponsive.contains(id)) {
+          threads.execute(() -> {
+            try {
+              answers.put(id, question.run(id, connection(node)));
+            } catch (IOException failure) {
+              LOG.debug("Failed to get a report from node {}: {}", id, failure.toString());
+              unresponsive.add(id);
+              disconnect(id);
+            }
+          });
+        }
+      }
+    }
+    return answers;
+  }
+
+  private Socket connection(NodeImage node) throws IOException {
+    Socket connection = connections.get(node.id());
+    if (connection == null) {
+      NodeImage.Endpoint endpoint = node.endpointForNodes();
+      connection =
+          client.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), TIMEOUT_MS);
+      connections.put(node.id(), connection);
+    }
+    return connection;
+  }
+
+  private void disconnect(int node) {
+    Utils.closeQuietly(connections.remove(node), "the connection to a node");
+  }
+
+  @Override
+  public void close() {
+    connections.keySet().forEach(this::disconnect);
+  }
+}

@@ -1,0 +1,65 @@
+package io.milena.network;
+
+import io.milena.api.Caller;
+import io.milena.api.MalformedFrameException;
+import io.milena.api.PrivateApi;
+import io.milena.api.PrivateResponse;
+import io.milena.security.Authorizer;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/** An in-flight inter-node request. It does not retain the request's bytes after it has started. */
+final class PrivateRequest extends InFlightRequest<PrivateResponse> implements Caller {
+  /** The size of the API key, version and correlation ID. */
+  static final int HEADER_BYTES = 2 + 2 + 4;
+
+  final PrivateApi api;
+  final short version;
+  final int correlationId;
+  private final KafkaPrincipal principal;
+  private final Authorizer authorizer;
+
+  PrivateRequest(Connection connection, PrivateApi api, short version, int correlationId) {
+    super(connection);
+    this.api = api;
+    this.version = version;
+    this.correlationId = correlationId;
+    this.principal = connection.principal;
+    this.authorizer = connection.authorizer;
+  }
+
+  @Override
+  public KafkaPrincipal principal() {
+    return principal;
+  }
+
+  @Override
+  public Authorizer authorizer() {
+    return authorizer;
+  }
+
+  void start(ByteBuffer body) throws MalformedFrameException {
+    CompletableFuture<? extends PrivateResponse> future;
+    try {
+      future = api.handle(this, version, body).toCompletableFuture();
+    } catch (RuntimeException e) {
+      fail(e);
+      return;
+    }
+    await(future);
+  }
+
+  @Override
+  boolean isProduce() {
+    return false;
+  }
+
+  @Override
+  void releaseBytes() {}
+
+  @Override
+  public String toString() {
+    return api.name() + " v" + version + " (correlation id " + correlationId + ")";
+  }
+}

@@ -1,0 +1,136 @@
+package io.milena.network;
+
+import io.milena.api.ApiHandler;
+import io.milena.api.RequestContext;
+import io.milena.api.SaslAuthentication;
+import io.milena.network.transport.PooledBuffer;
+import io.milena.security.Authorizer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.jspecify.annotations.Nullable;
+
+/** An in-flight request of a Kafka API. */
+final class Request extends InFlightRequest<ApiMessage> implements RequestContext {
+  final RequestHeader header;
+  final ApiMessage body;
+
+  /** The principal when the request started. Re-authentication affects only later requests. */
+  private final KafkaPrincipal principal;
+
+  private final Authorizer authorizer;
+
+  /** The size of the frame, excluding its size field. */
+  final int sizeBytes;
+
+  /** The throttle time caused by the partitions that this request created or deleted. */
+  int throttleMs;
+
+  /** The start time of the loop round that read the request. */
+  final long readNanos;
+
+  /** The round of the loop in which it was started. */
+  final long round;
+
+  private final AtomicReference<@Nullable PooledBuffer> memory = new AtomicReference<>();
+
+  Request(Connection connection, RequestHeader header, ApiMessage body, int sizeBytes) {
+    super(connection);
+    this.header = header;
+    this.body = body;
+    this.sizeBytes = sizeBytes;
+    this.principal = connection.principal;
+    this.authorizer = connection.authorizer.forRequest(header);
+    this.readNanos = connection.loop.nowNanos();
+    this.round = connection.loop.round();
+  }
+
+  /**
+   * Calls the handler.
+   *
+   * @param views the buffer that the decoded body references, which is retained until the request
+   *     completes, or null if it references none
+   */
+  void start(ApiHandler handler, @Nullable PooledBuffer views) {
+    if (views != null) {
+      // Retain it first, because the handler's stage may complete and release it on another thread
+      // immediately.
+      memory.setPlain(views.retain());
+    }
+    CompletableFuture<? extends ApiMessage> future;
+    try {
+      future = handler.handle(this, body).toCompletableFuture();
+    } catch (RuntimeException e) {
+      fail(e);
+      return;
+    } catch (Error e) {
+      releaseRequestBytes();
+      throw e;
+    }
+    await(future);
+  }
+
+  @Override
+  boolean isProduce() {
+    return header.apiKey() == ApiKeys.PRODUCE;
+  }
+
+  @Override
+  void releaseBytes() {
+    releaseRequestBytes();
+  }
+
+  @Override
+  public RequestHeader header() {
+    return header;
+  }
+
+  @Override
+  public KafkaPrincipal principal() {
+    return principal;
+  }
+
+  @Override
+  public @Nullable SaslAuthentication saslAuthentication() {
+    return connection.login;
+  }
+
+  @Override
+  public Authorizer authorizer() {
+    return authorizer;
+  }
+
+  @Override
+  public int fetchBytesMax() {
+    return connection.throttle.fetchBytesMax(this);
+  }
+
+  @Override
+  public Errors countMutations(int partitions, int strictSince) {
+    return connection.throttle.countMutations(this, partitions, header.apiVersion() >= strictSince);
+  }
+
+  @Override
+  public void releaseRequestBytes() {
+    if (memory.get() != null) {
+      PooledBuffer held = memory.getAndSet(null);
+      if (held != null) {
+        held.release();
+      }
+    }
+  }
+
+  @Override
+  public String toString() {
+    return header.apiKey().name
+        + " v"
+        + header.apiVersion()
+        + " (correlation id "
+        + header.correlationId()
+        + ")";
+  }
+}

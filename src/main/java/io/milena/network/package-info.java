@@ -1,0 +1,5 @@
+/** The Kafka protocol over TCP: sockets, frames, request dispatch. */
+@NullMarked
+package io.milena.network;
+
+import org.jspecify.annotations.NullMarked;

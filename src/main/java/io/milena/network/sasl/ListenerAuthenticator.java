@@ -1,0 +1,151 @@
+package io.milena.network.sasl;
+
+import io.milena.common.Clock;
+import io.milena.security.PrincipalPlugin;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.jspecify.annotations.Nullable;
+
+/** Authenticates the clients of one listener. This class is thread-safe. */
+public final class ListenerAuthenticator {
+
+  /**
+   * The maximum number of SASL tokens that wait for a thread, one per connection. Further
+   * connections are closed.
+   */
+  static final int WAITING_MAX = 5_000;
+
+  private static final long IDLE_S = 10;
+
+  private final AuthenticationSettings rules;
+  private final Map<String, Users> users;
+  private final @Nullable PrincipalPlugin principals;
+  private final Clock clock;
+  private final ThreadPoolExecutor threads;
+
+  /**
+   * Creates an authenticator.
+   *
+   * @param users the credential source for each enabled mechanism
+   */
+  ListenerAuthenticator(
+      AuthenticationSettings rules,
+      Map<String, Users> users,
+      @Nullable PrincipalPlugin principals,
+      Clock clock) {
+    this.principals = principals;
+    this.rules = rules;
+    this.users = Map.copyOf(users);
+    this.clock = clock;
+    // Use at most half of the cores, so that authenticated clients are still served.
+    int count = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    this.threads =
+        new ThreadPoolExecutor(
+            count,
+            count,
+            IDLE_S,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(WAITING_MAX),
+            Thread.ofPlatform().daemon().name("milena-login-", 0).factory());
+    threads.allowCoreThreadTimeOut(true);
+  }
+
+  /** Starts a session for a newly accepted connection. */
+  public AuthenticationSession begin(Supplier<ClientEndpoint> client) {
+    return new AuthenticationSession(this, client);
+  }
+
+  /**
+   * Authenticates a client on a connection that has a dedicated thread. Blocks.
+   *
+   * @throws IOException with the reason, if authentication fails
+   */
+  public void await(ClientEndpoint client, DataInputStream in, OutputStream out)
+      throws IOException {
+    AuthenticationState login = new AuthenticationState(rules);
+    SaslExchange exchange = null;
+    while (login.phase() != AuthenticationState.Phase.DONE) {
+      int sizeBytes = in.readInt();
+      if (sizeBytes < Short.BYTES || sizeBytes > rules.frameMaxBytes()) {
+        throw new IOException(
+            "invalid frame size of " + sizeBytes + " bytes during authentication");
+      }
+      ByteBuffer frame = ByteBuffer.allocate(sizeBytes);
+      in.readFully(frame.array());
+      String refusal = login.rejectionReason(frame.getShort(0), clock.monotonicNanos());
+      if (refusal != null) {
+        throw new IOException(refusal);
+      }
+      RequestHeader header;
+      ApiMessage answer;
+      try {
+        header = RequestHeader.parse(frame);
+        ApiMessage request = header.apiKey().messageType.newRequest();
+        request.read(new ByteBufferAccessor(frame), header.apiVersion());
+        if (request instanceof SaslHandshakeRequestData wanted && header.apiVersion() > 0) {
+          answer = login.handshake(wanted.mechanism(), header.apiVersion());
+        } else if (request instanceof SaslAuthenticateRequestData next) {
+          exchange = exchange == null ? exchange(login.mechanism(), client) : exchange;
+          answer =
+              login.respond(
+                  exchange.evaluate(next.authBytes()), clock.wallClockMs(), clock.monotonicNanos());
+        } else {
+          throw new IOException(header.apiKey().name + " is not allowed during authentication");
+        }
+      } catch (RuntimeException unreadable) {
+        throw new IOException("malformed request during authentication", unreadable);
+      }
+      out.write(
+          PeerAuthenticator.frame(
+              new ResponseHeaderData().setCorrelationId(header.correlationId()),
+              header.apiKey().responseHeaderVersion(header.apiVersion()),
+              answer,
+              header.apiVersion()));
+      if (login.phase() == AuthenticationState.Phase.FAILED) {
+        throw new IOException(login.failure());
+      }
+    }
+  }
+
+  AuthenticationSettings rules() {
+    return rules;
+  }
+
+  Clock clock() {
+    return clock;
+  }
+
+  Executor threads() {
+    return threads;
+  }
+
+  @Nullable PrincipalPlugin principals() {
+    return principals;
+  }
+
+  SaslExchange exchange(String mechanism, ClientEndpoint client) {
+    Users known = users.get(mechanism);
+    if (known == null) {
+      throw new IllegalStateException("No credential source for mechanism " + mechanism);
+    }
+    PrincipalPlugin custom = principals;
+    return custom == null
+        ? new SaslExchange(mechanism, known)
+        : new SaslExchange(
+            mechanism, known, server -> custom.build(client.address(), client.session(), server));
+  }
+}

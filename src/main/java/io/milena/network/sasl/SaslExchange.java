@@ -1,0 +1,171 @@
+package io.milena.network.sasl;
+
+import static org.apache.kafka.common.security.authenticator.SaslInternalConfigs.CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY;
+
+import java.io.IOException;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.NameCallback;
+import javax.security.auth.callback.UnsupportedCallbackException;
+import javax.security.auth.login.AppConfigurationEntry;
+import javax.security.sasl.SaslException;
+import javax.security.sasl.SaslServer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
+import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerSaslServer;
+import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.apache.kafka.common.security.scram.internals.ScramSaslServer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The server side of one SASL exchange, from the first token to the last. This class is not
+ * thread-safe.
+ */
+final class SaslExchange implements AuthenticateCallbackHandler {
+
+  static final String WRONG_PASSWORD =
+      "the password is wrong: correct it in the client, or reset the user's password";
+
+  /**
+   * The message of Kafka's SCRAM server for a client that echoes the nonce incorrectly
+   * (CVE-2024-56128).
+   */
+  private static final String WRONG_NONCE = "Invalid client nonce";
+
+  private static final int SHOWN_CHARACTERS_MAX = 100;
+
+  private final Users users;
+  private final SaslServer server;
+  private final Function<SaslServer, KafkaPrincipal> principals;
+
+  /** The user name that the client claims. */
+  private @Nullable String user;
+
+  private @Nullable String reason;
+
+  /**
+   * Creates an exchange.
+   *
+   * @param mechanism PLAIN, OAUTHBEARER or a SCRAM mechanism
+   * @param principals builds the principal once the server has authenticated the client
+   */
+  SaslExchange(String mechanism, Users users, Function<SaslServer, KafkaPrincipal> principals) {
+    this.principals = principals;
+    this.users = users;
+    this.server =
+        switch (mechanism) {
+          case PlainSaslServer.PLAIN_MECHANISM -> new PlainSaslServer(this);
+          case OAuthBearerLoginModule.OAUTHBEARER_MECHANISM -> new OAuthBearerSaslServer(this);
+          default -> scram(ScramMechanism.forMechanismName(mechanism));
+        };
+  }
+
+  /** Creates an exchange whose principal is the authenticated user name. */
+  SaslExchange(String mechanism, Users users) {
+    this(
+        mechanism,
+        users,
+        server -> new KafkaPrincipal(KafkaPrincipal.USER_TYPE, server.getAuthorizationID()));
+  }
+
+  private SaslServer scram(ScramMechanism mechanism) {
+    try {
+      return new ScramSaslServer(mechanism, Map.of(), this);
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /** Evaluates a client's token. This may take milliseconds. */
+  Outcome evaluate(byte[] token) {
+    try {
+      byte[] answer = server.evaluateResponse(token);
+      byte[] next = answer == null ? new byte[0] : answer;
+      return server.isComplete() ? accepted(next) : new Outcome.Challenge(next);
+    } catch (SaslAuthenticationException refused) {
+      return new Outcome.Rejected(refused.getMessage(), reason(refused));
+    } catch (SaslException | RuntimeException | StackOverflowError refused) {
+      // Only a SaslAuthenticationException has a message for the client. Malformed tokens cause the
+      // unchecked exceptions.
+      return new Outcome.Rejected(null, reason(refused));
+    }
+  }
+
+  private Outcome.Accepted accepted(byte[] answer) {
+    boolean byToken =
+        server instanceof ScramSaslServer
+            && Boolean.parseBoolean(
+                (String) server.getNegotiatedProperty(ScramLoginModule.TOKEN_AUTH_CONFIG));
+    KafkaPrincipal principal;
+    try {
+      principal = principals.apply(server);
+    } catch (KafkaException rejected) {
+      reason = "principal.builder.class rejected the client: " + rejected.getMessage();
+      throw rejected;
+    }
+    if (byToken) {
+      principal.tokenAuthenticated(true);
+    }
+    return new Outcome.Accepted(
+        answer,
+        principal,
+        (Long) server.getNegotiatedProperty(CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY));
+  }
+
+  private String reason(Throwable refused) {
+    String message = String.valueOf(refused.getMessage());
+    String why = reason;
+    if (why == null && refused instanceof SaslAuthenticationException) {
+      why = message;
+    } else if (why == null && message.startsWith(WRONG_NONCE)) {
+      why = "invalid SCRAM nonce, a known bug in librdkafka before 2.6.1: upgrade the client";
+    } else if (why == null) {
+      why = user == null ? "malformed SASL message for this mechanism" : WRONG_PASSWORD;
+    }
+    return "%s failed to authenticate with %s: %s"
+        .formatted(user == null ? "the client" : sanitize(user), server.getMechanismName(), why);
+  }
+
+  /**
+   * Sanitizes client-supplied text for the log by quoting it, replacing control characters and
+   * limiting its length.
+   */
+  static String sanitize(String text) {
+    String start =
+        text.length() > SHOWN_CHARACTERS_MAX
+            ? text.substring(0, SHOWN_CHARACTERS_MAX) + "..."
+            : text;
+    return "'" + start.replaceAll("\\p{C}", "?") + "'";
+  }
+
+  @Override
+  public void handle(Callback[] callbacks) throws IOException, UnsupportedCallbackException {
+    for (Callback callback : callbacks) {
+      if (callback instanceof NameCallback name) {
+        user = name.getDefaultName();
+      }
+    }
+    try {
+      String wrong = users.handleCallbacks(user, callbacks);
+      reason = wrong == null ? reason : wrong;
+    } catch (IOException failure) {
+      reason = failure.getMessage();
+      throw failure;
+    }
+  }
+
+  @Override
+  public void configure(
+      Map<String, ?> configs, String mechanism, List<AppConfigurationEntry> jaasEntries) {}
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,150 @@
+package io.milena.network.transport;
+
+import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pool of off-heap buffers with one budget for the node. The buffers hold request bytes that
+ * outlive a read, and response bytes that a socket did not accept immediately. This class is
+ * thread-safe.
+ *
+ * <p>Sizes are rounded up to a power of two, starting at {@link #CLASS_BYTES_MIN}. The common path
+ * does not use the pool, but the buffers that each event loop owns. As in Kafka, the budget is a
+ * threshold: a buffer of any size is granted while usage is below the budget, so that even the
+ * largest frame can eventually be read.
+ */
+public final class BufferPool {
+  public static final int CLASS_BYTES_MIN = 1024;
+
+  /** The size of the largest pooled buffer. Larger buffers are rare, and are freed on release. */
+  public static final int POOLED_BYTES_MAX = 2 * 1024 * 1024;
+
+  /** The maximum free memory retained for reuse. Buffers released beyond it are freed. */
+  public static final long FREE_BYTES_MAX = 32L * 1024 * 1024;
+
+  private final long budgetBytes;
+  private final List<ArrayDeque<ByteBuffer>> free = new ArrayList<>();
+  private final ArrayDeque<Runnable> waiters = new ArrayDeque<>();
+  private long freeBytes;
+  private volatile long usedBytes;
+  private int outstanding;
+
+  public BufferPool(long budgetBytes) {
+    this.budgetBytes = budgetBytes;
+    for (int size = CLASS_BYTES_MIN; size <= POOLED_BYTES_MAX; size *= 2) {
+      free.add(new ArrayDeque<>());
+    }
+  }
+
+  /** Returns whether the budget is used up, in which case requests that need memory must wait. */
+  public boolean isExhausted() {
+    return usedBytes >= budgetBytes;
+  }
+
+  public long usedBytes() {
+    return usedBytes;
+  }
+
+  /** Returns the number of unreleased buffers, whether or not they count against the budget. */
+  public synchronized int outstanding() {
+    return outstanding;
+  }
+
+  /** Acquires a buffer, or returns null if the budget is used up. */
+  public synchronized @Nullable PooledBuffer tryAcquire(int sizeBytes) {
+    return isExhausted() ? null : acquire(sizeBytes);
+  }
+
+  /**
+   * Acquires a buffer even if the budget is used up, for bytes that were already read or must be
+   * sent.
+   */
+  public synchronized PooledBuffer acquire(int sizeBytes) {
+    PooledBuffer buffer = acquireUncharged(sizeBytes);
+    charge(buffer);
+    return buffer;
+  }
+
+  /**
+   * Acquires a buffer that does not count against the budget. This is for an event loop's own
+   * buffers, and for one read's worth of bytes on a connection that is waiting for memory.
+   */
+  public synchronized PooledBuffer acquireUncharged(int sizeBytes) {
+    outstanding++;
+    if (sizeBytes > POOLED_BYTES_MAX) {
+      Arena arena = Arena.ofShared();
+      return new PooledBuffer(this, arena.allocate(sizeBytes).asByteBuffer(), arena);
+    }
+    int index = classIndex(sizeBytes);
+    ByteBuffer bytes = free.get(index).pollFirst();
+    if (bytes == null) {
+      bytes = ByteBuffer.allocateDirect(CLASS_BYTES_MIN << index);
+    } else {
+      freeBytes -= bytes.capacity();
+      bytes.clear();
+    }
+    return new PooledBuffer(this, bytes, null);
+  }
+
+  /**
+   * Starts counting an uncharged buffer against the budget, when its event loop hands it over to
+   * requests that still need it.
+   */
+  public synchronized void charge(PooledBuffer buffer) {
+    if (!buffer.charged) {
+      buffer.charged = true;
+      setUsedBytes(usedBytes + buffer.bytes.capacity());
+    }
+  }
+
+  /**
+   * Runs a task once when memory is available again, or immediately if it is available now. Each
+   * connection has at most one waiting task.
+   */
+  public void awaitSpace(Runnable task) {
+    synchronized (this) {
+      if (isExhausted()) {
+        waiters.addLast(task);
+        return;
+      }
+    }
+    task.run();
+  }
+
+  public void recycle(PooledBuffer buffer) {
+    List<Runnable> ready = List.of();
+    synchronized (this) {
+      outstanding--;
+      if (buffer.charged) {
+        setUsedBytes(usedBytes - buffer.bytes.capacity());
+      }
+      if (buffer.arena == null && freeBytes + buffer.bytes.capacity() <= FREE_BYTES_MAX) {
+        freeBytes += buffer.bytes.capacity();
+        free.get(classIndex(buffer.bytes.capacity())).addFirst(buffer.bytes);
+      }
+      if (!waiters.isEmpty() && !isExhausted()) {
+        ready = List.copyOf(waiters);
+        waiters.clear();
+      }
+    }
+    if (buffer.arena != null) {
+      buffer.arena.close();
+    }
+    ready.forEach(Runnable::run);
+  }
+
+  // Every writer holds the monitor; the field is volatile for isExhausted, which takes no lock.
+  @SuppressWarnings("NonAtomicVolatileUpdate")
+  private void setUsedBytes(long value) {
+    usedBytes = value;
+  }
+
+  private static int classIndex(int sizeBytes) {
+    int size = Math.max(sizeBytes, CLASS_BYTES_MIN);
+    return 32 - Integer.numberOfLeadingZeros(size - 1) - Integer.numberOfTrailingZeros(1024);
+  }
+}

@@ -1,0 +1,67 @@
+package io.milena.network.transport;
+
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Scratch buffers that the TLS connections of one thread share. They hold no data between calls.
+ */
+public final class TlsBuffers {
+  /**
+   * The plaintext size of one JDK record with TLS 1.3, which is slightly less than with TLS 1.2.
+   * Any excess would need a separate record.
+   */
+  static final int RECORD_BYTES = 16 * 1024 - 17;
+
+  /** An upper bound for the size of an encrypted record, including its overhead. */
+  static final int PACKET_BYTES_MAX = 17 * 1024;
+
+  /** The number of records that are encrypted for one write or read at once. */
+  private static final int RECORDS = 8;
+
+  /** The ciphertext buffers for both directions. */
+  record Packets(ByteBuffer received, ByteBuffer toSend) {}
+
+  /** The plaintext that is about to be encrypted. */
+  final ByteBuffer plain;
+
+  private final int packetsBytes;
+  private @Nullable Packets onHeap;
+  private @Nullable Packets direct;
+
+  public TlsBuffers() {
+    this(RECORDS);
+  }
+
+  /**
+   * Allocates the buffers.
+   *
+   * @param records the number of records that are encrypted for one write. A connection whose peer
+   *     stops reading retains this much.
+   */
+  public TlsBuffers(int records) {
+    packetsBytes = records * PACKET_BYTES_MAX;
+    plain = ByteBuffer.allocateDirect(records * RECORD_BYTES);
+  }
+
+  /**
+   * Returns heap buffers for the JDK engine, whose AES implementation works on arrays and copies
+   * other buffers in chunks.
+   */
+  Packets onHeap() {
+    if (onHeap == null) {
+      onHeap = new Packets(ByteBuffer.allocate(packetsBytes), ByteBuffer.allocate(packetsBytes));
+    }
+    return onHeap;
+  }
+
+  /** Returns direct buffers for BoringSSL, which cannot access the heap. */
+  Packets direct() {
+    if (direct == null) {
+      direct =
+          new Packets(
+              ByteBuffer.allocateDirect(packetsBytes), ByteBuffer.allocateDirect(packetsBytes));
+    }
+    return direct;
+  }
+}

@@ -1,5 +1,0 @@
-/** Rules for the tables that a Debezium source captures. The dry run supplies the facts. */
-@NullMarked
-package io.milena.pipeline.cdc;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,75 @@
+package io.milena.replication.transport;
+
+import io.milena.log.segment.FileRegion;
+import io.milena.log.segment.RegionReader;
+import io.milena.replication.ReplicaView;
+import java.io.IOException;
+import org.apache.kafka.common.record.internal.BaseRecords;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the records of one partition for a follower. Each partition has its own disk task, so that
+ * a slow log does not delay the response for the others.
+ */
+final class PartitionRead implements Runnable {
+  /** Records up to this size are copied to memory, so that one write can send many partitions. */
+  static final int COPIED_BYTES_MAX = 8 * 1024;
+
+  /** The most that is read from one partition while a disk is slow, apart from a larger batch. */
+  private static final int SLOW_DISK_BYTES_MAX = 256 * 1024;
+
+  final ReplicaView view;
+  final long offset;
+  private final int maxBytes;
+  private final boolean isDiskSlow;
+  private final Runnable onDone;
+
+  private @Nullable BaseRecords records;
+  private @Nullable Exception failure;
+
+  /** Publishes the two fields above. */
+  private volatile boolean isDone;
+
+  /**
+   * @param isDiskSlow whether to copy all records to memory. Sending them from a slow file would
+   *     block the connection for all partitions.
+   * @param onDone runs on the thread of the task when the result is available
+   */
+  PartitionRead(ReplicaView view, long offset, int maxBytes, boolean isDiskSlow, Runnable onDone) {
+    this.view = view;
+    this.offset = offset;
+    this.maxBytes = isDiskSlow ? Math.min(maxBytes, SLOW_DISK_BYTES_MAX) : maxBytes;
+    this.isDiskSlow = isDiskSlow;
+    this.onDone = onDone;
+  }
+
+  @Override
+  public void run() {
+    try {
+      FileRegion region = view.log().read(offset, maxBytes, Long.MAX_VALUE, true);
+      if (!region.isEmpty()) {
+        boolean isCopied = isDiskSlow || region.sizeInBytes() <= COPIED_BYTES_MAX;
+        records = isCopied ? RegionReader.read(region) : region;
+      }
+    } catch (IOException | RuntimeException e) {
+      failure = e;
+    } finally {
+      isDone = true;
+      onDone.run();
+    }
+  }
+
+  boolean isDone() {
+    return isDone;
+  }
+
+  /** Returns the records, in memory or as a file region; null if there are none. */
+  @Nullable BaseRecords records() {
+    return records;
+  }
+
+  /** Returns why the read failed, or null if it succeeded. */
+  @Nullable Exception failure() {
+    return failure;
+  }
+}

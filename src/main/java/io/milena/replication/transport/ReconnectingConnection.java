@@ -1,0 +1,263 @@
+package io.milena.replication.transport;
+
+import io.milena.api.ConnectionContext.TimerTask;
+import io.milena.common.Clock;
+import io.milena.network.NetworkLoop;
+import io.milena.network.PeerConnection;
+import io.milena.network.transport.ReceivedBytes;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Maintains a connection to another node while it is needed. It reconnects after a failure, and
+ * closes a connection that receives nothing for too long. The reconnect backoff starts at {@link
+ * #RECONNECT_MS_MIN}, doubles up to {@link #RECONNECT_MS_MAX}, and is reset by {@link
+ * #resetBackoff()}. It is confined to one network loop.
+ */
+final class ReconnectingConnection implements PeerConnection.Listener {
+  static final long RECONNECT_MS_MIN = 50;
+  static final long RECONNECT_MS_MAX = 1_000;
+
+  /** The timeout of a connection attempt, after which the next one starts with a new SYN. */
+  static final long CONNECT_MS_MAX = 2_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(ReconnectingConnection.class);
+
+  /** The callbacks of the connection's owner. All are called on the loop's thread. */
+  interface Owner {
+    /** Called when requests can be sent. */
+    void connected(PeerConnection open);
+
+    /** See {@link PeerConnection.Listener#onResponse}. */
+    void onResponse(int correlationId, ByteBuffer body, ReceivedBytes memory);
+
+    /** Called when all queued requests have been sent; see {@link PeerConnection#hasUnsent}. */
+    void drained();
+
+    /** Called when an established connection has closed. It is reopened if it is still needed. */
+    void disconnected();
+  }
+
+  private final int nodeId;
+  private final NetworkLoop loop;
+  private final Clock clock;
+  private final Supplier<@Nullable InetSocketAddress> addresses;
+  private final int responseMaxBytes;
+  private final long readTimeoutMs;
+  private final Owner user;
+
+  private String address = "";
+  private @Nullable PeerConnection connection;
+  private @Nullable TimerTask timer;
+  private boolean wanted;
+  private boolean connected;
+
+  /** Whether a connection attempt is in progress or scheduled. */
+  private boolean trying;
+
+  /** The number of the current attempt, by which a superseded attempt is detected. */
+  private int attempt;
+
+  private long reconnectMs = RECONNECT_MS_MIN;
+  private boolean failureLogged;
+
+  /**
+   * Creates a connection that is not open yet.
+   *
+   * @param nodeId the other node's ID, for log messages
+   * @param addresses supplies the node's current unresolved address, or null if it is unknown
+   * @param responseMaxBytes the maximum response size
+   * @param readTimeoutMs the time without incoming data after which the connection is closed
+   */
+  ReconnectingConnection(
+      int nodeId,
+      NetworkLoop loop,
+      Clock clock,
+      Supplier<@Nullable InetSocketAddress> addresses,
+      int responseMaxBytes,
+      long readTimeoutMs,
+      Owner user) {
+    this.nodeId = nodeId;
+    this.loop = loop;
+    this.clock = clock;
+    this.addresses = addresses;
+    this.responseMaxBytes = responseMaxBytes;
+    this.readTimeoutMs = readTimeoutMs;
+    this.user = user;
+  }
+
+  /** Connects if necessary, and stays connected until {@link #close}. */
+  void open() {
+    wanted = true;
+    if (connection == null && !trying) {
+      tryNow();
+    }
+  }
+
+  /** Closes the connection and stops reconnecting. */
+  void close(String reason) {
+    wanted = false;
+    giveUpAttempt();
+    reconnectMs = RECONNECT_MS_MIN;
+    if (connection != null) {
+      connection.close(reason);
+    }
+  }
+
+  /** Retries connecting immediately, because the other node may have moved or restarted. */
+  void retryNow() {
+    if (wanted && connection == null) {
+      giveUpAttempt();
+      reconnectMs = RECONNECT_MS_MIN;
+      tryNow();
+    }
+  }
+
+  /** Closes the current connection because of a peer error. It is reopened after the backoff. */
+  void disconnect(String reason) {
+    if (connection != null) {
+      connection.close(reason);
+    }
+  }
+
+  /** Resets the backoff after a valid response. */
+  void resetBackoff() {
+    reconnectMs = RECONNECT_MS_MIN;
+    if (failureLogged) {
+      failureLogged = false;
+      LOG.info("Connection to node {} at {} restored", nodeId, address);
+    }
+  }
+
+  private void giveUpAttempt() {
+    attempt++;
+    trying = false;
+    if (timer != null) {
+      timer.cancel();
+      timer = null;
+    }
+  }
+
+  private void tryNow() {
+    trying = true;
+    int current = ++attempt;
+    InetSocketAddress unresolved = addresses.get();
+    if (unresolved == null) {
+      tryLater("it is not registered");
+      return;
+    }
+    address = unresolved.getHostString() + ":" + unresolved.getPort();
+    // Resolving a host name can block for seconds.
+    Thread.ofVirtual()
+        .name("milena-resolve")
+        .start(() -> {
+          InetAddress host;
+          try {
+            host = InetAddress.getByName(unresolved.getHostString());
+          } catch (UnknownHostException e) {
+            loop.execute(() -> {
+              if (current == attempt) {
+                tryLater("its host name " + unresolved.getHostString() + " cannot be resolved");
+              }
+            });
+            return;
+          }
+          loop.execute(() -> {
+            if (current == attempt) {
+              connect(new InetSocketAddress(host, unresolved.getPort()));
+            }
+          });
+        });
+  }
+
+  private void connect(InetSocketAddress resolved) {
+    try {
+      connection = PeerConnection.connect(loop, resolved, responseMaxBytes, this);
+      trying = false;
+      timer = loop.schedule(CONNECT_MS_MAX, this::checkConnected);
+    } catch (IOException e) {
+      tryLater(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void tryLater(String reason) {
+    if (!failureLogged) {
+      failureLogged = true;
+      LOG.warn(
+          "No connection to node {}{}: {}; retrying every {} ms",
+          nodeId,
+          address.isEmpty() ? "" : " at " + address,
+          reason,
+          RECONNECT_MS_MAX);
+    }
+    trying = true;
+    timer = loop.schedule(reconnectMs, this::tryNow);
+    reconnectMs = Math.min(2 * reconnectMs, RECONNECT_MS_MAX);
+  }
+
+  private void checkConnected() {
+    if (!connected) {
+      disconnect("it did not accept a connection within " + CONNECT_MS_MAX + " ms");
+    } else {
+      watch();
+    }
+  }
+
+  private void watch() {
+    timer = loop.schedule(readTimeoutMs / 2, this::checkReadTimeout);
+  }
+
+  private void checkReadTimeout() {
+    PeerConnection watched = connection;
+    if (watched == null) {
+      return;
+    }
+    long silentNanos = clock.monotonicNanos() - watched.lastReadNanos();
+    if (silentNanos > TimeUnit.MILLISECONDS.toNanos(readTimeoutMs)) {
+      watched.close("it sent nothing for " + readTimeoutMs + " ms");
+    } else {
+      watch();
+    }
+  }
+
+  @Override
+  public void connected() {
+    connected = true;
+    PeerConnection open = connection;
+    if (open != null) {
+      user.connected(open);
+    }
+  }
+
+  @Override
+  public void onResponse(int correlationId, ByteBuffer body, ReceivedBytes memory) {
+    user.onResponse(correlationId, body, memory);
+  }
+
+  @Override
+  public void drained() {
+    user.drained();
+  }
+
+  @Override
+  public void closed(String reason) {
+    boolean was = connected;
+    connection = null;
+    connected = false;
+    giveUpAttempt();
+    if (was) {
+      user.disconnected();
+    }
+    if (wanted && connection == null && !trying) {
+      tryLater(reason);
+    }
+  }
+}

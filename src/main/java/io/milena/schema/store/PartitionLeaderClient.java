@@ -1,0 +1,150 @@
+package io.milena.schema.store;
+
+import io.milena.api.ApiHandler;
+import io.milena.api.Caller;
+import io.milena.api.ConnectionContext;
+import io.milena.api.PrivateApi;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.network.PrivateClient;
+import io.milena.network.peer.LocalCall;
+import io.milena.network.peer.PeerCalls;
+import io.milena.security.Authorizer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/**
+ * Sends requests to the local or remote leader of a partition, with a node's permissions. It has
+ * its own connections and a single thread on which all responses complete.
+ */
+final class PartitionLeaderClient implements AutoCloseable {
+
+  private static final String CLIENT_ID = "milena-schemas";
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private record Self(
+      KafkaPrincipal principal, Authorizer authorizer, InetSocketAddress clientAddress)
+      implements Caller {}
+
+  private static final Caller SELF =
+      new Self(
+          KafkaPrincipal.ANONYMOUS,
+          Authorizer.NONE,
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+
+  private final int nodeId;
+  private final MetadataService metadata;
+  private final PrivateClient nodes;
+  private final PeerCalls peers;
+  private final SchemaAppendApi appends;
+  private final Map<ApiKeys, ApiHandler> handlers = new EnumMap<>(ApiKeys.class);
+  private final ScheduledThreadPoolExecutor thread =
+      new ScheduledThreadPoolExecutor(
+          1,
+          Thread.ofPlatform().daemon().name("milena-schema-log").factory(),
+          new ThreadPoolExecutor.DiscardPolicy());
+
+  PartitionLeaderClient(
+      int nodeId,
+      MetadataService metadata,
+      PrivateClient nodes,
+      List<ApiHandler> apis,
+      SchemaAppendApi appends) {
+    this.nodeId = nodeId;
+    this.metadata = metadata;
+    this.nodes = nodes;
+    this.peers = new PeerCalls(metadata, nodes);
+    this.appends = appends;
+    apis.forEach(each -> handlers.put(each.api(), each));
+    thread.setRemoveOnCancelPolicy(true);
+    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  private Optional<NodeImage> of(TopicPartition partition) {
+    MetadataImage image = metadata.image();
+    return Optional.ofNullable(image.topic(partition.topic()))
+        .map(topic -> image.replicaSetOf(topic.partitions().get(partition.partition())))
+        .map(set -> image.nodes().get(set.leader()))
+        .filter(leader -> !leader.fenced());
+  }
+
+  /**
+   * Sends a request in the latest version that this node supports. Fails immediately if the
+   * partition has no leader.
+   */
+  <T extends ApiMessage> CompletionStage<T> call(
+      TopicPartition partition, ApiMessage request, Class<T> answer) {
+    ApiKeys api = ApiKeys.forId(request.apiKey());
+    ApiHandler handler = Objects.requireNonNull(handlers.get(api));
+    Optional<NodeImage> leader = of(partition);
+    if (leader.isEmpty()) {
+      return CompletableFuture.failedFuture(
+          new LeaderNotAvailableException(partition + " has no leader"));
+    }
+    short version = handler.maxVersion();
+    return leader.get().id() == nodeId
+        ? new LocalCall(
+                new RequestHeader(api, version, CLIENT_ID, 0),
+                SELF,
+                "",
+                thread,
+                this::after,
+                (_, _) -> true)
+            .invoke(handler, request, answer)
+        : peers
+            .call(null, leader.get().id(), api, version, CLIENT_ID, request, answer, TIMEOUT)
+            .whenCompleteAsync((_, _) -> {}, thread);
+  }
+
+  /** Appends records to {@code _schemas} if its log end offset is the expected one. Blocks. */
+  SchemaAppendApi.Outcome append(long expectedEnd, MemoryRecords records) throws IOException {
+    NodeImage leader =
+        of(SchemaLog.PARTITION).orElseThrow(() -> new IOException("it has no leader"));
+    if (leader.id() == nodeId) {
+      return appends.inTurn(expectedEnd, records).join();
+    }
+    NodeImage.Endpoint endpoint = leader.endpointForNodes();
+    return SchemaAppendApi.Outcome.of(
+        nodes.call(
+            new InetSocketAddress(endpoint.host(), endpoint.port()),
+            PrivateApi.SCHEMA_APPEND,
+            SchemaAppendApi.VERSION,
+            SchemaAppendApi.request(expectedEnd, records),
+            2 * SchemaAppendApi.TIMEOUT_MS));
+  }
+
+  /** Schedules a task on the response thread. */
+  ConnectionContext.TimerTask after(long delayMs, Runnable task) {
+    Future<?> timer = thread.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+    return () -> timer.cancel(false);
+  }
+
+  @Override
+  public void close() {
+    // Do not interrupt the thread, because that would close the channel of a segment that it is
+    // reading.
+    thread.shutdown();
+    peers.close();
+  }
+}

@@ -1,0 +1,140 @@
+package io.milena.schema.store;
+
+import io.milena.api.ConnectionContext;
+import io.milena.api.MalformedFrameException;
+import io.milena.api.PrivateApi;
+import io.milena.api.PrivateResponse;
+import io.milena.log.batch.AppendOrigin;
+import io.milena.log.batch.AppendOutcome;
+import io.milena.log.batch.BatchLayout;
+import io.milena.replication.Replica;
+import io.milena.replication.ReplicaDirectory;
+import io.milena.replication.ReplicaRole;
+import io.milena.replication.ReplicaView;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/**
+ * Handles SCHEMA_APPEND, a conditional append to the schema registry's log. It succeeds only if the
+ * log end offset is the offset that the requesting node has read up to, which guarantees that the
+ * node based its change on the entire log.
+ *
+ * <pre>
+ * request   int64 expected log end offset | record batch
+ * response  int16 error | int64 log end offset
+ * </pre>
+ *
+ * <p>If the log end offset differs, the error is OFFSET_OUT_OF_RANGE, and the node must catch up
+ * and compute the change again. NONE means that every in-sync replica has flushed the records.
+ * Without the flush, a power failure could cause a schema ID to be assigned again while durable
+ * records still refer to it.
+ */
+final class SchemaAppendApi implements PrivateApi {
+
+  static final short VERSION = 0;
+  static final int TIMEOUT_MS = 10_000;
+
+  private static final short ALL_IN_SYNC_REPLICAS = -1;
+
+  private final ReplicaDirectory replicas;
+
+  /** The most recent append. The next one starts when it completes. */
+  private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+
+  /** The result of a request. */
+  record Outcome(Errors error, long endOffset) {
+    static final int BYTES = Short.BYTES + Long.BYTES;
+
+    byte[] toBytes() {
+      return ByteBuffer.allocate(BYTES).putShort(error.code()).putLong(endOffset).array();
+    }
+
+    static Outcome of(ByteBuffer answer) {
+      return new Outcome(Errors.forCode(answer.getShort()), answer.getLong());
+    }
+  }
+
+  SchemaAppendApi(ReplicaDirectory replicas) {
+    this.replicas = replicas;
+  }
+
+  /** Encodes the body of a request. */
+  static ByteBuffer request(long expectedEnd, MemoryRecords records) {
+    return ByteBuffer.allocate(Long.BYTES + records.sizeInBytes())
+        .putLong(expectedEnd)
+        .put(records.buffer().duplicate())
+        .flip();
+  }
+
+  @Override
+  public short key() {
+    return SCHEMA_APPEND;
+  }
+
+  @Override
+  public String name() {
+    return "SCHEMA_APPEND";
+  }
+
+  @Override
+  public short minVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public short maxVersion() {
+    return VERSION;
+  }
+
+  @Override
+  public CompletionStage<? extends PrivateResponse> handle(
+      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
+    if (body.remaining() <= Long.BYTES) {
+      throw new MalformedFrameException("the SCHEMA_APPEND request contains no records");
+    }
+    long expectedEnd = body.getLong();
+    ByteBuffer batch = ByteBuffer.allocate(body.remaining()).put(body).flip();
+    return inTurn(expectedEnd, MemoryRecords.readableRecords(batch))
+        .thenApply(outcome -> PrivateResponse.of(outcome.toBytes()));
+  }
+
+  synchronized CompletableFuture<Outcome> inTurn(long expectedEnd, MemoryRecords records) {
+    CompletableFuture<Outcome> next =
+        last.handle((_, _) -> null).thenCompose(_ -> append(expectedEnd, records));
+    last = next;
+    return next;
+  }
+
+  private CompletionStage<Outcome> append(long expectedEnd, MemoryRecords records) {
+    Replica replica = replicas.find(SchemaLog.PARTITION);
+    if (replica == null || replica.view().role() != ReplicaRole.LEADER) {
+      return CompletableFuture.completedFuture(new Outcome(Errors.NOT_LEADER_OR_FOLLOWER, -1));
+    }
+    ReplicaView view = replica.view();
+    long end = view.log().logEndOffset();
+    if (end != expectedEnd) {
+      return CompletableFuture.completedFuture(new Outcome(Errors.OFFSET_OUT_OF_RANGE, end));
+    }
+    return replica
+        .append(
+            BatchLayout.requireSync(records),
+            view.leaderEpoch(),
+            AppendOrigin.COORDINATOR,
+            ALL_IN_SYNC_REPLICAS,
+            TIMEOUT_MS)
+        .thenApply(outcome ->
+            switch (outcome) {
+              case AppendOutcome.Appended done ->
+                  // An ordinary producer may have written to the topic in between.
+                  new Outcome(
+                      done.baseOffset() == expectedEnd ? Errors.NONE : Errors.OFFSET_OUT_OF_RANGE,
+                      done.lastOffset() + 1);
+              case AppendOutcome.Rejected refused -> new Outcome(refused.error(), -1);
+              case AppendOutcome.Duplicate _, AppendOutcome.Unverified _ ->
+                  new Outcome(Errors.UNKNOWN_SERVER_ERROR, -1);
+            });
+  }
+}

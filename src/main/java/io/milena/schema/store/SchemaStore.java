@@ -1,0 +1,374 @@
+package io.milena.schema.store;
+
+import io.milena.api.Caller;
+import io.milena.common.Clock;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.CordonedDirs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.schema.Change;
+import io.milena.schema.Codecs;
+import io.milena.schema.Decision;
+import io.milena.schema.Registration;
+import io.milena.schema.Registry;
+import io.milena.schema.RegistryException;
+import io.milena.schema.SchemaVersion;
+import io.milena.schema.store.SchemaAppendApi.Outcome;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Provides access to the registry. Queries are served from memory, and changes are written to the
+ * log.
+ */
+public final class SchemaStore {
+
+  /** The queue capacity of both the query executor and the change executor. */
+  private static final int WAITING_MAX = 500;
+
+  private static final int THREADS = 4;
+  private static final int IDLE_SECONDS = 10;
+
+  private static final int ATTEMPTS_MAX = 50;
+  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final int REPLICAS = 3;
+
+  /** Schemas may use at most one part in this many of the heap. */
+  private static final int HEAP_PART = 8;
+
+  /** The ratio of heap usage to text size for settings, which are stored as trees. */
+  private static final int SETTINGS_WEIGHT = 4;
+
+  /** The group that Confluent Schema Registry instances use to elect their writer. */
+  private static final String OTHERS_GROUP = "schema-registry";
+
+  private final MetadataService metadata;
+  private final PartitionLeaderClient leaders;
+  private final Clock clock;
+  private final SchemaLog log;
+  private final Codecs codecs;
+
+  /** Runs queries. Comparing schemas can take seconds, so it must not use shared threads. */
+  private final Executor queries = threads("schemas", THREADS, WAITING_MAX);
+
+  /** Runs changes one at a time, because concurrent changes would only conflict. */
+  private final Executor changes = threads("schema-changes", 1, WAITING_MAX);
+
+  SchemaStore(MetadataService metadata, PartitionLeaderClient leaders, Clock clock) {
+    this.metadata = metadata;
+    this.leaders = leaders;
+    this.clock = clock;
+    this.log = new SchemaLog(leaders, metadata);
+    this.codecs = new Codecs(clock);
+  }
+
+  /** Returns the registry state that has been read so far. */
+  public Registry known() {
+    return log.state().registry();
+  }
+
+  /**
+   * Returns a future that completes once {@link #known} includes everything that is registered now.
+   */
+  public CompletableFuture<Void> current() {
+    return log.loaded().thenCompose(_ -> log.catchUp());
+  }
+
+  /** Returns whether the initial load is complete. */
+  boolean isLoaded() {
+    return log.isLoaded();
+  }
+
+  /** Returns the codecs that serialize and deserialize payloads with these schemas. */
+  public Codecs codecs() {
+    return codecs;
+  }
+
+  void close() {
+    leaders.close();
+  }
+
+  /** Creates a bounded pool whose threads terminate when idle. */
+  static Executor threads(String name, int count, int waitingMax) {
+    ThreadPoolExecutor threads =
+        new ThreadPoolExecutor(
+            count,
+            count,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(waitingMax),
+            Thread.ofPlatform().daemon().name("milena-" + name + "-", 0).factory());
+    threads.allowCoreThreadTimeOut(true);
+    return threads;
+  }
+
+  /**
+   * Runs a query against the in-memory state. If it fails, it is retried once after catching up
+   * with the log.
+   */
+  public <T> CompletionStage<T> read(Function<Registry, T> question) {
+    CompletableFuture<Void> loaded = log.loaded();
+    if (!loaded.isDone()) {
+      return loaded.thenComposeAsync(_ -> read(question));
+    }
+    try {
+      return CompletableFuture.completedFuture(question.apply(log.state().registry()));
+    } catch (RegistryException | TopicAuthorizationException _) {
+      return log.catchUp().thenApplyAsync(_ -> question.apply(known()));
+    }
+  }
+
+  /** Works like {@link #read}, but on a pool thread, for slow queries such as parsing schemas. */
+  public <T> CompletionStage<T> work(Function<Registry, T> question) {
+    return on(
+        queries,
+        () -> {
+          log.loaded().join();
+          try {
+            return question.apply(log.state().registry());
+          } catch (RegistryException | TopicAuthorizationException _) {
+            log.catchUp().join();
+            return question.apply(log.state().registry());
+          }
+        });
+  }
+
+  /** Computes a change from the latest state of the log and writes it. */
+  public <T> CompletionStage<T> change(Function<Registry, Decision<T>> decide) {
+    return current().thenCompose(_ -> changeUnlessKnown(decide));
+  }
+
+  /** Works like {@link #change} for a change that adds settings, and enforces their heap limit. */
+  public <T> CompletionStage<T> set(Function<Registry, Decision<T>> decide) {
+    return change(registry ->
+        withinHeapLimit(registry.settingsLength() * SETTINGS_WEIGHT, decide.apply(registry)));
+  }
+
+  /**
+   * Writes a change unless the local state already contains it. This avoids contacting the leader
+   * when producers register existing schemas at each start.
+   */
+  private <T> CompletionStage<T> changeUnlessKnown(Function<Registry, Decision<T>> decide) {
+    return work(decide)
+        .thenCompose(known ->
+            known.changes().isEmpty()
+                ? CompletableFuture.completedFuture(known.result())
+                : on(changes, () -> inTurn(decide)));
+  }
+
+  /**
+   * Registers a schema under a subject, unless it is already there. The caller must be allowed to
+   * write to the subject and to see the schema's references.
+   */
+  public CompletionStage<SchemaVersion> register(
+      Caller caller, String subject, Registration.Submission sent) {
+    return changeUnlessKnown(registry -> {
+      SubjectPermissions rights = new SubjectPermissions(caller, registry);
+      rights.require(AclOperation.WRITE, subject, sent.content());
+      rights.requireReferred(subject, sent.content());
+      return withinHeapLimit(
+          registry.textLength(), new Registration(registry).register(subject, sent));
+    });
+  }
+
+  /**
+   * Rejects a change if the heap limit is exceeded, because every node holds all schemas in memory.
+   */
+  private static <T> Decision<T> withinHeapLimit(long takenBytes, Decision<T> decision) {
+    if (!decision.changes().isEmpty()
+        && takenBytes > Runtime.getRuntime().maxMemory() / HEAP_PART) {
+      throw new RegistryException(
+          RegistryException.TOO_LARGE,
+          "schemas or their settings use %d MB, which is the limit for this node's heap: permanently delete some, or increase the heap size"
+              .formatted(takenBytes >> 20));
+    }
+    return decision;
+  }
+
+  @FunctionalInterface
+  private interface Task<T> {
+    T run() throws IOException;
+  }
+
+  private static <T> CompletionStage<T> on(Executor threads, Task<T> task) {
+    try {
+      return CompletableFuture.supplyAsync(
+          () -> {
+            try {
+              return task.run();
+            } catch (IOException failure) {
+              throw new LeaderNotAvailableException(
+                  "%s cannot be written now: %s; try again"
+                      .formatted(SchemaLog.PARTITION, failure.getMessage()));
+            }
+          },
+          threads);
+    } catch (RejectedExecutionException _) {
+      throw new RegistryException(
+          RegistryException.BUSY, "too many schema requests are queued: try again");
+    }
+  }
+
+  private <T> T inTurn(Function<Registry, Decision<T>> decide) throws IOException {
+    requireNoOtherWriter();
+    IOException failure =
+        new IOException("too many conflicts with concurrent writes from other nodes");
+    Decision<T> perhapsWritten = null;
+    for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      SchemaLog.State state = log.state();
+      Decision<T> decision;
+      try {
+        decision = decide.apply(state.registry());
+      } catch (RegistryException refusal) {
+        if (perhapsWritten == null || refusal.status() != 404) {
+          throw refusal;
+        }
+        return perhapsWritten.result(); // The attempt whose response was lost deleted it.
+      }
+      if (decision.changes().isEmpty()) {
+        return decision.result();
+      }
+      create();
+      Outcome outcome;
+      try {
+        outcome = append(state.position(), decision.changes());
+      } catch (IOException unreachable) {
+        outcome = new Outcome(Errors.LEADER_NOT_AVAILABLE, -1);
+        failure = unreachable;
+      }
+      if (outcome.endOffset() >= 0) {
+        log.reaches(outcome.endOffset()).join();
+        if (outcome.error() == Errors.NONE) {
+          return decision.result();
+        }
+      } else if (outcome.error().exception() instanceof RetriableException) {
+        // The leader is changing, or the topic has just been created.
+        perhapsWritten = decision;
+        LockSupport.parkNanos(PAUSE.toNanos());
+      } else if (outcome.error() == Errors.MESSAGE_TOO_LARGE) {
+        throw new RegistryException(
+            RegistryException.TOO_LARGE,
+            "the change exceeds max.message.bytes of the topic _schemas");
+      } else {
+        throw new IOException(outcome.error().message());
+      }
+    }
+    throw failure;
+  }
+
+  private Outcome append(long position, List<Change> changes) throws IOException {
+    long now = clock.wallClockMs();
+    SimpleRecord[] records =
+        changes.stream()
+            .map(each -> new SimpleRecord(now, bytes(each.key()), bytes(each.value())))
+            .toArray(SimpleRecord[]::new);
+    return leaders.append(position, MemoryRecords.withRecords(Compression.NONE, records));
+  }
+
+  private static byte @Nullable [] bytes(@Nullable String text) {
+    return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Rejects changes while Confluent Schema Registry is running. It assumes that it is the only
+   * writer, and would reuse schema IDs.
+   */
+  private void requireNoOtherWriter() {
+    TopicImage groups = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME);
+    if (groups == null) {
+      return;
+    }
+    TopicPartition partition =
+        new TopicPartition(
+            groups.name(), Utils.abs(OTHERS_GROUP.hashCode()) % groups.partitions().size());
+    boolean isAtWork =
+        leaders
+            .call(
+                partition,
+                new DescribeGroupsRequestData().setGroups(List.of(OTHERS_GROUP)),
+                DescribeGroupsResponseData.class)
+            .thenApply(answer ->
+                answer.groups().stream()
+                    .anyMatch(
+                        each -> each.protocolType().equals("sr") && !each.members().isEmpty()))
+            .toCompletableFuture()
+            .orTimeout(1, TimeUnit.SECONDS)
+            .exceptionally(_ -> false)
+            .join();
+    if (isAtWork) {
+      throw new RegistryException(
+          RegistryException.NOT_PERMITTED,
+          "another schema registry is running on this cluster (the group %s has members): send changes to that registry, or stop it"
+              .formatted(OTHERS_GROUP));
+    }
+  }
+
+  /** Creates the topic if it does not exist, and otherwise checks that it is compacted. */
+  private void create() {
+    MetadataImage image = metadata.image();
+    String name = SchemaLog.PARTITION.topic();
+    if (image.topic(name) != null) {
+      String policy =
+          image
+              .overrides(new ConfigResource(ConfigResource.Type.TOPIC, name))
+              .get(TopicConfig.CLEANUP_POLICY_CONFIG);
+      if (!TopicConfig.CLEANUP_POLICY_COMPACT.equals(policy)) {
+        throw new RegistryException(
+            RegistryException.STORE_FAILED,
+            "the topic %s would lose schemas: set its cleanup.policy to compact".formatted(name));
+      }
+      return;
+    }
+    MetadataCommand.NewTopic topic =
+        new MetadataCommand.NewTopic(
+            name,
+            1,
+            (int)
+                CordonedDirs.uncordonedNodes(image).stream()
+                    .filter(each -> !each.fenced())
+                    .limit(REPLICAS)
+                    .count(),
+            Map.of(),
+            Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT),
+            false);
+    var created =
+        metadata
+            .submit(new MetadataCommand.CreateTopics(List.of(topic), false))
+            .toCompletableFuture()
+            .join()
+            .topics()
+            .getFirst();
+    if (created.error() != Errors.NONE && created.error() != Errors.TOPIC_ALREADY_EXISTS) {
+      throw created.error().exception(name + " cannot be created: " + created.message());
+    }
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * Interfaces and utilities shared by all request handlers: request and connection contexts, leader
- * lookup and asynchronous waiting. The handlers are in the subpackages, grouped by subject.
- */
-@NullMarked
-package io.milena.wire.handler;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * SASL authentication for the Kafka listeners, including which requests are allowed before it.
- * {@link io.milena.wire.login.AuthenticationState} is the state machine, and the SASL servers of
- * kafka-clients do the cryptography.
- */
-@NullMarked
-package io.milena.wire.login;
-
-import org.jspecify.annotations.NullMarked;

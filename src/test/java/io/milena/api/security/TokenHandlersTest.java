@@ -1,0 +1,156 @@
+package io.milena.api.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.api.ApiHandler;
+import io.milena.api.DirectMetadata;
+import io.milena.api.TestConnection;
+import io.milena.common.Clock;
+import io.milena.security.TokenSecret;
+import java.util.List;
+import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
+import org.apache.kafka.common.message.CreateDelegationTokenRequestData.CreatableRenewers;
+import org.apache.kafka.common.message.CreateDelegationTokenResponseData;
+import org.apache.kafka.common.message.DescribeDelegationTokenRequestData;
+import org.apache.kafka.common.message.DescribeDelegationTokenRequestData.DescribeDelegationTokenOwner;
+import org.apache.kafka.common.message.DescribeDelegationTokenResponseData;
+import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
+import org.apache.kafka.common.message.ExpireDelegationTokenResponseData;
+import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
+import org.apache.kafka.common.message.RenewDelegationTokenResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.junit.jupiter.api.Test;
+
+class TokenHandlersTest {
+
+  private static final KafkaPrincipal ANA = new KafkaPrincipal("User", "ana");
+  private static final KafkaPrincipal BEN = new KafkaPrincipal("User", "ben");
+  private static final KafkaPrincipal CEM = new KafkaPrincipal("User", "cem");
+
+  private final DirectMetadata metadata = DirectMetadata.withNodes(1);
+  private final TestConnection connection = TestConnection.onInsideListener();
+  private long nowMs = 1_000;
+  private final List<ApiHandler> handlers = handlers("secret");
+
+  private List<ApiHandler> handlers(String secret) {
+    Clock clock =
+        new Clock() {
+          @Override
+          public long wallClockMs() {
+            return nowMs;
+          }
+
+          @Override
+          public long monotonicNanos() {
+            return 0;
+          }
+        };
+    return TokenHandlers.all(
+        metadata, new TokenHandlers.Settings(new TokenSecret(secret), 10_000, 3_000), clock);
+  }
+
+  private static ApiHandler of(List<ApiHandler> handlers, ApiKeys api) {
+    return handlers.stream().filter(handler -> handler.api() == api).findFirst().orElseThrow();
+  }
+
+  private CreateDelegationTokenResponseData create(KafkaPrincipal who, String renewerType) {
+    return connection
+        .as(who)
+        .send(
+            of(handlers, ApiKeys.CREATE_DELEGATION_TOKEN),
+            3,
+            new CreateDelegationTokenRequestData()
+                .setMaxLifetimeMs(-1)
+                .setRenewers(
+                    List.of(
+                        new CreatableRenewers()
+                            .setPrincipalType(renewerType)
+                            .setPrincipalName("ben"))));
+  }
+
+  private RenewDelegationTokenResponseData renew(KafkaPrincipal who, byte[] hmac) {
+    return connection
+        .as(who)
+        .send(
+            of(handlers, ApiKeys.RENEW_DELEGATION_TOKEN),
+            2,
+            new RenewDelegationTokenRequestData().setHmac(hmac).setRenewPeriodMs(-1));
+  }
+
+  private ExpireDelegationTokenResponseData expire(KafkaPrincipal who, byte[] hmac, long periodMs) {
+    return connection
+        .as(who)
+        .send(
+            of(handlers, ApiKeys.EXPIRE_DELEGATION_TOKEN),
+            2,
+            new ExpireDelegationTokenRequestData().setHmac(hmac).setExpiryTimePeriodMs(periodMs));
+  }
+
+  private DescribeDelegationTokenResponseData describe(KafkaPrincipal who, KafkaPrincipal owner) {
+    return connection
+        .as(who)
+        .send(
+            of(handlers, ApiKeys.DESCRIBE_DELEGATION_TOKEN),
+            3,
+            new DescribeDelegationTokenRequestData()
+                .setOwners(
+                    List.of(
+                        new DescribeDelegationTokenOwner()
+                            .setPrincipalType(owner.getPrincipalType())
+                            .setPrincipalName(owner.getName()))));
+  }
+
+  @Test
+  void renewersCanRenewTokenUntilMaxLifetime() {
+    CreateDelegationTokenResponseData token = create(ANA, "User");
+    assertThat(token.errorCode()).isZero();
+    assertThat(token.expiryTimestampMs()).isEqualTo(4_000);
+    assertThat(token.maxTimestampMs()).isEqualTo(11_000);
+    assertThat(describe(ANA, ANA).tokens())
+        .singleElement()
+        .satisfies(it -> assertThat(it.hmac()).isEqualTo(token.hmac()));
+    assertThat(describe(ANA, CEM).tokens()).isEmpty();
+
+    assertThat(renew(CEM, token.hmac()).errorCode())
+        .isEqualTo(Errors.DELEGATION_TOKEN_OWNER_MISMATCH.code());
+    assertThat(renew(BEN, new byte[64]).errorCode())
+        .isEqualTo(Errors.DELEGATION_TOKEN_NOT_FOUND.code());
+    for (long expectedMs : new long[] {6_500, 9_000, 11_000, 11_000}) {
+      nowMs += 2_500;
+      assertThat(renew(BEN, token.hmac()).expiryTimestampMs()).isEqualTo(expectedMs);
+    }
+    nowMs = 11_001;
+    assertThat(renew(BEN, token.hmac()).errorCode())
+        .isEqualTo(Errors.DELEGATION_TOKEN_EXPIRED.code());
+    assertThat(describe(ANA, ANA).tokens()).isEmpty();
+  }
+
+  @Test
+  void tokenCanBeShortenedOrExpired() {
+    byte[] hmac = create(ANA, "User").hmac();
+    assertThat(expire(ANA, hmac, 100).expiryTimestampMs()).isEqualTo(1_100);
+    assertThat(expire(ANA, hmac, -1).errorCode()).isZero();
+    assertThat(expire(ANA, hmac, -1).errorCode())
+        .isEqualTo(Errors.DELEGATION_TOKEN_NOT_FOUND.code());
+    assertThat(metadata.image().security().delegationTokens()).isEmpty();
+  }
+
+  @Test
+  void deniedTokenRequestReportsReason() {
+    KafkaPrincipal byToken = new KafkaPrincipal("User", "ana", true);
+    for (KafkaPrincipal who : List.of(KafkaPrincipal.ANONYMOUS, byToken)) {
+      assertThat(create(who, "User").errorCode())
+          .isEqualTo(Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED.code());
+      assertThat(renew(who, new byte[0]).expiryTimestampMs()).isEqualTo(-1);
+    }
+    assertThat(create(ANA, "Group").errorCode()).isEqualTo(Errors.INVALID_PRINCIPAL_TYPE.code());
+    CreateDelegationTokenResponseData withoutSecret =
+        connection.send(
+            of(handlers(""), ApiKeys.CREATE_DELEGATION_TOKEN),
+            3,
+            new CreateDelegationTokenRequestData());
+    assertThat(withoutSecret.errorCode()).isEqualTo(Errors.DELEGATION_TOKEN_AUTH_DISABLED.code());
+  }
+}

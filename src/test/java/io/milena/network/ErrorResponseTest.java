@@ -1,0 +1,83 @@
+package io.milena.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.junit.jupiter.api.Test;
+
+/** Tests error responses for requests for which Kafka's own classes cannot build one. */
+class ErrorResponseTest {
+
+  private static final short REFUSED = Errors.CLUSTER_AUTHORIZATION_FAILED.code();
+
+  private static ApiMessage refusal(ApiKeys api, int version, ApiMessage request) {
+    ApiMessage response =
+        Dispatcher.errorResponse(
+            new RequestHeader(api, (short) version, "test", 1),
+            request,
+            new ClusterAuthorizationException("no"));
+    assertThat(response).isNotNull();
+    return response;
+  }
+
+  private static <T extends ApiMessage> T withFieldTwice(T request) {
+    RawTaggedField field = new RawTaggedField(77, new byte[3]);
+    request.unknownTaggedFields().addAll(List.of(field, field));
+    return request;
+  }
+
+  @Test
+  void rejectsRequestWithNullUserList() {
+    var request = new DescribeUserScramCredentialsRequestData().setUsers(null);
+    assertThat(refusal(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, request))
+        .isEqualTo(
+            new DescribeUserScramCredentialsResponseData()
+                .setErrorCode(REFUSED)
+                .setErrorMessage("no"));
+  }
+
+  @Test
+  void rejectsFilterWithUnknownElements() {
+    for (int version = 1; version <= ApiKeys.DESCRIBE_ACLS.latestVersion(); version++) {
+      var response =
+          (DescribeAclsResponseData)
+              refusal(ApiKeys.DESCRIBE_ACLS, version, new DescribeAclsRequestData());
+      assertThat(response.errorCode()).isEqualTo(REFUSED);
+    }
+  }
+
+  @Test
+  void duplicateTaggedFieldDoesNotAffectErrorResponse() {
+    var join =
+        (JoinGroupResponseData)
+            refusal(ApiKeys.JOIN_GROUP, 9, withFieldTwice(new JoinGroupRequestData()));
+    assertThat(join.errorCode()).isEqualTo(REFUSED);
+    var topic =
+        new OffsetCommitRequestTopic()
+            .setName("t")
+            .setPartitions(List.of(new OffsetCommitRequestPartition()));
+    var commit =
+        (OffsetCommitResponseData)
+            refusal(
+                ApiKeys.OFFSET_COMMIT,
+                9,
+                withFieldTwice(new OffsetCommitRequestData().setTopics(List.of(topic))));
+    assertThat(commit.topics().getFirst().partitions().getFirst().errorCode()).isEqualTo(REFUSED);
+  }
+}

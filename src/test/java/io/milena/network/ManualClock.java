@@ -1,0 +1,24 @@
+package io.milena.network;
+
+import io.milena.common.Clock;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A clock that advances only when the test advances it. */
+public final class ManualClock implements Clock {
+  private final AtomicLong nanos = new AtomicLong();
+
+  public void advanceMs(long ms) {
+    nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(ms));
+  }
+
+  @Override
+  public long wallClockMs() {
+    return TimeUnit.NANOSECONDS.toMillis(nanos.get());
+  }
+
+  @Override
+  public long monotonicNanos() {
+    return nanos.get();
+  }
+}

@@ -1,0 +1,49 @@
+package io.milena.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.api.PrivateApi;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+
+class PrivateServerTest {
+
+  private static final int TIMEOUT_MS = 30_000;
+
+  private static PrivateServer start(int port) throws IOException {
+    return PrivateServer.start(
+        new ListenAddress("PLAINTEXT", "127.0.0.1", port),
+        PrivateApi.PEER_DISCOVERY,
+        (short) 3,
+        () -> new byte[] {1, 2});
+  }
+
+  private static ByteBuffer ask(InetSocketAddress address, short key, int version)
+      throws IOException {
+    return PrivateClient.ANONYMOUS.call(
+        address, key, (short) version, ByteBuffer.allocate(0), TIMEOUT_MS);
+  }
+
+  @Test
+  void servesItsApiClosesOtherConnectionsAndReleasesItsAddress() throws IOException {
+    PrivateServer server = start(0);
+    InetSocketAddress address = server.address();
+    try (Socket silent = new Socket()) {
+      silent.connect(address);
+      assertThat(ask(address, PrivateApi.PEER_DISCOVERY, 3))
+          .isEqualTo(ByteBuffer.wrap(new byte[] {1, 2}));
+      assertThatThrownBy(() -> ask(address, PrivateApi.PEER_DISCOVERY, 4))
+          .isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> ask(address, PrivateApi.CLUSTER_INFO, 3))
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("closed the connection");
+      server.close();
+      start(address.getPort()).close();
+      assertThat(silent.getInputStream().read()).as("the end of a silent connection").isEqualTo(-1);
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.milena.network;
+
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.MessageUtil;
+
+/** A client that controls every byte it sends. */
+public final class WireClient implements Closeable {
+  private static final int READ_TIMEOUT_MS = 20_000;
+
+  private final Socket socket;
+  private final DataInputStream in;
+  private int requests;
+
+  public WireClient(int port) throws IOException {
+    this(port, 0);
+  }
+
+  /**
+   * Connects without TLS or SASL.
+   *
+   * @param receiveBufferBytes a small value to simulate a slow reader, or 0 for the default
+   */
+  WireClient(int port, int receiveBufferBytes) throws IOException {
+    this(port, receiveBufferBytes, PeerSecurity.NONE);
+  }
+
+  /**
+   * Connects with the given security settings.
+   *
+   * @param security the settings that the listener requires
+   */
+  WireClient(int port, int receiveBufferBytes, PeerSecurity security) throws IOException {
+    Socket connected = new Socket();
+    if (receiveBufferBytes > 0) {
+      connected.setReceiveBufferSize(receiveBufferBytes);
+    }
+    InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+    connected.connect(address);
+    connected.setTcpNoDelay(true);
+    socket = security.secure(connected, address, READ_TIMEOUT_MS);
+    socket.setSoTimeout(READ_TIMEOUT_MS);
+    in = new DataInputStream(socket.getInputStream());
+  }
+
+  /** Returns a complete frame, including its size field. */
+  public static byte[] frame(ApiKeys api, int version, int correlationId, ApiMessage body) {
+    short headerVersion = api.requestHeaderVersion((short) version);
+    RequestHeaderData fields =
+        new RequestHeaderData()
+            .setRequestApiKey(api.id)
+            .setRequestApiVersion((short) version)
+            .setCorrelationId(correlationId)
+            .setClientId("wire-client");
+    ByteBuffer header = MessageUtil.toByteBufferAccessor(fields, headerVersion).buffer();
+    ByteBuffer bytes = MessageUtil.toByteBufferAccessor(body, (short) version).buffer();
+    ByteBuffer frame = ByteBuffer.allocate(4 + header.remaining() + bytes.remaining());
+    frame.putInt(header.remaining() + bytes.remaining()).put(header).put(bytes);
+    return frame.array();
+  }
+
+  int localPort() {
+    return socket.getLocalPort();
+  }
+
+  public void send(byte[] bytes) throws IOException {
+    socket.getOutputStream().write(bytes);
+  }
+
+  void send(byte[] bytes, int from, int to) throws IOException {
+    socket.getOutputStream().write(bytes, from, to - from);
+  }
+
+  /** Returns the next response without its size field, starting at the correlation id. */
+  public ByteBuffer receive() throws IOException {
+    byte[] answer = new byte[in.readInt()];
+    in.readFully(answer);
+    return ByteBuffer.wrap(answer);
+  }
+
+  /** Returns the body of the next response, whose header must have the given correlation id. */
+  public <T extends ApiMessage> T receive(ApiKeys api, int version, int correlationId, T body)
+      throws IOException {
+    ByteBuffer answer = receive();
+    int received = answer.getInt();
+    if (received != correlationId) {
+      throw new AssertionError("answer to " + received + " instead of " + correlationId);
+    }
+    if (api.responseHeaderVersion((short) version) >= 1) {
+      answer.get();
+    }
+    body.read(new ByteBufferAccessor(answer), (short) version);
+    if (answer.hasRemaining()) {
+      throw new AssertionError(answer.remaining() + " bytes follow the answer");
+    }
+    return body;
+  }
+
+  /** Sends a request and returns the response body. */
+  public <T extends ApiMessage> T call(ApiKeys api, int version, ApiMessage request, T answer)
+      throws IOException {
+    send(frame(api, version, ++requests, request));
+    return receive(api, version, requests, answer);
+  }
+
+  public void closeOutput() throws IOException {
+    socket.shutdownOutput();
+  }
+
+  /** Returns the raw input stream. */
+  InputStream in() {
+    return in;
+  }
+
+  /** Waits for the server to close the connection. Returns false if it sends data instead. */
+  public boolean isClosedByServer() throws IOException {
+    try {
+      return in.read() < 0;
+    } catch (EOFException | SocketException e) {
+      return true;
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    socket.close();
+  }
+}

@@ -1,0 +1,245 @@
+package io.milena.replication.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.api.PrivateApi;
+import io.milena.common.Clock;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataDelta;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.MetadataReplay;
+import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.network.KafkaServer;
+import io.milena.network.ListenAddress;
+import io.milena.network.PeerSecurity;
+import io.milena.network.WireConfig;
+import io.milena.network.WireServer;
+import io.milena.replication.Replica;
+import io.milena.replication.ReplicaDirectory;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a node that take part in replication: the listener, the leader and follower sides,
+ * and replicas without actors. Each node has its own metadata image, so nodes can lag behind each
+ * other. Replicas apply image changes immediately.
+ */
+final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoCloseable {
+  static final Uuid CLUSTER = new Uuid(7, 7);
+  static final ReplicaFetchSettings SETTINGS = new ReplicaFetchSettings(500, 300_000, 100_000, 20);
+
+  private static final Duration DEADLINE = Duration.ofSeconds(60);
+
+  final int id;
+  private final Path directory;
+  private final Map<TopicPartition, TestReplica> replicas = new ConcurrentHashMap<>();
+  private final List<MetadataListener> listeners = new ArrayList<>();
+  private final KafkaServer server;
+  private final Relay relay;
+  private final ReplicationThrottle throttle;
+  private final ReplicaFetchServer leading;
+  private final FollowerLinks following;
+  private volatile MetadataImage image = MetadataImage.EMPTY;
+
+  /** The epoch that this node believes its registration has. */
+  volatile long nodeEpoch;
+
+  /** The newest version of the replica fetch protocol that this node serves as a leader. */
+  volatile short newestVersion = ReplicaFetchFormat.VERSION;
+
+  /** The nodes from which this node has received a message. */
+  final Set<Integer> heard = ConcurrentHashMap.newKeySet();
+
+  ExchangeNode(int id, Path directory) throws IOException {
+    this.id = id;
+    this.directory = directory.resolve("node-" + id);
+    this.nodeEpoch = id;
+    this.throttle = new ReplicationThrottle(id);
+    this.leading =
+        new ReplicaFetchServer(id, CLUSTER, this, this, throttle, heard::add, Clock.system());
+    this.server =
+        KafkaServer.bind(
+            List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
+            List.of(),
+            leading.apis().stream().map(this::withNewestVersion).toList(),
+            WireServer.GUARD,
+            PeerSecurity.NONE,
+            WireConfig.defaults(),
+            Clock.system());
+    this.following =
+        new FollowerLinks(
+            id,
+            CLUSTER,
+            () -> nodeEpoch,
+            this,
+            this,
+            server.loops(),
+            SETTINGS,
+            throttle,
+            heard::add,
+            Clock.system());
+    listeners.add(this::updateReplicas);
+    listeners.add(throttle);
+    listeners.add(leading);
+    listeners.add(following);
+    server.start();
+    this.relay = new Relay(server.ports().get("PLAINTEXT"));
+  }
+
+  private PrivateApi withNewestVersion(PrivateApi api) {
+    return (PrivateApi)
+        Proxy.newProxyInstance(
+            PrivateApi.class.getClassLoader(),
+            new Class<?>[] {PrivateApi.class},
+            (_, method, arguments) ->
+                method.getName().equals("maxVersion")
+                    ? newestVersion
+                    : method.invoke(api, arguments));
+  }
+
+  /** Returns the port that other nodes connect to. */
+  int port() {
+    return relay.port();
+  }
+
+  /** Returns the relay that the followers' connections pass through. */
+  Relay relay() {
+    return relay;
+  }
+
+  ReplicationThrottle throttle() {
+    return throttle;
+  }
+
+  ReplicaFetchServer leading() {
+    return leading;
+  }
+
+  /** Returns the registration record of a node. */
+  static MetadataRecord registered(int id, long nodeEpoch, int port) {
+    return new MetadataRecord.NodeRegistered(
+        new NodeImage(
+            id,
+            new Uuid(1, id),
+            nodeEpoch,
+            List.of(new NodeImage.Endpoint("PLAINTEXT", "127.0.0.1", port, "PLAINTEXT")),
+            new NodeImage.ClusterAddress("127.0.0.1", 1),
+            Optional.empty(),
+            List.of(),
+            false,
+            false,
+            false,
+            Map.of(),
+            0));
+  }
+
+  /** Returns the record of a replica set whose assigned replicas are all in sync. */
+  static MetadataRecord led(int setId, List<Integer> nodes, int leader, int epoch) {
+    return new MetadataRecord.ReplicaSetChanged(
+        new ReplicaSetImage(
+            setId, nodes, List.of(), List.of(), leader, epoch, nodes, List.of(), List.of(), epoch,
+            false));
+  }
+
+  /** Applies records to this node's metadata image. */
+  synchronized void apply(MetadataRecord... records) {
+    MetadataReplay.Applied applied =
+        MetadataReplay.apply(image, image.appliedIndex() + 1, List.of(records));
+    image = applied.image();
+    listeners.forEach(listener -> listener.onImage(applied.delta(), image));
+  }
+
+  private void updateReplicas(MetadataDelta delta, MetadataImage newImage) {
+    for (TopicImage topic : newImage.topicsByName().values()) {
+      topic
+          .partitions()
+          .forEach(partition -> {
+            ReplicaSetImage set = newImage.replicaSetOf(partition);
+            if (set.replicas().contains(id)) {
+              TestReplica replica =
+                  replicas.computeIfAbsent(
+                      new TopicPartition(topic.name(), partition.partition()),
+                      key -> new TestReplica(id, directory, key, topic.id()));
+              if (set.leader() == id) {
+                replica.lead(set.leaderEpoch(), set.replicas(), set.isr());
+              } else if (set.leader() < 0) {
+                replica.stepDown(set.leaderEpoch());
+              } else {
+                replica.follow(set.leaderEpoch(), set.leader());
+              }
+            }
+          });
+    }
+    replicas.keySet().removeIf(key -> newImage.topicsByName().get(key.topic()) == null);
+  }
+
+  TestReplica replica(String topic, int partition) {
+    return java.util.Objects.requireNonNull(replicas.get(new TopicPartition(topic, partition)));
+  }
+
+  @Override
+  public @Nullable Replica find(TopicPartition partition) {
+    return replicas.get(partition);
+  }
+
+  @Override
+  public Collection<? extends Replica> all() {
+    return replicas.values();
+  }
+
+  @Override
+  public MetadataImage image() {
+    return image;
+  }
+
+  @Override
+  public <R extends MetadataReply> CompletionStage<R> submit(MetadataCommand<R> command) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void subscribe(MetadataListener listener) {
+    listeners.add(listener);
+  }
+
+  /** Waits until a condition holds. */
+  static void await(String what, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + DEADLINE.toNanos();
+    while (!condition.getAsBoolean()) {
+      assertThat(System.nanoTime() - deadline).as("not in time: " + what).isNegative();
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    following.close();
+    relay.close();
+    assertThat(server.stop(1_000)).succeedsWithin(DEADLINE);
+    assertThat(server.metrics().bufferBytesUsed()).as("memory still held").isZero();
+    assertThat(leading.sessionCount()).isZero();
+    replicas.values().forEach(replica -> assertThat(replica.listenerCount()).isZero());
+    replicas.values().forEach(TestReplica::close);
+  }
+}
