@@ -164,7 +164,7 @@ class TransactionsByHttpTest {
         "source:0=1 | , \"member\": \"nobody\", \"generation\": 1 | offset of source-0 for group x",
         "source:1=1 | | no partition source-1",
         "source@xxxx:0=1 | | no partition source-0",
-        "source | | is no position"
+        "source | | is not a valid position"
       })
   void rejectedOffsetsPreventAllWrites(String position, String member, String why)
       throws Exception {
