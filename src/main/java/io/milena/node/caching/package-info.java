@@ -1,4 +1,4 @@
-/** Shortens the startup time of a node with cacheable classes and warm-up requests. */
+/** Shortens the startup time of a node with warm-up requests. */
 @NullMarked
 package io.milena.node.caching;
 
