@@ -122,12 +122,9 @@ class Milena(Side):
         self._http = ['--http', '127.0.0.1:%d' % port]
 
     def build(self):
-        if subprocess.run([self._command, 'prepare'], stdin=subprocess.DEVNULL, stdout=2).returncode:
-            raise SystemExit('bench: the Milena build failed: see the output above')
-        if self.secure:  # the first start of a secured node creates a separate cache
-            self.wipe()
-            for command in self._start_command(), [self._command, 'stop', '--data', self.directory]:
-                subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True)
+        secure = ['--secure'] if self.secure else []
+        if subprocess.run([self._command, 'prepare', *secure], stdin=subprocess.DEVNULL, stdout=2).returncode:
+            raise SystemExit('bench: building Milena or its startup caches failed: see the output above')
 
     def _start_command(self):
         secure = ['--secure'] if self.secure else []

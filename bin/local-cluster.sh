@@ -28,8 +28,6 @@ start_cluster() {  # uses the variables of start()
     [[ -n $(running_pid "$dir") ]] || missing+=("$n")
   done
   ((${#missing[@]} > 0)) || fail "$EX_CONFLICT" "all $nodes nodes are already running on $data: list them with 'bin/milena cluster', or stop them with 'bin/milena stop --data $data'"
-  find_kind "$data/node-1" ${http:+--http "$http"} ${pass[@]+"${pass[@]}"}
-  make_caches "$kind"
 
   begun=$SECONDS
   trap 'trap "" INT TERM HUP; exit 130' INT TERM HUP

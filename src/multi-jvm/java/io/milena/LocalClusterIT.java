@@ -181,7 +181,6 @@ class LocalClusterIT {
     Path errors = directory.resolve("errors");
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
-    // Startup caches would take longer to build than they save here.
     builder
         .environment()
         .putAll(

@@ -31,7 +31,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 
-/** The entry point of the {@code milena} command. bin/milena handles {@code start} itself. */
+/**
+ * The entry point of the {@code milena} command. bin/milena handles {@code start} and {@code
+ * prepare} itself.
+ */
 @Command(
     name = "milena",
     versionProvider = Main.Version.class,
@@ -57,6 +60,7 @@ import picocli.CommandLine.ScopeType;
       QuotasCommand.class,
       LogCommand.class,
       PerfCommand.class,
+      PrepareCommand.class,
       CompletionCommand.class,
       TrainCommand.class,
       HttpTrainCommand.class,

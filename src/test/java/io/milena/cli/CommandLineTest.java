@@ -33,7 +33,7 @@ class CommandLineTest {
         .contains(
             "start", "stop", "status", "topics", "produce", "consume", "groups", "perf", "log",
             "cluster")
-        .contains("completion", "Exit codes", "Examples")
+        .contains("prepare", "completion", "Exit codes", "Examples")
         .doesNotContain("train");
   }
 

@@ -29,6 +29,7 @@ class StartScriptTest {
       """
       #!/usr/bin/env bash
       arguments=$*
+      [[ $arguments != *AOTCacheOutput* ]] || { touch trained; exit 1; }
       [[ $arguments != *DataLocation* ]] || exit 0
       while [[ $1 != --data ]]; do shift; done
       echo "$arguments" > "$2/arguments"
@@ -113,7 +114,7 @@ class StartScriptTest {
                 "MILENA_BUILD",
                 "off",
                 "MILENA_AOT",
-                "off"));
+                "on"));
     Process process =
         builder
             .directory(directory.toFile())
@@ -211,6 +212,24 @@ class StartScriptTest {
     assertThat(run(2, "MILENA_HEAP=lots start")).contains("MILENA_HEAP=lots: expected a size");
     run(0, "MILENA_HEAP=48m start");
     assertThat(Files.readString(data.resolve("arguments"))).contains("-Xmx48m -Xms48m");
+  }
+
+  @Test
+  void startDoesNotTrainMissingCache() throws Exception {
+    run(0, "start --http 127.0.0.1:7080 --secure");
+    assertThat(Files.readString(data.resolve("arguments"))).doesNotContain("AOTCache");
+    stopNodes();
+    run(0, "rm -r data; start --nodes 2");
+    assertThat(arguments(1)).doesNotContain("AOTCache");
+    assertThat(directory.resolve("trained")).doesNotExist();
+  }
+
+  @Test
+  void prepareReportsFailedTraining() throws Exception {
+    assertThat(run(1, "bin/milena prepare --secure"))
+        .contains("could not train the startup cache for secured nodes", "milena-aot.log");
+    assertThat(directory.resolve("trained")).exists();
+    assertThat(directory.resolve("target/aot")).isEmptyDirectory();
   }
 
   @Test
