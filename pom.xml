@@ -29,6 +29,7 @@
     <kafka.version>4.4.0</kafka.version>
     <jose4j.version>0.9.6</jose4j.version>
     <conscrypt.version>2.9.0</conscrypt.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <kafka.streams.version>4.4.0</kafka.streams.version>
     <rocksdb.version>10.1.3</rocksdb.version>
     <jackson.version>2.20.1</jackson.version>
@@ -159,6 +160,12 @@
       <groupId>org.conscrypt</groupId>
       <artifactId>conscrypt-openjdk-uber</artifactId>
       <version>${conscrypt.version}</version>
+    </dependency>
+    <!-- Creates X.509 certificates, for which the JDK has no public API. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <version>${bouncycastle.version}</version>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

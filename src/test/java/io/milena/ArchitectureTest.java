@@ -253,4 +253,14 @@ class ArchitectureTest {
   @ArchTest
   static final ArchRule subpackagesHaveNoCycles =
       slices().assignedFrom(EACH_PACKAGE).should().beFreeOfCycles();
+
+  @ArchTest
+  static final ArchRule onlyCertificateSignerUsesBouncyCastle =
+      noClasses()
+          .that()
+          .doNotHaveSimpleName("CertificateSigner")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("org.bouncycastle..")
+          .because("a node that starts with valid certificates must not load it");
 }

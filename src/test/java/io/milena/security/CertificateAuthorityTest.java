@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.security.CertificateAuthority.Identity;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.Security;
 import java.security.cert.CertPathValidator;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateFactory;
@@ -13,13 +16,17 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class CertificateAuthorityTest {
 
   private static final Instant NOW = Instant.parse("2026-12-01T12:00:00Z");
+  private static final String SUBJECT_KEY_ID = "2.5.29.14";
   private static final Duration YEAR = Duration.ofDays(365);
 
   private final CertificateAuthority authority =
@@ -80,6 +87,52 @@ final class CertificateAuthorityTest {
 
     assertThat(Pem.certificates(text)).isEqualTo(issued.chain());
     assertThat(Pem.key(text)).isEqualTo(issued.key());
+  }
+
+  @Test
+  void caFromEarlierBuildIssuesAndRenewsWithTheSameNamesAndExtensions() throws Exception {
+    String text;
+    try (InputStream stored = getClass().getResourceAsStream("existing-ca.pem")) {
+      text = new String(stored.readAllBytes(), StandardCharsets.US_ASCII);
+    }
+    List<X509Certificate> chain = Pem.certificates(text);
+    CertificateAuthority existing = new CertificateAuthority(chain.getLast(), Pem.key(text));
+
+    Identity issued =
+        existing.issue("A node", List.of("broker.example", "10.1.2.3", "::1"), NOW, YEAR);
+    X509Certificate renewed = existing.renewed(NOW, YEAR.multipliedBy(10)).certificate();
+
+    check(issued, existing.certificate(), NOW);
+    check(new Identity(issued.key(), chain), renewed, NOW);
+    assertThat(fields(renewed)).isEqualTo(fields(existing.certificate()));
+    Map<String, String> expected = fields(chain.getFirst());
+    expected.remove(SUBJECT_KEY_ID); // Each certificate has a new key.
+    assertThat(fields(issued.chain().getFirst()))
+        .containsAllEntriesOf(expected)
+        .containsKey(SUBJECT_KEY_ID)
+        .hasSize(expected.size() + 1);
+  }
+
+  @Test
+  void bouncyCastleIsNotRegisteredAsProvider() {
+    assertThat(Security.getProvider("BC")).isNull();
+  }
+
+  /** Returns the encoded names, the validity period, the algorithm and the extensions. */
+  private static Map<String, String> fields(X509Certificate certificate) {
+    HexFormat hex = HexFormat.of();
+    Map<String, String> fields = new HashMap<>();
+    fields.put("issuer", hex.formatHex(certificate.getIssuerX500Principal().getEncoded()));
+    fields.put("subject", hex.formatHex(certificate.getSubjectX500Principal().getEncoded()));
+    fields.put("validity", certificate.getNotBefore() + " to " + certificate.getNotAfter());
+    fields.put("algorithm", certificate.getSigAlgOID());
+    for (String oid : certificate.getCriticalExtensionOIDs()) {
+      fields.put(oid, "critical " + hex.formatHex(certificate.getExtensionValue(oid)));
+    }
+    for (String oid : certificate.getNonCriticalExtensionOIDs()) {
+      fields.put(oid, hex.formatHex(certificate.getExtensionValue(oid)));
+    }
+    return fields;
   }
 
   private static void check(Identity issued, X509Certificate trusted, Instant now)

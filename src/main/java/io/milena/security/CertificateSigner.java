@@ -1,0 +1,134 @@
+package io.milena.security;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.MessageDigest;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Date;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/**
+ * Builds and signs the certificates of a {@link CertificateAuthority} with Bouncy Castle.
+ *
+ * <p>No other class refers to Bouncy Castle, so a node that starts with valid certificates does not
+ * load it. The library only encodes certificates and is not registered as a JCA provider.
+ */
+final class CertificateSigner {
+
+  /** Certificates are backdated by this much, to tolerate clock skew between machines. */
+  private static final Duration CLOCK_SKEW = Duration.ofDays(1);
+
+  private static final int SERIAL_BITS = 127;
+  private static final int KEY_ID_BYTES = 20;
+
+  private CertificateSigner() {}
+
+  /** Returns a self-signed CA certificate. */
+  static X509Certificate signAuthority(
+      X500Principal name, KeyPair keys, Instant now, Duration life) {
+    try {
+      return sign(
+          builder(name, name, keys.getPublic(), now, life)
+              .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+              .addExtension(
+                  Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign))
+              .addExtension(
+                  Extension.subjectKeyIdentifier,
+                  false,
+                  new SubjectKeyIdentifier(keyId(keys.getPublic()))),
+          keys.getPrivate());
+    } catch (IOException | GeneralSecurityException | OperatorCreationException failure) {
+      throw new IllegalStateException("Cannot create the CA certificate " + name, failure);
+    }
+  }
+
+  /** Returns a certificate for server and client authentication that is valid for the hosts. */
+  static X509Certificate signNode(
+      CertificateAuthority authority,
+      X500Principal subject,
+      PublicKey key,
+      Collection<String> hosts,
+      Instant now,
+      Duration life) {
+    X509Certificate issuer = authority.certificate();
+    KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+    GeneralName[] names =
+        hosts.stream().map(CertificateSigner::alternativeName).toArray(GeneralName[]::new);
+    try {
+      return sign(
+          builder(issuer.getSubjectX500Principal(), subject, key, now, life)
+              .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+              .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
+              .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names))
+              .addExtension(
+                  Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(keyId(key)))
+              .addExtension(
+                  Extension.authorityKeyIdentifier,
+                  false,
+                  new AuthorityKeyIdentifier(keyId(issuer.getPublicKey()))),
+          authority.key());
+    } catch (IOException | GeneralSecurityException | OperatorCreationException failure) {
+      throw new IllegalStateException("Cannot issue a certificate for " + hosts, failure);
+    }
+  }
+
+  /**
+   * Passes the names as principals, which preserves their encoding. Some verifiers compare the
+   * issuer name with the CA's subject name byte by byte.
+   */
+  private static X509v3CertificateBuilder builder(
+      X500Principal issuer, X500Principal subject, PublicKey key, Instant now, Duration life) {
+    BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
+    return new JcaX509v3CertificateBuilder(
+        issuer, serial, Date.from(now.minus(CLOCK_SKEW)), Date.from(now.plus(life)), subject, key);
+  }
+
+  private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key)
+      throws GeneralSecurityException, OperatorCreationException {
+    JcaContentSignerBuilder signer =
+        new JcaContentSignerBuilder("SHA256withECDSA").setProvider(CertificateAuthority.provider());
+    return new JcaX509CertificateConverter().getCertificate(builder.build(signer.build(key)));
+  }
+
+  /**
+   * Returns the key identifier that verifiers use to find the issuer's key (RFC 7093, method 4).
+   * Existing CA certificates contain this value, so Bouncy Castle's default would not match them.
+   */
+  private static byte[] keyId(PublicKey key) throws GeneralSecurityException {
+    byte[] hash = MessageDigest.getInstance("SHA-256").digest(key.getEncoded());
+    return Arrays.copyOf(hash, KEY_ID_BYTES);
+  }
+
+  private static GeneralName alternativeName(String host) {
+    boolean isAddress = host.contains(":") || host.matches("[0-9]+(\\.[0-9]+){3}");
+    return isAddress
+        ? new GeneralName(
+            GeneralName.iPAddress, new DEROctetString(InetAddress.ofLiteral(host).getAddress()))
+        : new GeneralName(GeneralName.dNSName, host);
+  }
+}
