@@ -175,6 +175,14 @@ class ConnectChainIT {
   }
 
   @Test
+  void pipelineDefinitionsAndSchemaHistoryAreFlushed() throws Exception {
+    for (String topic : List.of("connect-configs", "shop-schema-history")) {
+      assertThat(chain.milena(0, "topics describe " + topic))
+          .containsPattern("durability\\W+fsync");
+    }
+  }
+
+  @Test
   void groupsOfWorkersAndSinksCanBeDescribed() throws Exception {
     assertThat(chain.milena(0, "groups describe connect")).contains(worker);
     chain.await(

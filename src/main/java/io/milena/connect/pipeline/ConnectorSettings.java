@@ -245,6 +245,12 @@ public final class ConnectorSettings {
     }
   }
 
+  /** Returns the topic of Debezium's schema history, if it is in the worker's own cluster. */
+  public static Optional<String> ownHistoryTopic(Map<String, String> settings) {
+    return Optional.ofNullable(settings.get(HISTORY_TOPIC))
+        .filter(_ -> OWN_CLUSTER.equals(settings.get(HISTORY + ".kafka.bootstrap.servers")));
+  }
+
   /**
    * Returns a unique replication slot name. PostgreSQL allows up to 63 lowercase letters, digits
    * and underscores. Two pipelines that shared a slot would each miss the changes that the other

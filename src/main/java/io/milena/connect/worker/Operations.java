@@ -18,7 +18,11 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.connect.runtime.Herder;
 import org.apache.kafka.connect.runtime.rest.entities.ConnectorInfo;
 import org.apache.kafka.connect.runtime.rest.errors.ConnectRestException;
@@ -119,6 +123,7 @@ final class Operations {
       change = Change.UNCHANGED;
     } else if (!isDryRun) {
       try {
+        createSchemaHistory(wanted);
         rest.call("PUT", pipeline.name(), "/config", wanted);
       } catch (ConnectRestException refusal) {
         return rejected(pipeline, String.valueOf(refusal.getMessage()).replace('\n', ' '));
@@ -135,6 +140,43 @@ final class Operations {
                 .toList()
             : result.findings(),
         result.samples());
+  }
+
+  /**
+   * Creates Debezium's history topic as Debezium would, but with {@code durability=fsync}. Source
+   * offsets that survive a power failure are unusable without the table definitions before them.
+   */
+  private void createSchemaHistory(Map<String, String> settings) throws InterruptedException {
+    String topic = ConnectorSettings.ownHistoryTopic(settings).orElse(null);
+    if (topic == null) {
+      return;
+    }
+    Map<String, String> configs =
+        Map.of(
+            "cleanup.policy",
+            "delete",
+            "retention.ms",
+            "-1",
+            "retention.bytes",
+            "-1",
+            "durability",
+            "fsync");
+    try {
+      worker
+          .admin()
+          .createTopics(
+              List.of(new NewTopic(topic, Optional.of(1), Optional.empty()).configs(configs)))
+          .all()
+          .get();
+    } catch (ExecutionException failure) {
+      if (!(failure.getCause() instanceof TopicExistsException)) {
+        LOG.warn(
+            "Failed to create {} with durability=fsync. Set it manually once Debezium has created"
+                + " the topic: {}",
+            topic,
+            failure.getMessage());
+      }
+    }
   }
 
   private static void addUncopied(Map<String, String> settings, List<String> tables) {
