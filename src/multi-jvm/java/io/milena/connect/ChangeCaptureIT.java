@@ -307,7 +307,7 @@ class ChangeCaptureIT {
     assertThat(chain.scripts.run(ExitCode.CONFLICT, install)).contains("is not replaced");
   }
 
-  /** Writes the README's two examples for one table, and grants what they need. */
+  /** Writes the two quick-start files for one table, and grants what they need. */
   private static Path pipelines(String name, String table) throws IOException {
     Path files = Files.createDirectory(directory.resolve(name));
     Files.writeString(files.resolve(name + ".properties"), source(name, "public." + table));
