@@ -96,7 +96,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
       return NamespaceNetwork.create(kind.size());
     } catch (IOException failure) {
       return new LoopbackNetwork(
-          "skipped, docs/faults.md says what cuts need: no network namespaces here: "
+          "Network partitions require network namespaces (see docs/faults.md): "
               + failure.getMessage());
     }
   }
