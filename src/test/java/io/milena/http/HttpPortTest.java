@@ -135,8 +135,9 @@ class HttpPortTest {
         .contains("milena_partition_in_sync_replicas{partition=\"0\",topic=\"measured\"} 1.0")
         .contains("milena_replicas{role=\"leader\"}")
         .contains("milena_under_replicated_partitions 0.0")
-        .contains("milena_kafka_requests_total{api=\"Produce\"} 1.0")
-        .contains("milena_kafka_request_seconds_count{api=\"Produce\"} 1")
+        // Other tests share the node, so the number of requests depends on their order.
+        .containsPattern("milena_kafka_requests_total\\{api=\"Produce\"} [1-9]")
+        .containsPattern("milena_kafka_request_seconds_count\\{api=\"Produce\"} [1-9]")
         .contains("milena_metadata_leader 1.0")
         .contains("milena_metadata_voter{node=\"1\"} 1.0")
         .contains("jvm_memory_used_bytes")

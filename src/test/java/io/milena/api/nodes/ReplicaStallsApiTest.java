@@ -45,7 +45,7 @@ class ReplicaStallsApiTest {
               case "view" ->
                   new ReplicaView(
                       ReplicaRole.LEADER, 1, 1, LOG_TO_9, highWatermarks[partition], 0, 9);
-              case "isWithoutSpace" -> isFull && partition == 0;
+              case "isDiskFull" -> isFull && partition == 0;
               case "waitsFor" -> CompletableFuture.completedStage(List.of(3));
               case "hashCode" -> partition;
               default -> throw new UnsupportedOperationException(method.getName());
