@@ -167,7 +167,7 @@ public class StartupErrorsTest {
           "127.0.0.1:" + kafka.getLocalPort() + " for Kafka clients is in use; set by --kafka",
           "127.0.0.1:" + cluster.getLocalPort() + " for the other nodes is in use; set by",
           "127.0.0.1:" + http.getLocalPort() + " for HTTP is in use; set by --http",
-          "start with others, such as: --kafka 127.0.0.1:");
+          "choose other addresses, such as: --kafka 127.0.0.1:");
       assertThat(data).isEmptyDirectory();
     }
   }
