@@ -70,7 +70,7 @@ class DiskErrorsIT {
 
       disk.fail(Operation.READ, "broken", FaultyDisk.EIO);
       Future<List<String>> received = broken.receive(1);
-      Await.until(() -> node.output().contains("reading broken-0"), "the failure is logged");
+      Await.until(() -> node.output().contains("Failed to read broken-0"), "the failure is logged");
       healthy.roundTrip();
 
       disk.repair();
