@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the results in docs/connect.md. On a new node, follow examples/database-to-search up to `connect install`, then run
+"""Measures the results in docs/guides/connect.md. On a new node, follow examples/database-to-search up to `connect install`, then run
 bench/connect_chain.py PIPELINES [ROWS [options of `connect start` ...]]"""
 import json
 import os

@@ -1,4 +1,4 @@
-"""HTTP workloads that check the performance claims in docs/http.md. They use threads and plain sockets in this process."""
+"""HTTP workloads that check the performance claims in docs/reference/http.md. They use threads and plain sockets in this process."""
 import http.client
 import json
 import resource

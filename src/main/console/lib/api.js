@@ -1,4 +1,4 @@
-// All HTTP requests go through this module. The console uses only the public API, which docs/http.md describes.
+// All HTTP requests go through this module. The console uses only the public API, which docs/reference/http.md describes.
 import { search } from './address.js';
 import { toBase64 } from './format.js';
 

@@ -3,7 +3,7 @@ package io.milena.common;
 /**
  * A thread that runs the mailboxes of the actors to which it sends messages. Passing work to
  * another thread accounts for most of the cost of an actor (10 to 14 of 25 CPU seconds per million
- * small requests; see "Network" in docs/architecture.md).
+ * small requests; see docs/internals/network.md).
  */
 public class CarrierThread extends Thread {
 

@@ -71,7 +71,7 @@ final class LogIdentity {
     LOG.error(
         "{} starts with an empty log, because its directory has records but no topic ID in"
             + " partition.metadata. The machine may have crashed before the first flush. The"
-            + " records are quarantined in {}; see docs/deletion.md",
+            + " records are quarantined in {}; see docs/operations/deletion.md",
         partition,
         aside);
   }

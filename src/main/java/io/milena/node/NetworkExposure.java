@@ -28,7 +28,7 @@ final class NetworkExposure {
     return reached.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "Anyone who can reach %s can read, write and change everything: start a new node with --secure, or see docs/security.md"
+            "Anyone who can reach %s can read, write and change everything: start a new node with --secure, or see docs/operations/security.md"
                 .formatted(
                     reached.stream()
                         .map(address ->

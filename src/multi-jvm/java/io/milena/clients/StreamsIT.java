@@ -70,7 +70,9 @@ class StreamsIT {
   /** The client settings of the test itself. */
   private ClientAccess access;
 
-  /** Runs in a secured cluster, with only the permissions that docs/security.md lists. */
+  /**
+   * Runs in a secured cluster, with only the permissions that docs/operations/security.md lists.
+   */
   @Test
   void countsAndJoinsResumeAfterRestartOfApplicationAndNode() throws Exception {
     assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);

@@ -96,7 +96,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
       return NamespaceNetwork.create(kind.size());
     } catch (IOException failure) {
       return new LoopbackNetwork(
-          "Network partitions require network namespaces (see docs/faults.md): "
+          "Network partitions require network namespaces (see docs/internals/faults.md): "
               + failure.getMessage());
     }
   }

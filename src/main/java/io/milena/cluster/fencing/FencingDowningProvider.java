@@ -10,8 +10,7 @@ import scala.concurrent.duration.FiniteDuration;
 
 /**
  * The Akka downing provider that downs a member when the metadata quorum fences its node (see
- * "Metadata" in docs/architecture.md). Akka creates it through {@code
- * akka.cluster.downing-provider-class}.
+ * docs/internals/metadata.md). Akka creates it through {@code akka.cluster.downing-provider-class}.
  */
 public final class FencingDowningProvider extends DowningProvider {
 

@@ -76,7 +76,7 @@ import scala.concurrent.ExecutionContextExecutor;
 
 /**
  * The HTTP port of a node. It runs Akka HTTP over our own sockets so that segment files can be sent
- * with {@code transferTo}. docs/http.md describes the endpoints.
+ * with {@code transferTo}. docs/reference/http.md describes the endpoints.
  */
 public final class HttpPort {
 

@@ -247,7 +247,7 @@ final class LogOpener {
       LOG.warn(
           "The logs contain {} producer ID(s) that the metadata has not allocated, so the metadata"
               + " is probably older than the logs. If it was restored from a backup, see"
-              + " docs/deletion.md",
+              + " docs/operations/deletion.md",
           unallocatedProducerIds.size());
     }
     if (nowhere.get() > 0) {

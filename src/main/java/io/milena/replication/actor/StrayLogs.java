@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Handles logs on disk that the metadata does not assign to this node. Such a log is deleted only
  * if the metadata records that its topic was deleted or its replica moved. Any other log is
  * quarantined: it is renamed and left for the operator, because the metadata may be older than the
- * log. See docs/deletion.md. Thread-safe.
+ * log. See docs/operations/deletion.md. Thread-safe.
  */
 final class StrayLogs {
 
@@ -143,7 +143,7 @@ final class StrayLogs {
           "Quarantined {} log(s) in {}: {}. The metadata neither assigns them to this node nor"
               + " records their deletion, so it may be older than the logs. Their directories now"
               + " end in -stray, and 'bin/milena cluster' lists them. Restore or delete them as"
-              + " docs/deletion.md describes",
+              + " docs/operations/deletion.md describes",
           quarantined.size(),
           directory.path(),
           names(quarantined));
