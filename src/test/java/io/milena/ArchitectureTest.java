@@ -4,15 +4,28 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /** Checks the compiled classes against the layering and purity rules of docs/architecture.md. */
 @AnalyzeClasses(packages = "io.milena", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -20,7 +33,7 @@ class ArchitectureTest {
 
   /** The metadata packages without their actors. */
   private static final String METADATA_RULES =
-      "io.milena.metadata(|.image|.image.security|.command|.config|.placement)";
+      "io.milena.metadata(|.image|.image.security|.command|.config|.placement|.membership)";
 
   /** The schema registry without its store. */
   private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";
@@ -31,17 +44,17 @@ class ArchitectureTest {
 
   /** The packages whose subpackages must not form dependency cycles. */
   private static final List<String> DIVIDED =
-      List.of("log", "raft", "cluster", "metadata", "api", "node", "connect");
+      List.of("log", "raft", "cluster", "metadata", "network", "api", "node", "connect");
+
+  private static final Pattern IMPORT =
+      Pattern.compile("(?m)^import (?:static )?(io\\.milena[a-z.]*)\\.[A-Z]");
 
   private static final SliceAssignment EACH_PACKAGE =
       new SliceAssignment() {
         @Override
         public SliceIdentifier getIdentifierOf(JavaClass type) {
           String name = type.getPackageName();
-          return DIVIDED.stream()
-                  .anyMatch(each -> (name + ".").startsWith("io.milena." + each + "."))
-              ? SliceIdentifier.of(name)
-              : SliceIdentifier.ignore();
+          return isDivided(name) ? SliceIdentifier.of(name) : SliceIdentifier.ignore();
         }
 
         @Override
@@ -94,9 +107,10 @@ class ArchitectureTest {
           .definedBy("io.milena.connect.pipeline..")
           .layer("connect")
           .definedBy(WORKER)
+          .layer("network")
+          .definedBy("io.milena.network..")
           .layer("edges")
           .definedBy(
-              "io.milena.network..",
               "io.milena.api..",
               "io.milena.http..",
               "io.milena.replication.transport",
@@ -114,7 +128,11 @@ class ArchitectureTest {
           .mayNotAccessAnyLayer()
           .whereLayer("files")
           .mayOnlyBeAccessedByLayers(
-              "log", "journal", "actors", "cluster", "connect", "edges", "node", "cli")
+              "log", "journal", "actors", "cluster", "connect", "network", "edges", "node", "cli")
+          .whereLayer("network")
+          .mayOnlyAccessLayers("common", "files", "security")
+          .whereLayer("network")
+          .mayOnlyBeAccessedByLayers("edges", "node", "cli")
           .whereLayer("pipeline")
           .mayOnlyAccessLayers("common")
           .whereLayer("pipeline")
@@ -132,7 +150,7 @@ class ArchitectureTest {
           .whereLayer("notation")
           .mayOnlyBeAccessedByLayers("edges", "node", "cli")
           .whereLayer("security")
-          .mayOnlyBeAccessedByLayers("edges", "node", "cli")
+          .mayOnlyBeAccessedByLayers("network", "edges", "node", "cli")
           .whereLayer("schema")
           .mayOnlyBeAccessedByLayers("connect", "edges", "cli")
           .whereLayer("cluster")
@@ -159,7 +177,6 @@ class ArchitectureTest {
           .resideOutsideOfPackages(
               "io.milena..actor..",
               "io.milena.cluster..",
-              "io.milena.network..",
               "io.milena.api..",
               "io.milena.replication.transport",
               "io.milena.schema.store",
@@ -254,6 +271,38 @@ class ArchitectureTest {
   static final ArchRule subpackagesHaveNoCycles =
       slices().assignedFrom(EACH_PACKAGE).should().beFreeOfCycles();
 
+  /**
+   * Javadoc links and inlined constants leave no trace in class files, so the imports are checked
+   * too: two subpackages must not import each other.
+   */
+  @ArchTest
+  static void subpackagesDoNotImportEachOther(JavaClasses classes) {
+    Map<String, Set<String>> imports = new TreeMap<>();
+    classes.stream()
+        .map(JavaClass::getPackageName)
+        .filter(ArchitectureTest::isDivided)
+        .forEach(name -> imports.computeIfAbsent(name, ArchitectureTest::importsOf));
+    List<String> cycles = new ArrayList<>();
+    imports.forEach((name, imported) ->
+        imported.stream()
+            .filter(other -> other.compareTo(name) > 0)
+            .filter(other -> imports.getOrDefault(other, Set.of()).contains(name))
+            .forEach(other -> cycles.add(name + " <-> " + other)));
+    assertThat(cycles).isEmpty();
+  }
+
+  /** The layers cannot detect the use of a constant, such as the API key of a feature. */
+  @ArchTest
+  static void networkImportsNoFeature(JavaClasses classes) {
+    assertThat(
+            classes.stream()
+                .map(JavaClass::getPackageName)
+                .filter(name -> name.startsWith("io.milena.network"))
+                .distinct()
+                .flatMap(name -> importsOf(name).stream()))
+        .allMatch(name -> name.matches("io.milena.(network.*|common|files|security|quota)"));
+  }
+
   @ArchTest
   static final ArchRule onlyCertificateSignerUsesBouncyCastle =
       noClasses()
@@ -263,4 +312,22 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage("org.bouncycastle..")
           .because("a node that starts with valid certificates must not load it");
+
+  private static boolean isDivided(String name) {
+    return DIVIDED.stream().anyMatch(each -> (name + ".").startsWith("io.milena." + each + "."));
+  }
+
+  /** Returns the Milena packages that the source files of a package import. */
+  private static Set<String> importsOf(String name) {
+    Set<String> imported = new TreeSet<>();
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(Path.of("src/main/java", name.split("\\.")), "*.java")) {
+      for (Path file : files) {
+        IMPORT.matcher(Files.readString(file)).results().forEach(m -> imported.add(m.group(1)));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return imported;
+  }
 }

@@ -1,5 +1,7 @@
 package io.milena.api;
 
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.RequestContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

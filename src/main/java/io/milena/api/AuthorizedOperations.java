@@ -1,5 +1,6 @@
 package io.milena.api;
 
+import io.milena.network.handler.RequestContext;
 import java.util.List;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.Resource;

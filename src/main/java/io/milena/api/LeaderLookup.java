@@ -7,6 +7,7 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.monitor.Traffic;
+import io.milena.network.handler.ConnectionContext;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;

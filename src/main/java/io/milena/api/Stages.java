@@ -1,5 +1,7 @@
 package io.milena.api;
 
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.RequestContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -1,7 +1,7 @@
 package io.milena.cli;
 
-import io.milena.network.PeerSecurity;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.SaslConfig;
 import io.milena.network.transport.ServerCertificateChain;
 import io.milena.network.transport.TlsContext;

@@ -1,6 +1,6 @@
 package io.milena.http;
 
-import io.milena.api.Caller;
+import io.milena.network.handler.Caller;
 import io.milena.security.Authorizer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,14 +1,14 @@
 package io.milena.http;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.NodeIdentity;
 import io.milena.cluster.LoadInfo;
 import io.milena.common.Clock;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
 import io.milena.monitor.report.NodeReporter;
-import io.milena.network.PrivateClient;
-import io.milena.network.WireMetrics;
+import io.milena.network.NetworkMetrics;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.schema.store.SchemaStore;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param advertised the HOST:PORT at which clients reach this specific node; empty if it is not
  *     configured, in which case the address of the request is used
  * @param readiness the startup progress
- * @param wire the metrics of the Kafka listeners
+ * @param network the metrics of the Kafka listeners
  * @param load the load of each node
  * @param schemas the schema registry, which is loaded on first use
  * @param reporter provides the monitoring reports of this node and the others
@@ -51,7 +51,7 @@ public record HttpNode(
     boolean isLoginRequired,
     Optional<String> advertised,
     Supplier<Readiness> readiness,
-    Supplier<WireMetrics.Snapshot> wire,
+    Supplier<NetworkMetrics.Snapshot> network,
     Supplier<LoadInfo> load,
     Supplier<SchemaStore> schemas,
     NodeReporter reporter,

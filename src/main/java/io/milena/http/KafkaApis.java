@@ -1,16 +1,16 @@
 package io.milena.http;
 
 import akka.actor.typed.Scheduler;
-import io.milena.api.ApiHandler;
-import io.milena.api.ConnectionContext;
+import io.milena.api.peer.LocalCall;
+import io.milena.api.peer.PeerCalls;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.network.peer.LocalCall;
-import io.milena.network.peer.PeerCalls;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.ConnectionContext;
 import io.milena.quota.QuotaType;
 import java.time.Duration;
 import java.util.Collection;

@@ -48,7 +48,7 @@ final class Acceptor implements Runnable {
   }
 
   static Acceptor bind(
-      KafkaServer server, ListenAddress address, WireConfig config, NetworkLoop loop)
+      KafkaServer server, ListenAddress address, NetworkConfig config, NetworkLoop loop)
       throws IOException {
     ServerSocketChannel channel = ServerSocketChannel.open();
     try {

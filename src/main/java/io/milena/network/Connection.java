@@ -1,12 +1,14 @@
 package io.milena.network;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.ConnectionContext;
-import io.milena.api.ConnectionContext.TimerTask;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
 import io.milena.common.DiskTasks;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.ConnectionContext.TimerTask;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
+import io.milena.network.peer.NodeAuthentication;
+import io.milena.network.peer.ServedVersions;
 import io.milena.network.sasl.AuthenticationSession;
 import io.milena.network.sasl.ClientEndpoint;
 import io.milena.network.sasl.ListenerAuthenticator;
@@ -454,7 +456,7 @@ final class Connection {
   }
 
   private void startPrivate(ByteBuffer frame) throws MalformedFrameException {
-    if (frame.remaining() < PrivateRequest.HEADER_BYTES) {
+    if (frame.remaining() < PrivateApi.HEADER_BYTES) {
       throw new MalformedFrameException("the inter-node request header is incomplete");
     }
     short key = frame.getShort();

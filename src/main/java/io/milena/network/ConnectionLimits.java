@@ -24,12 +24,12 @@ public record ConnectionLimits(
 
   public ConnectionLimits {
     perIpOverrides = Map.copyOf(perIpOverrides);
-    WireConfig.atLeast("max.connections", max, 1);
-    WireConfig.atLeast("max.connections.per.ip", perIp, 0);
+    NetworkConfig.atLeast("max.connections", max, 1);
+    NetworkConfig.atLeast("max.connections.per.ip", perIp, 0);
     perIpOverrides
         .values()
-        .forEach(count -> WireConfig.atLeast("max.connections.per.ip.overrides", count, 0));
-    WireConfig.atLeast("max.connection.creation.rate", perSecond, 1);
+        .forEach(count -> NetworkConfig.atLeast("max.connections.per.ip.overrides", count, 0));
+    NetworkConfig.atLeast("max.connection.creation.rate", perSecond, 1);
   }
 
   int of(InetAddress peer) {

@@ -1,8 +1,8 @@
 package io.milena.network;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

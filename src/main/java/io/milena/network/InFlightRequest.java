@@ -1,6 +1,6 @@
 package io.milena.network;
 
-import io.milena.api.ConnectionContext;
+import io.milena.network.handler.ConnectionContext;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,11 @@
 package io.milena.network;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.PrivateApi;
 import io.milena.common.Clock;
 import io.milena.common.DiskTasks;
 import io.milena.files.FileBudget;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.network.transport.BufferPool;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaType;
@@ -37,11 +38,11 @@ import org.slf4j.LoggerFactory;
 public final class KafkaServer {
   private static final Logger log = LoggerFactory.getLogger(KafkaServer.class);
 
-  private final WireConfig config;
+  private final NetworkConfig config;
   private final QuotaManager quotas;
   private final Clock clock;
   private final FileBudget files = FileBudget.ofProcess();
-  private final WireMetrics metrics = new WireMetrics();
+  private final NetworkMetrics metrics = new NetworkMetrics();
   private final BufferPool pool;
   private final ThreadPoolExecutor handshakes = handshakeThreads();
   private final PeerLog peerLog;
@@ -59,7 +60,7 @@ public final class KafkaServer {
   private boolean started;
   private boolean stopped;
 
-  private KafkaServer(WireConfig config, QuotaManager quotas, Clock clock) {
+  private KafkaServer(NetworkConfig config, QuotaManager quotas, Clock clock) {
     this.config = config;
     this.quotas = quotas;
     this.clock = clock;
@@ -101,7 +102,7 @@ public final class KafkaServer {
       Collection<? extends PrivateApi> privateApis,
       AccessControl guard,
       PeerSecurity peerSecurity,
-      WireConfig config,
+      NetworkConfig config,
       Clock clock)
       throws IOException {
     KafkaServer server = new KafkaServer(config, guard.quotas(), clock);
@@ -167,7 +168,7 @@ public final class KafkaServer {
   }
 
   /** Returns a snapshot of the listeners' metrics. */
-  public WireMetrics.Snapshot metrics() {
+  public NetworkMetrics.Snapshot metrics() {
     long nowMs = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos());
     return metrics.snapshot(pool.usedBytes(), quotas.mostUsed(nowMs));
   }

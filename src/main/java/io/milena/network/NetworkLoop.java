@@ -1,11 +1,12 @@
 package io.milena.network;
 
-import io.milena.api.ConnectionContext.TimerTask;
 import io.milena.common.Clock;
 import io.milena.common.DiskTasks;
 import io.milena.common.LoopThreads;
 import io.milena.common.LoopThreads.ReplacedException;
 import io.milena.files.FileBudget;
+import io.milena.network.handler.ConnectionContext.TimerTask;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.network.transport.BufferPool;
 import io.milena.network.transport.PlainTransport;
 import io.milena.network.transport.PooledBuffer;
@@ -81,13 +82,13 @@ public final class NetworkLoop implements Executor {
 
   private static final Logger log = LoggerFactory.getLogger(NetworkLoop.class);
 
-  final WireConfig config;
+  final NetworkConfig config;
   final Dispatcher dispatcher;
   final AccessControl guard;
   final BufferPool pool;
   final BufferPool unauthenticatedPool = new BufferPool(UNAUTHENTICATED_BYTES_MAX);
   final PeerLog peerLog;
-  final WireMetrics metrics;
+  final NetworkMetrics metrics;
   final ResponseBatch batch;
 
   /** Runs the computations of TLS handshakes. */
@@ -138,7 +139,7 @@ public final class NetworkLoop implements Executor {
 
   NetworkLoop(
       int index,
-      WireConfig config,
+      NetworkConfig config,
       Dispatcher dispatcher,
       AccessControl guard,
       PeerSecurity peerSecurity,
@@ -146,7 +147,7 @@ public final class NetworkLoop implements Executor {
       DiskTasks diskTasks,
       BufferPool pool,
       PeerLog peerLog,
-      WireMetrics metrics,
+      NetworkMetrics metrics,
       Clock clock,
       Consumer<Connection> onClosed)
       throws IOException {
@@ -321,7 +322,7 @@ public final class NetworkLoop implements Executor {
    * Returns this loop's limit on connections that have not yet authenticated or sent a request.
    * They may use at most half of the connection limit, so that they cannot lock out other clients.
    */
-  private static int unauthenticatedMax(WireConfig config) {
+  private static int unauthenticatedMax(NetworkConfig config) {
     int all = Math.min(config.connections().max(), FileBudget.ofProcess().connectionsMax());
     int held = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_UNAUTHENTICATED);
     return Math.max(UNAUTHENTICATED_LIMIT_MIN, Math.min(all / 2, held)) / config.networkThreads();

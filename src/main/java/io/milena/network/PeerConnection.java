@@ -1,6 +1,8 @@
 package io.milena.network;
 
-import io.milena.api.MalformedFrameException;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.peer.NodeAuthentication;
 import io.milena.network.transport.FrameReader;
 import io.milena.network.transport.OutputPart;
 import io.milena.network.transport.OutputQueue;
@@ -25,8 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An outgoing connection to another node for inter-node requests (see {@link
- * io.milena.api.PrivateApi}). Responses arrive in request order. It is confined to one event loop,
- * and every method runs on that loop's thread. It cannot be reopened; to retry, create a new one.
+ * io.milena.network.handler.PrivateApi}). Responses arrive in request order. It is confined to one
+ * event loop, and every method runs on that loop's thread. It cannot be reopened; to retry, create
+ * a new one.
  *
  * <p>Responses are passed to the listener without copying; see {@link FrameReader}. Requests that
  * the socket does not accept are queued without a bound, so the sender must check {@link
@@ -156,7 +159,7 @@ public final class PeerConnection implements Runnable {
     if (closed || !connected) {
       return;
     }
-    int sizeBytes = PrivateRequest.HEADER_BYTES + body.remaining();
+    int sizeBytes = PrivateApi.HEADER_BYTES + body.remaining();
     PooledBuffer frame = loop.pool.acquire(FrameReader.SIZE_FIELD_BYTES + sizeBytes);
     frame
         .bytes

@@ -1,9 +1,9 @@
 package io.milena.network;
 
-import io.milena.api.Caller;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.network.handler.Caller;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.security.Authorizer;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -11,9 +11,6 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** An in-flight inter-node request. It does not retain the request's bytes after it has started. */
 final class PrivateRequest extends InFlightRequest<PrivateResponse> implements Caller {
-  /** The size of the API key, version and correlation ID. */
-  static final int HEADER_BYTES = 2 + 2 + 4;
-
   final PrivateApi api;
   final short version;
   final int correlationId;

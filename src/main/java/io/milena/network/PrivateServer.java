@@ -1,5 +1,6 @@
 package io.milena.network;
 
+import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.ClientEndpoint;
 import io.milena.network.sasl.ListenerAuthenticator;
 import io.milena.network.transport.TlsContext;
@@ -20,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves a single inter-node API to {@link PrivateClient} before the node's {@link KafkaServer} is
- * listening. Each connection carries one request without a body. It is closed if the peer sends
- * anything else or nothing.
+ * Serves a single inter-node API to {@link io.milena.network.peer.PrivateClient} before the node's
+ * {@link KafkaServer} is listening. Each connection carries one request without a body. It is
+ * closed if the peer sends anything else or nothing.
  */
 public final class PrivateServer implements AutoCloseable {
 
@@ -63,7 +64,7 @@ public final class PrivateServer implements AutoCloseable {
   /**
    * Starts listening.
    *
-   * @param key the API key; see {@link io.milena.api.PrivateApi}
+   * @param key the API key; see {@link io.milena.network.handler.PrivateApi}
    * @param version the only supported version
    * @param answer supplies the body of each response; called concurrently
    * @throws IOException if the address cannot be bound
@@ -133,7 +134,7 @@ public final class PrivateServer implements AutoCloseable {
             socket.getOutputStream());
       }
       boolean isServed =
-          in.readInt() == PrivateRequest.HEADER_BYTES
+          in.readInt() == PrivateApi.HEADER_BYTES
               && in.readShort() == key
               && in.readShort() == version;
       if (isServed) {

@@ -1,8 +1,8 @@
 package io.milena.network;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
-import io.milena.api.SaslAuthentication;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
+import io.milena.network.handler.SaslAuthentication;
 import io.milena.network.transport.PooledBuffer;
 import io.milena.security.Authorizer;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.milena.network;
 
-import io.milena.api.PrivateResponse;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.network.transport.BufferPool;
 import io.milena.network.transport.OutputPart;
 import io.milena.network.transport.OutputQueue;

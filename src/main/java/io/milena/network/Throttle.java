@@ -1,8 +1,7 @@
 package io.milena.network;
 
-import io.milena.api.ConnectionContext.TimerTask;
-import io.milena.api.PrivateApi;
-import io.milena.api.ThrottleTime;
+import io.milena.network.handler.ConnectionContext.TimerTask;
+import io.milena.network.handler.PrivateApi;
 import io.milena.quota.ClientUsage;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaType;

@@ -1,6 +1,6 @@
 package io.milena.network;
 
-import io.milena.api.ConnectionContext.TimerTask;
+import io.milena.network.handler.ConnectionContext.TimerTask;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 

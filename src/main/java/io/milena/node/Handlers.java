@@ -1,10 +1,8 @@
 package io.milena.node;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.LeaderLookup;
 import io.milena.api.NodeIdentity;
 import io.milena.api.Policies;
-import io.milena.api.PrivateApi;
 import io.milena.api.configs.AlterConfigsHandler;
 import io.milena.api.configs.ConfigCheck;
 import io.milena.api.configs.DescribeConfigsHandler;
@@ -52,6 +50,8 @@ import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.peer.HttpAddressApi;
 import io.milena.metadata.command.MetadataService;
 import io.milena.monitor.report.BacklogApi;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.PrivateApi;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.settings.NodeConfig;
 import java.security.SecureRandom;

@@ -1,20 +1,20 @@
 package io.milena.node;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.PrivateApi;
 import io.milena.common.Clock;
 import io.milena.metadata.image.NodeImage.Endpoint;
 import io.milena.network.AccessControl;
 import io.milena.network.KafkaServer;
 import io.milena.network.ListenAddress;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.Credentials;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.NodeConfig;
-import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
-import io.milena.node.settings.WireSettings;
+import io.milena.node.settings.component.NetworkSettings;
+import io.milena.node.settings.component.SaslSettings;
 import io.milena.security.ServerPlugins;
 import java.io.IOException;
 import java.net.BindException;
@@ -62,7 +62,7 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
               ofNodes,
               guard,
               config.security().betweenNodes(),
-              WireSettings.of(config, values),
+              NetworkSettings.of(config, values),
               clock);
       return new KafkaListeners(config.listeners().at(server.ports()), server);
     } catch (BindException failure) {

@@ -1,7 +1,7 @@
 package io.milena.node;
 
-import io.milena.metadata.PeerActivityTracker;
 import io.milena.metadata.actor.MetadataGroupSettings;
+import io.milena.metadata.membership.PeerActivityTracker;
 import io.milena.node.joining.ClusterIdentity;
 import io.milena.node.settings.NodeConfig;
 import io.milena.raft.Membership;

@@ -1,7 +1,7 @@
 package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
-import io.milena.api.ApiHandler;
+import io.milena.api.peer.PeerCalls;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
 import io.milena.cluster.OtherNodes;
@@ -11,7 +11,7 @@ import io.milena.cluster.fencing.PeerCrashDetector;
 import io.milena.http.port.HttpPort;
 import io.milena.metadata.image.NodeImage;
 import io.milena.network.KafkaServer;
-import io.milena.network.peer.PeerCalls;
+import io.milena.network.handler.ApiHandler;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
 import io.milena.node.joining.NodeIdTakenException;

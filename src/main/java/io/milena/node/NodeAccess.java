@@ -1,22 +1,22 @@
 package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
-import io.milena.api.PrivateApi;
 import io.milena.api.nodes.ClusterInfoApi;
 import io.milena.api.nodes.JoinApi;
+import io.milena.api.security.ClusterCredentials;
 import io.milena.api.security.TokenHandlers;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.AccessControl;
-import io.milena.network.sasl.ClusterCredentials;
+import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.Credentials;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.certificates.SecuritySetup;
-import io.milena.node.settings.AuthorizerSettings;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;
+import io.milena.node.settings.component.AuthorizerSettings;
 import io.milena.quota.QuotaManager;
 import io.milena.security.AclAuthorizer;
 import io.milena.security.Authorizer;

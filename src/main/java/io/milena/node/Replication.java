@@ -1,9 +1,9 @@
 package io.milena.node;
 
-import io.milena.api.PrivateApi;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.KafkaServer;
+import io.milena.network.handler.PrivateApi;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;
 import io.milena.node.settings.StartupException;

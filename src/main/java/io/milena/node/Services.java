@@ -5,7 +5,7 @@ import io.milena.cluster.MetadataMember;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
 import io.milena.monitor.report.NodeReporter;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import io.milena.node.disks.NodeLogDirectories;
 import io.milena.node.joining.Registration;
 import io.milena.replication.actor.LocalReplicas;

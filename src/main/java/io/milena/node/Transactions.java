@@ -1,9 +1,8 @@
 package io.milena.node;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.LeaderLookup;
-import io.milena.api.PrivateApi;
 import io.milena.api.groups.OffsetCommits;
+import io.milena.api.peer.PeerCalls;
 import io.milena.api.transactions.AddOffsetsToTxnHandler;
 import io.milena.api.transactions.AddPartitionsToTxnHandler;
 import io.milena.api.transactions.CoordinatorGate;
@@ -22,8 +21,9 @@ import io.milena.common.Clock;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfigs;
-import io.milena.network.PrivateClient;
-import io.milena.network.peer.PeerCalls;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.peer.PrivateClient;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.transaction.FsyncTopics;
 import io.milena.transaction.TransactionConfig;

@@ -1,8 +1,8 @@
 package io.milena.security;
 
 import io.milena.common.IpNetwork;
+import io.milena.common.Principals;
 import io.milena.metadata.image.security.Acl;
-import io.milena.metadata.image.security.Principals;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,5 +1,8 @@
 package io.milena.api;
 
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.RequestContext;
 import io.milena.security.Authorizer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,7 +1,6 @@
 package io.milena.bench;
 
 import io.milena.api.LeaderLookup;
-import io.milena.api.RequestContext;
 import io.milena.api.records.ProduceHandler;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
@@ -9,6 +8,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.network.handler.RequestContext;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.Replica;

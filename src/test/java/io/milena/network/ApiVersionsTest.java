@@ -2,11 +2,12 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.nodes.ApiVersionsHandler;
 import io.milena.api.nodes.ApiVersionsHandler.Feature;
 import io.milena.api.nodes.ApiVersionsHandler.Features;
 import io.milena.common.Clock;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.peer.PeerSecurity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +64,7 @@ class ApiVersionsTest {
             List.of(),
             WireServer.GUARD,
             PeerSecurity.NONE,
-            WireConfig.defaults(),
+            NetworkConfig.defaults(),
             Clock.system());
     server.start();
     port = server.ports().get("PLAINTEXT");

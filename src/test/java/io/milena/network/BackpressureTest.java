@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.common.Clock;
+import io.milena.network.peer.PeerSecurity;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -126,7 +127,7 @@ class BackpressureTest {
     ManualClock clock = new ManualClock();
     ConnectionLimits onePerSecond =
         new ConnectionLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, Map.of(), 1);
-    WireConfig config = new WireConfig(2, -1, -1, 50, 1_000_000, 1_000_000, -1, onePerSecond);
+    NetworkConfig config = new NetworkConfig(2, -1, -1, 50, 1_000_000, 1_000_000, -1, onePerSecond);
     try (WireServer server = WireServer.start(config, clock, HEARTBEAT);
         WireClient first = server.connect();
         WireClient second = server.connect();
@@ -160,13 +161,13 @@ class BackpressureTest {
       heartbeat(idle, 1);
       busy.send(WireClient.frame(ApiKeys.METADATA, 9, 1, new MetadataRequestData()));
       started.get(WireServer.DEADLINE_MS, TimeUnit.MILLISECONDS);
-      clock.advanceMs(WireConfig.IDLE_MAX_MS_DEFAULT / 2);
+      clock.advanceMs(NetworkConfig.IDLE_MAX_MS_DEFAULT / 2);
       wake(server);
       heartbeat(idle, 2);
-      clock.advanceMs(WireConfig.IDLE_MAX_MS_DEFAULT / 2 + 1);
+      clock.advanceMs(NetworkConfig.IDLE_MAX_MS_DEFAULT / 2 + 1);
       wake(server);
       heartbeat(idle, 3);
-      clock.advanceMs(WireConfig.IDLE_MAX_MS_DEFAULT + 1);
+      clock.advanceMs(NetworkConfig.IDLE_MAX_MS_DEFAULT + 1);
       wake(server);
       assertThat(idle.isClosedByServer()).isTrue();
       answer.complete(new MetadataResponseData());
@@ -263,8 +264,8 @@ class BackpressureTest {
         new HeartbeatRequestData().setGroupId("g").setMemberId("m"));
   }
 
-  private static WireConfig limited(int connectionsMax, int connectionsPerIpMax) {
-    return new WireConfig(
+  private static NetworkConfig limited(int connectionsMax, int connectionsPerIpMax) {
+    return new NetworkConfig(
         2, -1, -1, 50, 1_000_000, 1_000_000, -1, limits(connectionsMax, connectionsPerIpMax));
   }
 

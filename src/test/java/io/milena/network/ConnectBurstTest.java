@@ -2,8 +2,9 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.ApiHandler;
 import io.milena.common.Clock;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.peer.PeerSecurity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -38,7 +39,7 @@ class ConnectBurstTest {
     int max = 2 * NetworkLoop.UNAUTHENTICATED_LIMIT_MIN;
     try (WireServer server =
             WireServer.start(
-                new WireConfig(
+                new NetworkConfig(
                     1,
                     -1,
                     -1,
@@ -94,7 +95,7 @@ class ConnectBurstTest {
             List.of(),
             WireServer.GUARD,
             PeerSecurity.NONE,
-            WireConfig.defaults(),
+            NetworkConfig.defaults(),
             Clock.system());
     List<SocketChannel> clients = new ArrayList<>();
     int held = Math.min(CLIENTS, systemLimit());

@@ -2,8 +2,8 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.ApiHandler;
 import io.milena.common.Clock;
+import io.milena.network.handler.ApiHandler;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ class FramingTest {
   }
 
   /** Starts the server. Subclasses override this to run the same tests on other transports. */
-  WireServer start(WireConfig config, Clock clock, ApiHandler... handlers) throws Exception {
+  WireServer start(NetworkConfig config, Clock clock, ApiHandler... handlers) throws Exception {
     return WireServer.start(config, clock, handlers);
   }
 
@@ -125,7 +125,7 @@ class FramingTest {
     int each = 6;
     try (WireServer server =
         start(
-            WireServer.config(WireConfig.REQUEST_MAX_BYTES_DEFAULT, 64 * 1024),
+            WireServer.config(NetworkConfig.REQUEST_MAX_BYTES_DEFAULT, 64 * 1024),
             Clock.system(),
             Produces.hashing())) {
       Thread[] threads = new Thread[clients];
@@ -253,7 +253,7 @@ class FramingTest {
     byte[][] bad = {
       ByteBuffer.allocate(4).putInt(-1).array(),
       ByteBuffer.allocate(4).putInt(Integer.MIN_VALUE).array(),
-      ByteBuffer.allocate(4).putInt(WireConfig.REQUEST_MAX_BYTES_DEFAULT + 1).array(),
+      ByteBuffer.allocate(4).putInt(NetworkConfig.REQUEST_MAX_BYTES_DEFAULT + 1).array(),
       ByteBuffer.allocate(4).putInt(0).array(),
       new byte[] {0, 0, 0, 1, 7},
       "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"

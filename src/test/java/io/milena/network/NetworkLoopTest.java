@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.common.DiskTasks;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.network.transport.BufferPool;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -34,7 +35,7 @@ class NetworkLoopTest {
             new DiskTasks(Clock.system()),
             pool,
             new PeerLog(Clock.system(), _ -> {}),
-            new WireMetrics(),
+            new NetworkMetrics(),
             Clock.system(),
             _ -> {
               throw new IllegalStateException("as the test wants it");

@@ -3,11 +3,14 @@ package io.milena.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
 import io.milena.common.Clock;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
+import io.milena.network.peer.NodeAuthentication;
+import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
 import io.milena.security.ClusterSecret;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -3,7 +3,8 @@ package io.milena.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
+import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -17,7 +18,7 @@ class PrivateServerTest {
   private static PrivateServer start(int port) throws IOException {
     return PrivateServer.start(
         new ListenAddress("PLAINTEXT", "127.0.0.1", port),
-        PrivateApi.PEER_DISCOVERY,
+        PrivateApiKeys.PEER_DISCOVERY,
         (short) 3,
         () -> new byte[] {1, 2});
   }
@@ -34,11 +35,11 @@ class PrivateServerTest {
     InetSocketAddress address = server.address();
     try (Socket silent = new Socket()) {
       silent.connect(address);
-      assertThat(ask(address, PrivateApi.PEER_DISCOVERY, 3))
+      assertThat(ask(address, PrivateApiKeys.PEER_DISCOVERY, 3))
           .isEqualTo(ByteBuffer.wrap(new byte[] {1, 2}));
-      assertThatThrownBy(() -> ask(address, PrivateApi.PEER_DISCOVERY, 4))
+      assertThatThrownBy(() -> ask(address, PrivateApiKeys.PEER_DISCOVERY, 4))
           .isInstanceOf(IOException.class);
-      assertThatThrownBy(() -> ask(address, PrivateApi.CLUSTER_INFO, 3))
+      assertThatThrownBy(() -> ask(address, PrivateApiKeys.CLUSTER_INFO, 3))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("closed the connection");
       server.close();

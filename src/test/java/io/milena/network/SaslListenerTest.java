@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.Seeds;
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
 import io.milena.api.security.SaslHandlers;
 import io.milena.common.Clock;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
+import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.Credentials;
 import io.milena.network.sasl.SaslConfig;
 import io.milena.security.ServerPlugins;
@@ -64,7 +66,7 @@ class SaslListenerTest {
 
   @BeforeEach
   void start() throws IOException {
-    List<io.milena.api.ApiHandler> handlers = new ArrayList<>(SaslHandlers.all());
+    List<io.milena.network.handler.ApiHandler> handlers = new ArrayList<>(SaslHandlers.all());
     handlers.add(
         ScriptedHandler.responding(
             ApiKeys.HEARTBEAT,

@@ -1,7 +1,7 @@
 package io.milena.network;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;

@@ -2,9 +2,10 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.ThrottleTime;
 import io.milena.metadata.image.security.QuotaEntity;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.peer.NodeAuthentication;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaType;
 import io.milena.quota.QuotaWindow;
@@ -56,7 +57,7 @@ class ThrottleTest {
             List.of(),
             new AccessControl(WireServer.GUARD.authorizer(), WireServer.GUARD.secret(), quotas),
             PeerSecurity.NONE,
-            new WireConfig(1, -1, -1, 50, 1_000_000, 10_000_000, -1, ConnectionLimits.NONE),
+            new NetworkConfig(1, -1, -1, 50, 1_000_000, 10_000_000, -1, ConnectionLimits.NONE),
             clock);
     server.start();
   }
@@ -118,7 +119,7 @@ class ThrottleTest {
       clock.advanceMs(1);
       letItWork();
       produced(client, 3);
-      WireMetrics.Snapshot metrics = server.metrics();
+      NetworkMetrics.Snapshot metrics = server.metrics();
       assertThat(metrics.throttled().get(QuotaType.PRODUCER_BYTE_RATE).seconds())
           .isGreaterThanOrEqualTo(waitMs / 1_000.0);
       assertThat(metrics.quotas())

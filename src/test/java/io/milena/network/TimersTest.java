@@ -3,7 +3,7 @@ package io.milena.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.Seeds;
-import io.milena.api.ConnectionContext.TimerTask;
+import io.milena.network.handler.ConnectionContext.TimerTask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

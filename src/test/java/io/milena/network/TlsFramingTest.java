@@ -1,7 +1,8 @@
 package io.milena.network;
 
-import io.milena.api.ApiHandler;
 import io.milena.common.Clock;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.network.transport.TlsContext;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -29,7 +30,7 @@ class TlsFramingTest extends FramingTest {
   }
 
   @Override
-  WireServer start(WireConfig config, Clock clock, ApiHandler... handlers) throws Exception {
+  WireServer start(NetworkConfig config, Clock clock, ApiHandler... handlers) throws Exception {
     Map<String, String> settings = new HashMap<>(ofListener);
     settings.put("ssl.provider", provider());
     return WireServer.start(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.common.Clock;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.network.transport.TlsContext;
 import java.io.IOException;
 import java.io.InputStream;

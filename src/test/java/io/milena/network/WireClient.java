@@ -1,5 +1,6 @@
 package io.milena.network;
 
+import io.milena.network.peer.PeerSecurity;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.EOFException;

@@ -2,6 +2,7 @@ package io.milena.network;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.milena.common.Clock;
+import io.milena.network.peer.PeerSecurity;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.InputStreamReader;
@@ -75,9 +76,9 @@ final class WireLoad {
   }
 
   /** Returns the default configuration; {@code -Dloops=N} overrides the number of event loops. */
-  private static WireConfig config() {
-    WireConfig defaults = WireConfig.defaults();
-    return new WireConfig(
+  private static NetworkConfig config() {
+    NetworkConfig defaults = NetworkConfig.defaults();
+    return new NetworkConfig(
         Integer.getInteger("loops", defaults.networkThreads()),
         defaults.sendBufferBytes(),
         defaults.receiveBufferBytes(),

@@ -2,9 +2,10 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.PrivateApi;
 import io.milena.common.Clock;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaWindow;
 import io.milena.security.Authorizer;
@@ -42,13 +43,13 @@ public final class WireServer implements AutoCloseable {
     return start(config(), Clock.system(), handlers);
   }
 
-  static WireServer start(WireConfig config, Clock clock, ApiHandler... handlers)
+  static WireServer start(NetworkConfig config, Clock clock, ApiHandler... handlers)
       throws IOException {
     return start(config, clock, List.of(handlers), List.of());
   }
 
   static WireServer start(
-      WireConfig config, Clock clock, List<ApiHandler> handlers, List<PrivateApi> privateApis)
+      NetworkConfig config, Clock clock, List<ApiHandler> handlers, List<PrivateApi> privateApis)
       throws IOException {
     WireServer started = accept(config, clock, handlers, privateApis);
     started.server.start();
@@ -59,7 +60,7 @@ public final class WireServer implements AutoCloseable {
   static WireServer start(
       ListenerSecurity security,
       PeerSecurity ofClients,
-      WireConfig config,
+      NetworkConfig config,
       Clock clock,
       ApiHandler... handlers)
       throws IOException {
@@ -70,7 +71,7 @@ public final class WireServer implements AutoCloseable {
 
   /** Starts a server that accepts connections for a node that is not serving yet. */
   static WireServer accept(
-      WireConfig config, Clock clock, List<ApiHandler> handlers, List<PrivateApi> privateApis)
+      NetworkConfig config, Clock clock, List<ApiHandler> handlers, List<PrivateApi> privateApis)
       throws IOException {
     return accept(ListenerSecurity.NONE, PeerSecurity.NONE, config, clock, handlers, privateApis);
   }
@@ -79,7 +80,7 @@ public final class WireServer implements AutoCloseable {
   static WireServer accept(
       ListenerSecurity security,
       PeerSecurity ofClients,
-      WireConfig config,
+      NetworkConfig config,
       Clock clock,
       List<ApiHandler> handlers,
       List<PrivateApi> privateApis)
@@ -98,20 +99,20 @@ public final class WireServer implements AutoCloseable {
   }
 
   /** Returns the default configuration with two event loops. */
-  static WireConfig config() {
+  static NetworkConfig config() {
     return config(
-        WireConfig.REQUEST_MAX_BYTES_DEFAULT, WireConfig.QUEUED_REQUEST_MAX_BYTES_DEFAULT);
+        NetworkConfig.REQUEST_MAX_BYTES_DEFAULT, NetworkConfig.QUEUED_REQUEST_MAX_BYTES_DEFAULT);
   }
 
-  static WireConfig config(int requestMaxBytes, long queuedRequestMaxBytes) {
-    return new WireConfig(
+  static NetworkConfig config(int requestMaxBytes, long queuedRequestMaxBytes) {
+    return new NetworkConfig(
         2,
-        WireConfig.SOCKET_BUFFER_BYTES_DEFAULT,
-        WireConfig.SOCKET_BUFFER_BYTES_DEFAULT,
+        NetworkConfig.SOCKET_BUFFER_BYTES_DEFAULT,
+        NetworkConfig.SOCKET_BUFFER_BYTES_DEFAULT,
         50,
         requestMaxBytes,
         queuedRequestMaxBytes,
-        WireConfig.IDLE_MAX_MS_DEFAULT,
+        NetworkConfig.IDLE_MAX_MS_DEFAULT,
         ConnectionLimits.NONE);
   }
 
@@ -123,7 +124,7 @@ public final class WireServer implements AutoCloseable {
     return new WireClient(port(), 0, ofClients);
   }
 
-  WireMetrics.Snapshot metrics() {
+  NetworkMetrics.Snapshot metrics() {
     return server.metrics();
   }
 

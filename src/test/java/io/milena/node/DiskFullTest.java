@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.api.nodes.ReplicaStallsApi;
 import io.milena.monitor.health.ReplicaStallReason;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -145,7 +145,7 @@ class DiskFullTest {
               ReplicaStallReason.decode(
                   PrivateClient.ANONYMOUS.call(
                       new InetSocketAddress(address[0], Integer.parseInt(address[1])),
-                      PrivateApi.REPLICA_STALLS,
+                      PrivateApiKeys.REPLICA_STALLS,
                       ReplicaStallsApi.VERSION,
                       ByteBuffer.allocate(0),
                       10_000)))

@@ -2,10 +2,10 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.api.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -75,7 +75,7 @@ class LoadBalancedTest {
     return LoadInfo.decode(
         PrivateClient.ANONYMOUS.call(
             new InetSocketAddress(address[0], Integer.parseInt(address[1])),
-            PrivateApi.CLUSTER_LOAD,
+            PrivateApiKeys.CLUSTER_LOAD,
             ClusterLoadApi.VERSION,
             ByteBuffer.allocate(0),
             10_000));

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.FreePorts;
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.http.HttpClients;
-import io.milena.network.PeerSecurity;
-import io.milena.network.PrivateClient;
 import io.milena.network.TestCertificates;
+import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.SaslConfig;
 import io.milena.security.ServerPlugins;
 import io.milena.security.TokenProvider;
@@ -392,7 +392,7 @@ class SaslTest {
             SaslConfig.ofJoiningNode("SASL_PLAINTEXT", settings, ServerPlugins.on("")))
         .call(
             new InetSocketAddress(address.getHost(), address.getPort()),
-            PrivateApi.CLUSTER_INFO,
+            PrivateApiKeys.CLUSTER_INFO,
             (short) 0,
             ByteBuffer.allocate(0),
             20_000);

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.ClientAccess;
 import io.milena.Seeds;
-import io.milena.api.PrivateApi;
-import io.milena.network.PeerSecurity;
-import io.milena.network.PrivateClient;
+import io.milena.api.PrivateApiKeys;
 import io.milena.network.TlsFuzzer;
 import io.milena.network.WireClient;
+import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
 import io.milena.network.transport.TlsContext;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.SecuredDefaults;
@@ -207,7 +207,8 @@ class SecuredNodesTest {
     PeerSecurity encrypted = new PeerSecurity(trusting);
     ClusterSecret guessed = new ClusterSecret("guessed", Uuid.randomUuid());
     for (short api :
-        List.of(PrivateApi.CLUSTER_INFO, PrivateApi.EXCHANGE, PrivateApi.NODE_ADDRESS)) {
+        List.of(
+            PrivateApiKeys.CLUSTER_INFO, PrivateApiKeys.EXCHANGE, PrivateApiKeys.NODE_ADDRESS)) {
       assertThatThrownBy(() -> ask(PrivateClient.ofNonMember(encrypted, null), api))
           .hasMessageContaining("closed the connection");
       assertThatThrownBy(() -> ask(PrivateClient.ofNode(encrypted, guessed), api))
@@ -253,13 +254,13 @@ class SecuredNodesTest {
     for (TlsContext tls :
         List.of(TlsContext.ofClient(access.settings()), TlsContext.ofNodes(forgery, authority))) {
       assertThatThrownBy(() ->
-              ask(PrivateClient.ofNode(new PeerSecurity(tls), secret), PrivateApi.CLUSTER_INFO))
+              ask(PrivateClient.ofNode(new PeerSecurity(tls), secret), PrivateApiKeys.CLUSTER_INFO))
           .isInstanceOf(IOException.class);
     }
     assertAuthenticationFails(
         access.as(SecuredDefaults.ADMINISTRATOR, secret.derive("administrator")).settings());
     TlsContext genuine = TlsContext.ofNodes(authority.resolveSibling("node.pem"), authority);
-    ask(PrivateClient.ofNode(new PeerSecurity(genuine), secret), PrivateApi.CLUSTER_INFO);
+    ask(PrivateClient.ofNode(new PeerSecurity(genuine), secret), PrivateApiKeys.CLUSTER_INFO);
   }
 
   private static int remotingPort() {

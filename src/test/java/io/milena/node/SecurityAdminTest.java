@@ -3,10 +3,10 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.security.Acl;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import io.milena.node.settings.StartupException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -148,7 +148,7 @@ class SecurityAdminTest {
       // The response contains the cluster secret, which grants full access.
       assertThatThrownBy(() ->
               PrivateClient.ANONYMOUS.call(
-                  listener, PrivateApi.CLUSTER_INFO, (short) 0, ByteBuffer.allocate(0), 20_000))
+                  listener, PrivateApiKeys.CLUSTER_INFO, (short) 0, ByteBuffer.allocate(0), 20_000))
           .hasMessageContaining("closed the connection");
       Acl ofJoiningNodes =
           new Acl(

@@ -1,7 +1,6 @@
 package io.milena.api.configs;
 
 import io.milena.api.AuditLog;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
@@ -9,6 +8,7 @@ import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.ConfigDefinitions;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.milena.api.configs;
 
-import io.milena.api.RequestContext;
+import io.milena.network.handler.RequestContext;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;

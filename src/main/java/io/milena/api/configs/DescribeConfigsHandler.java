@@ -1,12 +1,12 @@
 package io.milena.api.configs;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.NodeIdentity;
-import io.milena.api.RequestContext;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfig;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

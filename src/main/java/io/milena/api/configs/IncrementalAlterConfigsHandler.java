@@ -1,9 +1,9 @@
 package io.milena.api.configs;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataService;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,11 +1,11 @@
 package io.milena.api.groups;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.AuthorizedOperations;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.group.GroupRequest;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

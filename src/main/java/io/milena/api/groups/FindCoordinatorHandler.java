@@ -1,10 +1,10 @@
 package io.milena.api.groups;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.coordinator.actor.CoordinatorTopic;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeImage.Endpoint;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.milena.api.groups;
 
-import io.milena.api.ApiHandler;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
+import io.milena.network.handler.ApiHandler;
 import java.util.List;
 
 /** Creates the handlers of the group APIs. */

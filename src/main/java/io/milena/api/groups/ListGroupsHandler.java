@@ -1,8 +1,8 @@
 package io.milena.api.groups;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;

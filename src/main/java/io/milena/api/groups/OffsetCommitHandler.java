@@ -1,9 +1,9 @@
 package io.milena.api.groups;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.group.GroupRequest;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.OffsetCommitRequestData;

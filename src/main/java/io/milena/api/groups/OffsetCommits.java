@@ -1,10 +1,10 @@
 package io.milena.api.groups;
 
-import io.milena.api.RequestContext;
 import io.milena.api.TopicLists;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

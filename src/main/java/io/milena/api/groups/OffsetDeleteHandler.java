@@ -1,13 +1,13 @@
 package io.milena.api.groups;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.api.TopicLists;
 import io.milena.group.GroupRequest;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;

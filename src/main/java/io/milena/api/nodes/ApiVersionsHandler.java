@@ -1,7 +1,7 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;

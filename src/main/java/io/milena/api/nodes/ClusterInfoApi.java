@@ -1,10 +1,11 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.ClusterInfo;
 import io.milena.metadata.command.MetadataService;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,7 +32,7 @@ public final class ClusterInfoApi implements PrivateApi {
 
   @Override
   public short key() {
-    return CLUSTER_INFO;
+    return PrivateApiKeys.CLUSTER_INFO;
   }
 
   @Override

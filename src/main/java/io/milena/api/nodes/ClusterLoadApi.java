@@ -1,11 +1,12 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.LoadInfo;
 import io.milena.metadata.command.MetadataService;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -29,7 +30,7 @@ public final class ClusterLoadApi implements PrivateApi {
 
   @Override
   public short key() {
-    return CLUSTER_LOAD;
+    return PrivateApiKeys.CLUSTER_LOAD;
   }
 
   @Override

@@ -1,12 +1,12 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.AuthorizedOperations;
 import io.milena.api.NodeIdentity;
-import io.milena.api.RequestContext;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;

@@ -1,8 +1,8 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.common.DiskTasks;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaView;

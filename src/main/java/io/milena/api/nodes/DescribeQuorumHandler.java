@@ -1,12 +1,12 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.common.Clock;
 import io.milena.metadata.actor.MetadataGroup.LeaderStatus;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.raft.HardState;
 import io.milena.raft.RaftStatus;
 import java.util.List;

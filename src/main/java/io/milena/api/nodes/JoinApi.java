@@ -1,15 +1,15 @@
 package io.milena.api.nodes;
 
 import io.milena.api.AuditLog;
-import io.milena.api.ConnectionContext;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
 import io.milena.cluster.ClusterInfo;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.DelegationToken;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.security.JoinToken;
 import io.milena.security.TokenSecret;
 import java.io.ByteArrayInputStream;

@@ -1,10 +1,11 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.NodeAddressInfo;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
 /**
- * Handles {@link PrivateApi#NODE_ADDRESS}, with which nodes exchange their identities and
+ * Handles {@link PrivateApiKeys#NODE_ADDRESS}, with which nodes exchange their identities and
  * addresses. It is also served during startup.
  */
 public final class NodeAddressApi implements PrivateApi {
@@ -30,7 +31,7 @@ public final class NodeAddressApi implements PrivateApi {
 
   @Override
   public short key() {
-    return NODE_ADDRESS;
+    return PrivateApiKeys.NODE_ADDRESS;
   }
 
   @Override

@@ -1,9 +1,10 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.monitor.health.QuarantinedLogs;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,7 +35,7 @@ public final class QuarantinedLogsApi implements PrivateApi {
 
   @Override
   public short key() {
-    return QUARANTINED_LOGS;
+    return PrivateApiKeys.QUARANTINED_LOGS;
   }
 
   @Override

@@ -1,9 +1,10 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.common.Clock;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaUtilization;
 import java.nio.ByteBuffer;
@@ -12,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Handles {@link PrivateApi#QUOTA_UTILIZATION}, which lists the clients with the highest quota
+ * Handles {@link PrivateApiKeys#QUOTA_UTILIZATION}, which lists the clients with the highest quota
  * utilization on this node.
  */
 public final class QuotaUtilizationApi implements PrivateApi {
@@ -30,7 +31,7 @@ public final class QuotaUtilizationApi implements PrivateApi {
 
   @Override
   public short key() {
-    return QUOTA_UTILIZATION;
+    return PrivateApiKeys.QUOTA_UTILIZATION;
   }
 
   @Override

@@ -1,9 +1,10 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.monitor.health.ReplicaStallReason;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -17,9 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Handles {@link PrivateApi#REPLICA_STALLS}, which reports why replicas on this node are stalled.
- * Published replica views show which high watermarks are stalled, and only those leaders are
- * queried for the followers that they are waiting for.
+ * Handles {@link PrivateApiKeys#REPLICA_STALLS}, which reports why replicas on this node are
+ * stalled. Published replica views show which high watermarks are stalled, and only those leaders
+ * are queried for the followers that they are waiting for.
  */
 public final class ReplicaStallsApi implements PrivateApi {
 
@@ -42,7 +43,7 @@ public final class ReplicaStallsApi implements PrivateApi {
 
   @Override
   public short key() {
-    return REPLICA_STALLS;
+    return PrivateApiKeys.REPLICA_STALLS;
   }
 
   @Override

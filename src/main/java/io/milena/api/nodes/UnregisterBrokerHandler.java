@@ -1,10 +1,10 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;

@@ -1,7 +1,5 @@
 package io.milena.api.nodes;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.FeatureUpdate;
@@ -9,6 +7,8 @@ import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

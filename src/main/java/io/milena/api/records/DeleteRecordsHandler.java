@@ -1,11 +1,11 @@
 package io.milena.api.records;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.LeaderLookup;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.api.TopicLists;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import java.util.ArrayList;

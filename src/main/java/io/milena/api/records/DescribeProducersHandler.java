@@ -1,10 +1,10 @@
 package io.milena.api.records;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.LeaderLookup;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.log.producer.ActiveProducer;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

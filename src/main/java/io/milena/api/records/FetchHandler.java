@@ -1,10 +1,10 @@
 package io.milena.api.records;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.LeaderLookup;
-import io.milena.api.RequestContext;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;

@@ -1,14 +1,14 @@
 package io.milena.api.records;
 
-import io.milena.api.ConnectionContext;
 import io.milena.api.LeaderLookup;
-import io.milena.api.RequestContext;
 import io.milena.common.DiskTasks;
 import io.milena.log.segment.CheckBudget;
 import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;

@@ -1,9 +1,9 @@
 package io.milena.api.records;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.LeaderLookup;
-import io.milena.api.RequestContext;
 import io.milena.log.segment.LogView;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import java.util.concurrent.CompletionStage;

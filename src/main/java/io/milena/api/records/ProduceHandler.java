@@ -1,14 +1,14 @@
 package io.milena.api.records;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.LeaderLookup;
-import io.milena.api.RequestContext;
 import io.milena.api.transactions.TransactionGate;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.BatchLayout;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
 import io.milena.security.Authorizer;
 import java.nio.ByteBuffer;

@@ -1,8 +1,6 @@
 package io.milena.api.security;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.AuditLog;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.AclFilter;
@@ -10,6 +8,8 @@ import io.milena.metadata.command.MetadataReply.AclsOfFilter;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.Acl;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.security.Authorizer;
 import io.milena.security.Explanation;
 import io.milena.security.PluginAuthorizer;

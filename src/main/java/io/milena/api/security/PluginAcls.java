@@ -1,8 +1,8 @@
 package io.milena.api.security;
 
 import io.milena.api.AuditLog;
-import io.milena.api.RequestContext;
 import io.milena.metadata.image.security.Acl;
+import io.milena.network.handler.RequestContext;
 import io.milena.security.Explanation;
 import io.milena.security.PluginAuthorizer;
 import java.util.List;

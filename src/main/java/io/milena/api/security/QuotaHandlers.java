@@ -4,9 +4,7 @@ import static org.apache.kafka.common.quota.ClientQuotaEntity.CLIENT_ID;
 import static org.apache.kafka.common.quota.ClientQuotaEntity.IP;
 import static org.apache.kafka.common.quota.ClientQuotaEntity.USER;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.AuditLog;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.QuotaChange;
@@ -14,6 +12,8 @@ import io.milena.metadata.command.MetadataCommand.QuotaChanges;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.QuotaEntity;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,8 +1,8 @@
 package io.milena.api.security;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
-import io.milena.api.SaslAuthentication;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
+import io.milena.network.handler.SaslAuthentication;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

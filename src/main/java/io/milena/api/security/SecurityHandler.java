@@ -1,7 +1,7 @@
 package io.milena.api.security;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import org.apache.kafka.common.protocol.ApiKeys;

@@ -1,13 +1,13 @@
 package io.milena.api.security;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.AuditLog;
-import io.milena.api.RequestContext;
 import io.milena.common.Clock;
+import io.milena.common.Principals;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.DelegationToken;
-import io.milena.metadata.image.security.Principals;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.security.JoinToken;
 import io.milena.security.TokenSecret;
 import java.nio.ByteBuffer;

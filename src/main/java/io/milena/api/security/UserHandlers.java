@@ -1,13 +1,13 @@
 package io.milena.api.security;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.AuditLog;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.ScramCredentialImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.security.ScramPasswords;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,12 +1,12 @@
 package io.milena.api.topics;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.Reassignment;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataService;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

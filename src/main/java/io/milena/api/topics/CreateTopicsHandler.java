@@ -1,8 +1,6 @@
 package io.milena.api.topics;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.NodeIdentity;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
@@ -11,6 +9,8 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfig;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

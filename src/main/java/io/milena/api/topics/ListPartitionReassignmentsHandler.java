@@ -1,13 +1,13 @@
 package io.milena.api.topics;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.api.TopicLists;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;

@@ -1,10 +1,8 @@
 package io.milena.api.topics;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.AuthorizedOperations;
 import io.milena.api.NodeIdentity;
 import io.milena.api.PartitionDescription;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
@@ -12,6 +10,8 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

@@ -1,8 +1,8 @@
 package io.milena.api.transactions;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.transaction.TransactionRequest;
 import io.milena.transaction.actor.TransactionCoordinator;
 import java.util.Set;

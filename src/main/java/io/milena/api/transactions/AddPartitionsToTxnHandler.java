@@ -1,10 +1,10 @@
 package io.milena.api.transactions;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.transaction.TransactionRequest;
 import io.milena.transaction.actor.TransactionCoordinator;
 import java.util.ArrayList;

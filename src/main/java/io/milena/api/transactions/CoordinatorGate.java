@@ -1,8 +1,8 @@
 package io.milena.api.transactions;
 
+import io.milena.api.peer.PeerCalls;
+import io.milena.api.peer.RequestBatcher;
 import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.network.peer.PeerCalls;
-import io.milena.network.peer.RequestBatcher;
 import io.milena.transaction.DurabilityTag;
 import io.milena.transaction.TransactionRequest;
 import io.milena.transaction.actor.TransactionCoordinator;

@@ -1,7 +1,7 @@
 package io.milena.api.transactions;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.transaction.actor.TransactionCoordinator;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;

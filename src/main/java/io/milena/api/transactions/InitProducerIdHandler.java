@@ -1,8 +1,8 @@
 package io.milena.api.transactions;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.transaction.actor.ProducerIds;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,8 +1,8 @@
 package io.milena.api.transactions;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.common.Clock;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.transaction.TransactionMetadata;
 import io.milena.transaction.TransactionRecord;
 import io.milena.transaction.TransactionState;

@@ -1,12 +1,12 @@
 package io.milena.api.transactions;
 
+import io.milena.api.peer.PeerCalls;
+import io.milena.api.peer.RequestBatcher;
 import io.milena.coordinator.actor.TransactionMarker;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.network.peer.PeerCalls;
-import io.milena.network.peer.RequestBatcher;
 import io.milena.transaction.DurabilityTag;
 import io.milena.transaction.Markers;
 import java.time.Duration;

@@ -1,11 +1,12 @@
 package io.milena.api.transactions;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.api.Stages;
 import io.milena.common.Clock;
 import io.milena.log.producer.ActiveProducer;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -60,7 +61,7 @@ public final class ProducerReportApi implements PrivateApi {
 
   @Override
   public short key() {
-    return PRODUCER_REPORT;
+    return PrivateApiKeys.PRODUCER_REPORT;
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.milena.api.transactions;
 
-import io.milena.api.RequestContext;
+import io.milena.network.handler.RequestContext;
 import io.milena.transaction.ProducerReport;
 import java.net.InetAddress;
 import java.util.LinkedHashMap;

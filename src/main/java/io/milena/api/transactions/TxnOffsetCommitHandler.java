@@ -1,11 +1,11 @@
 package io.milena.api.transactions;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.api.groups.OffsetCommits;
 import io.milena.coordinator.Effects;
 import io.milena.group.GroupRequest;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,9 @@
 package io.milena.api.transactions;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.api.Stages;
 import io.milena.coordinator.actor.TransactionMarker;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.transaction.DurabilityTag;
 import java.util.ArrayList;
 import java.util.List;

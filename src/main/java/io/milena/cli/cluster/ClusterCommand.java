@@ -2,6 +2,7 @@ package io.milena.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.api.nodes.NodeDiagnosticsClient;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
@@ -11,7 +12,6 @@ import io.milena.monitor.health.NodeState;
 import io.milena.monitor.health.PartitionHealthIssue;
 import io.milena.monitor.health.PartitionState;
 import io.milena.monitor.health.ReplicaStallReason;
-import io.milena.network.NodeDiagnosticsClient;
 import io.milena.transaction.LongTransaction;
 import io.milena.transaction.ProducerReport;
 import java.time.Instant;

@@ -1,9 +1,9 @@
 package io.milena.cli.cluster;
 
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.api.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -33,7 +33,7 @@ final class ClusterLoads {
             LoadInfo.decode(
                 client.call(
                     new InetSocketAddress(node.host(), node.port()),
-                    PrivateApi.CLUSTER_LOAD,
+                    PrivateApiKeys.CLUSTER_LOAD,
                     ClusterLoadApi.VERSION,
                     ByteBuffer.allocate(0),
                     TIMEOUT_MS)));

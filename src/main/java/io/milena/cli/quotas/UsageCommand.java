@@ -4,12 +4,12 @@ import static org.apache.kafka.common.quota.ClientQuotaEntity.CLIENT_ID;
 import static org.apache.kafka.common.quota.ClientQuotaEntity.IP;
 import static org.apache.kafka.common.quota.ClientQuotaEntity.USER;
 
+import io.milena.api.nodes.NodeDiagnosticsClient;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
-import io.milena.network.NodeDiagnosticsClient;
 import io.milena.quota.QuotaUtilization;
 import java.net.InetSocketAddress;
 import java.util.Map;

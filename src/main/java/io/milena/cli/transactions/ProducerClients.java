@@ -1,9 +1,9 @@
 package io.milena.cli.transactions;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.api.nodes.NodeDiagnosticsClient;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
-import io.milena.network.NodeDiagnosticsClient;
 import io.milena.transaction.ProducerReport;
 import java.net.InetSocketAddress;
 import java.util.HashMap;

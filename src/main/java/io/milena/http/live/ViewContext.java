@@ -1,5 +1,6 @@
 package io.milena.http.live;
 
+import io.milena.api.nodes.NodeDiagnosticsClient;
 import io.milena.group.GroupStatus;
 import io.milena.http.HttpNode;
 import io.milena.metadata.image.TopicImage;
@@ -14,7 +15,6 @@ import io.milena.monitor.NodeReport;
 import io.milena.monitor.PartitionDiagnosis;
 import io.milena.monitor.StalledGroupTracker;
 import io.milena.monitor.report.ReportClient;
-import io.milena.network.NodeDiagnosticsClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -21,7 +21,7 @@ import io.milena.http.KafkaApis;
 import io.milena.http.RequestMeter;
 import io.milena.http.group.Groups;
 import io.milena.http.transport.HttpTraffic;
-import io.milena.network.WireMetrics;
+import io.milena.network.NetworkMetrics;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ public final class NodeMetrics implements RequestMeter {
 
   /** The buckets of the Kafka listeners, so that the two can be compared. */
   private static final Duration[] LATENCY_BOUNDS =
-      WireMetrics.LATENCY_BOUNDS_SECONDS.stream()
+      NetworkMetrics.LATENCY_BOUNDS_SECONDS.stream()
           .map(seconds -> Duration.ofNanos(Math.round(seconds * 1e9)))
           .toArray(Duration[]::new);
 
@@ -66,7 +66,7 @@ public final class NodeMetrics implements RequestMeter {
     new ProcessorMetrics().bindTo(registry);
     new FileDescriptorMetrics().bindTo(registry);
     new UptimeMetrics().bindTo(registry);
-    registry.getPrometheusRegistry().register(new WireCollector(node));
+    registry.getPrometheusRegistry().register(new NetworkCollector(node));
     registry.getPrometheusRegistry().register(new PartitionCollector(node));
     registry.getPrometheusRegistry().register(new ClusterCollector(node));
     registry.getPrometheusRegistry().register(lags);

@@ -1,9 +1,10 @@
 package io.milena.http.peer;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
-import io.milena.network.PrivateClient;
+import io.milena.api.PrivateApiKeys;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
+import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -39,7 +40,8 @@ public final class HttpAddressApi implements PrivateApi {
   public static Optional<String> request(
       PrivateClient client, InetSocketAddress node, int timeoutMs) throws IOException {
     ByteBuffer response =
-        client.call(node, HTTP_ADDRESS, (short) 0, ByteBuffer.allocate(0), timeoutMs);
+        client.call(
+            node, PrivateApiKeys.HTTP_ADDRESS, (short) 0, ByteBuffer.allocate(0), timeoutMs);
     return Optional.of(StandardCharsets.UTF_8.decode(response).toString())
         .filter(address -> !address.isEmpty())
         .map(address -> address.contains("://") ? address : "http://" + address);
@@ -47,7 +49,7 @@ public final class HttpAddressApi implements PrivateApi {
 
   @Override
   public short key() {
-    return HTTP_ADDRESS;
+    return PrivateApiKeys.HTTP_ADDRESS;
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.milena.http.peer;
 
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.NodeImage;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;

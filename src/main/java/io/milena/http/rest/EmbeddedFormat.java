@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The representation of keys and values in the JSON of REST v2 and v1. */
-enum EmbeddedFormat {
+public enum EmbeddedFormat {
   /** Base64. */
   BINARY("application/vnd.kafka.binary.v2+json", null),
   /** JSON, which is also stored as JSON. */
@@ -35,7 +35,7 @@ enum EmbeddedFormat {
   }
 
   /** Returns the registry's schema type for this format, or null if it uses no schemas. */
-  @Nullable String schemaType() {
+  public @Nullable String schemaType() {
     return schemaType;
   }
 
@@ -47,17 +47,17 @@ enum EmbeddedFormat {
         .orElse(BINARY);
   }
 
-  String mediaType() {
+  public String mediaType() {
     return mediaType;
   }
 
   /** Returns the v1 media type. */
-  String v1MediaType() {
+  public String v1MediaType() {
     return mediaType.replace("v2", "v1");
   }
 
   /** Returns the format with the given name, or {@code binary} if the name is empty. */
-  static EmbeddedFormat named(String name) {
+  public static EmbeddedFormat named(String name) {
     return switch (name) {
       case "binary", "" -> BINARY;
       case "json" -> JSON;
@@ -94,7 +94,7 @@ enum EmbeddedFormat {
   }
 
   /** Converts a stored key or value to JSON. Returns null if JSON is expected but it is invalid. */
-  @Nullable JsonNode encode(byte @Nullable [] bytes) {
+  public @Nullable JsonNode encode(byte @Nullable [] bytes) {
     if (this == BINARY && bytes != null) {
       return TextNode.valueOf(Base64.getEncoder().encodeToString(bytes));
     }

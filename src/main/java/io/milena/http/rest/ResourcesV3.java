@@ -15,7 +15,7 @@ import java.util.Collection;
  *
  * @param base the URL of the cluster as seen by this client
  */
-record ResourcesV3(String base, String clusterId) {
+public record ResourcesV3(String base, String clusterId) {
 
   /** Creates the builder for one request. */
   static ResourcesV3 of(Exchange exchange, String clusterId) {
@@ -63,7 +63,7 @@ record ResourcesV3(String base, String clusterId) {
   }
 
   /** Percent-encodes a name for use as one segment of a path. */
-  static String segment(String name) {
+  public static String segment(String name) {
     // Clients would resolve the dots of "." and "..".
     return name.matches("\\.\\.?")
         ? name.replace(".", "%2E")

@@ -39,7 +39,7 @@ import org.apache.kafka.common.resource.ResourceType;
 /** The REST v2 endpoints for topics, partitions, brokers and producing. */
 public final class TopicsV2 {
 
-  static final ContentType TYPE = ContentTypes.parse("application/vnd.kafka.v2+json");
+  public static final ContentType TYPE = ContentTypes.parse("application/vnd.kafka.v2+json");
 
   private static final int TOPIC_NOT_FOUND = 40401;
   private static final int PARTITION_NOT_FOUND = 40402;

@@ -1,6 +1,5 @@
 package io.milena.log.compaction;
 
-import io.milena.log.Retention;
 import io.milena.log.batch.CompressedBatches;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.producer.ProducerStates;

@@ -1,6 +1,6 @@
 package io.milena.metadata.actor;
 
-import io.milena.metadata.PeerActivityTracker;
+import io.milena.metadata.membership.PeerActivityTracker;
 import io.milena.raft.Membership;
 import io.milena.raft.RaftConfig;
 import java.time.Duration;
@@ -20,8 +20,8 @@ import java.util.function.Supplier;
  * @param submitTimeout how long a command may wait for a leader
  * @param heartbeatTimeout how long a node may miss heartbeats before the leader fences it; zero
  *     disables this
- * @param votersTarget the desired number of voters (see {@link io.milena.metadata.MembershipPlan});
- *     0 if the membership changes only on request
+ * @param votersTarget the desired number of voters (see {@link
+ *     io.milena.metadata.membership.MembershipPlan}); 0 if the membership changes only on request
  * @param snapshotBytes the size of applied entries after which a snapshot is taken
  * @param peerActivity tracks the activity of other nodes outside the quorum's messages
  * @param loadBySet supplies the load of each replica set; see {@link

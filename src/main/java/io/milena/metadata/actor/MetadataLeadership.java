@@ -2,7 +2,6 @@ package io.milena.metadata.actor;
 
 import io.milena.metadata.Decision;
 import io.milena.metadata.DecisionContext;
-import io.milena.metadata.MembershipPlan;
 import io.milena.metadata.MetadataCore;
 import io.milena.metadata.actor.MetadataGroup.Decided;
 import io.milena.metadata.actor.MetadataGroup.Request;
@@ -11,6 +10,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.membership.MembershipPlan;
 import io.milena.raft.LogPosition;
 import io.milena.raft.Membership;
 import java.util.ArrayDeque;

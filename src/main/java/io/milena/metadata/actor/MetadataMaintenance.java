@@ -1,10 +1,10 @@
 package io.milena.metadata.actor;
 
-import io.milena.metadata.MembershipPlan;
-import io.milena.metadata.NodeLiveness;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.membership.MembershipPlan;
+import io.milena.metadata.membership.NodeLiveness;
 import io.milena.raft.HardState;
 import io.milena.raft.MembershipChange;
 import io.milena.raft.RaftStatus;

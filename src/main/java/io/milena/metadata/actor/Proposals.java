@@ -1,11 +1,11 @@
 package io.milena.metadata.actor;
 
-import io.milena.metadata.MembershipPlan;
 import io.milena.metadata.actor.MetadataGroup.Request;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataRecordCodec;
+import io.milena.metadata.membership.MembershipPlan;
 import io.milena.raft.Effects;
 import io.milena.raft.Input;
 import io.milena.raft.LogPosition;

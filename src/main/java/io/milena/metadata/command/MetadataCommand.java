@@ -1,6 +1,5 @@
 package io.milena.metadata.command;
 
-import io.milena.metadata.MembershipPlan;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeImage;

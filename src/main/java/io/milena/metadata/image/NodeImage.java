@@ -1,6 +1,5 @@
 package io.milena.metadata.image;
 
-import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param fsyncByDefault whether its static configuration has {@code log.durability=fsync}, which
  *     determines the topics whose acknowledged records survive a machine crash in this incarnation
  * @param features the feature levels that its release supports, by name (KIP-584)
- * @param heapBytes the maximum heap size, used by {@link ReplicaCapacity}; 0 if unknown
+ * @param heapBytes the maximum heap size, used by {@code ReplicaCapacity}; 0 if unknown
  */
 public record NodeImage(
     int id,

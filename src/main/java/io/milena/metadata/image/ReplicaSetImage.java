@@ -1,6 +1,5 @@
 package io.milena.metadata.image;
 
-import io.milena.metadata.placement.LoadBalance;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -28,7 +27,7 @@ import java.util.stream.Stream;
  *     a disk failure. They cannot lead or join the ISR until the node registers again or reports
  *     the logs as usable.
  * @param placedLeader the replica that should lead instead of the preferred one to balance the load
- *     (see {@link LoadBalance}), or {@link #NO_LEADER}; never the first replica
+ *     (see {@code LoadBalance}), or {@link #NO_LEADER}; never the first replica
  */
 public record ReplicaSetImage(
     int id,

@@ -1,10 +1,11 @@
 package io.milena.monitor.report;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.monitor.Backlog.Position;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.ReplicaDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -29,7 +30,7 @@ public final class BacklogApi implements PrivateApi {
 
   @Override
   public short key() {
-    return BACKLOGS;
+    return PrivateApiKeys.BACKLOGS;
   }
 
   @Override

@@ -1,9 +1,7 @@
 package io.milena.monitor.report;
 
-import io.milena.api.ConnectionContext;
 import io.milena.api.LeaderLookup;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.api.nodes.LogDirectories;
 import io.milena.common.Clock;
 import io.milena.group.GroupStatus;
@@ -13,7 +11,10 @@ import io.milena.monitor.ChangeTimes;
 import io.milena.monitor.NodeReport;
 import io.milena.monitor.NodeReportCodec;
 import io.milena.monitor.Sample;
-import io.milena.network.PrivateClient;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
+import io.milena.network.peer.PrivateClient;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -158,7 +159,7 @@ public final class NodeReporter implements PrivateApi {
 
   @Override
   public short key() {
-    return NODE_REPORT;
+    return PrivateApiKeys.NODE_REPORT;
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.milena.monitor.report;
 
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -10,7 +10,7 @@ import io.milena.monitor.Backlog;
 import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.NodeReport;
 import io.milena.monitor.NodeReportCodec;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -87,7 +87,7 @@ public final class ReportClient implements AutoCloseable {
             (_, connection) ->
                 PrivateClient.call(
                     connection,
-                    PrivateApi.NODE_REPORT,
+                    PrivateApiKeys.NODE_REPORT,
                     NodeReporter.VERSION,
                     ByteBuffer.allocate(0),
                     TIMEOUT_MS))
@@ -125,7 +125,7 @@ public final class ReportClient implements AutoCloseable {
               some,
               PrivateClient.call(
                   connection,
-                  PrivateApi.BACKLOGS,
+                  PrivateApiKeys.BACKLOGS,
                   BacklogApi.VERSION,
                   BacklogFrames.request(some),
                   TIMEOUT_MS)));

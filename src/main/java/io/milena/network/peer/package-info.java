@@ -1,4 +1,4 @@
-/** Calls to the Kafka APIs of this and other nodes, and batching of such calls. */
+/** The client side of connections to other nodes' Kafka listeners. */
 @NullMarked
 package io.milena.network.peer;
 

@@ -1,7 +1,7 @@
 package io.milena.network.sasl;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.SaslAuthentication;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.SaslAuthentication;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;

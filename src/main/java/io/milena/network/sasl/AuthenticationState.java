@@ -1,7 +1,7 @@
 package io.milena.network.sasl;
 
-import io.milena.api.PrivateApi;
-import io.milena.metadata.image.security.Principals;
+import io.milena.common.Principals;
+import io.milena.network.handler.PrivateApi;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;

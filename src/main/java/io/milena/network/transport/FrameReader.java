@@ -1,6 +1,6 @@
 package io.milena.network.transport;
 
-import io.milena.api.MalformedFrameException;
+import io.milena.network.handler.MalformedFrameException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;

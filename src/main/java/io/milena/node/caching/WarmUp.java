@@ -1,6 +1,6 @@
 package io.milena.node.caching;
 
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;
 import java.io.DataInputStream;

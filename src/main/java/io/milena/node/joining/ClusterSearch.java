@@ -1,17 +1,17 @@
 package io.milena.node.joining;
 
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.ClusterInfo;
 import io.milena.network.ListenAddress;
-import io.milena.network.PrivateClient;
 import io.milena.network.PrivateServer;
+import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.Credentials;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.NodeConfig;
-import io.milena.node.settings.SaslSettings;
 import io.milena.node.settings.StartupException;
+import io.milena.node.settings.component.SaslSettings;
 import io.milena.security.ClusterSecret;
 import io.milena.security.ServerPlugins;
 import java.io.IOException;
@@ -204,7 +204,7 @@ final class ClusterSearch {
             .add(
                 PrivateServer.start(
                     address,
-                    PrivateApi.PEER_DISCOVERY,
+                    PrivateApiKeys.PEER_DISCOVERY,
                     BootstrapCandidate.VERSION,
                     () -> self.encode()));
       } catch (IOException failure) {
@@ -220,7 +220,7 @@ final class ClusterSearch {
 
   private ClusterInfo cluster(HostPort name, int timeoutMs) throws IOException {
     return ClusterInfo.decode(
-        request(name, PrivateApi.CLUSTER_INFO, CLUSTER_INFO_VERSION, timeoutMs));
+        request(name, PrivateApiKeys.CLUSTER_INFO, CLUSTER_INFO_VERSION, timeoutMs));
   }
 
   private Optional<BootstrapCandidate> queryCandidate(HostPort name) {
@@ -229,7 +229,7 @@ final class ClusterSearch {
           BootstrapCandidate.decode(
               request(
                   name,
-                  PrivateApi.PEER_DISCOVERY,
+                  PrivateApiKeys.PEER_DISCOVERY,
                   BootstrapCandidate.VERSION,
                   REQUEST_TIMEOUT_MS)));
     } catch (IOException notNow) {

@@ -1,12 +1,12 @@
 package io.milena.node.joining;
 
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.MetadataMember;
 import io.milena.cluster.NodeAddressInfo;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.image.NodeImage.Endpoint;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import io.milena.node.settings.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -101,7 +101,7 @@ public final class PeerDiscovery implements AutoCloseable {
           NodeAddressInfo.decode(
               client.call(
                   new InetSocketAddress(address.host(), address.port()),
-                  PrivateApi.NODE_ADDRESS,
+                  PrivateApiKeys.NODE_ADDRESS,
                   NodeAddressInfo.VERSION,
                   ByteBuffer.wrap(self.encode()),
                   REQUEST_TIMEOUT_MS));

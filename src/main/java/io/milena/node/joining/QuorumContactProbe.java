@@ -1,12 +1,12 @@
 package io.milena.node.joining;
 
 import akka.actor.typed.ActorSystem;
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.ClusterInfo;
 import io.milena.cluster.MetadataMember;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -125,7 +125,7 @@ public final class QuorumContactProbe {
             ClusterInfo.decode(
                 client.call(
                     new InetSocketAddress(endpoint.host(), endpoint.port()),
-                    PrivateApi.CLUSTER_INFO,
+                    PrivateApiKeys.CLUSTER_INFO,
                     ClusterSearch.CLUSTER_INFO_VERSION,
                     ByteBuffer.allocate(0),
                     REQUEST_TIMEOUT_MS));

@@ -1,10 +1,10 @@
 package io.milena.node.joining;
 
-import io.milena.api.PrivateApi;
 import io.milena.api.nodes.JoinResponse;
 import io.milena.cluster.ClusterInfo;
-import io.milena.network.PeerSecurity;
-import io.milena.network.PrivateClient;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
 import io.milena.network.transport.ServerCertificateChain;
 import io.milena.network.transport.TlsContext;
 import io.milena.node.certificates.NodeCertificates;

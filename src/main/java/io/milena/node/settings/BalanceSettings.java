@@ -11,7 +11,7 @@ import java.time.Duration;
  *     on the live node with the lowest ID applies
  * @param interval {@code milena.balance.interval}: how often nodes measure and report their load
  */
-record BalanceSettings(boolean load, Duration interval) {
+public record BalanceSettings(boolean load, Duration interval) {
 
   private static final Duration INTERVAL_MIN = Duration.ofMillis(100);
   private static final Duration INTERVAL_MAX = Duration.ofHours(1);

@@ -154,7 +154,7 @@ public record ClusterSettings(
   }
 
   /** Reads an integer from 0 to {@code max}. */
-  static int readInt(Config merged, String setting, int max) {
+  public static int readInt(Config merged, String setting, int max) {
     try {
       int value = merged.getInt(setting);
       if (value < 0 || value > max) {

@@ -145,7 +145,7 @@ public record ListenerSettings(
   }
 
   /** Returns {@code controller.listener.names} in upper case. */
-  static Set<String> controllerNames(Map<String, String> kafka) {
+  public static Set<String> controllerNames(Map<String, String> kafka) {
     return names(kafka.getOrDefault(OF_CONTROLLERS, "")).collect(Collectors.toSet());
   }
 

@@ -2,7 +2,7 @@ package io.milena.node.settings;
 
 import io.milena.network.ListenAddress;
 import io.milena.network.ListenerSecurity;
-import io.milena.network.PeerSecurity;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.network.sasl.ListenerAuthenticator;
 import io.milena.network.transport.TlsContext;
 import io.milena.security.PrincipalPlugin;
@@ -42,7 +42,7 @@ public final class NodeSecurity {
   private final boolean isHttpEncrypted;
 
   /** The listener name of the HTTP port, as in {@code listener.name.http.ssl.client.auth}. */
-  static final String HTTP = "HTTP";
+  public static final String HTTP = "HTTP";
 
   private static final String CLIENT_AUTH = BrokerSecurityConfigs.SSL_CLIENT_AUTH_CONFIG;
 
@@ -154,7 +154,7 @@ public final class NodeSecurity {
    * @param logins authenticates clients; null if the listener does not use SASL
    * @param principals the custom principal builder of a listener without SASL, if any
    */
-  ListenAddress address(
+  public ListenAddress address(
       KafkaListener listener,
       @Nullable ListenerAuthenticator logins,
       @Nullable PrincipalPlugin principals) {
@@ -172,7 +172,7 @@ public final class NodeSecurity {
   }
 
   /** Returns whether any listener requires a client certificate. */
-  boolean requiresCertificates() {
+  public boolean requiresCertificates() {
     return tls.values().stream().anyMatch(TlsContext::requiresCertificates);
   }
 

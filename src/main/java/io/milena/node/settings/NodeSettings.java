@@ -42,7 +42,7 @@ public final class NodeSettings {
   }
 
   /** Returns the connection limits. Blocks on host name lookups. */
-  static ConnectionLimits connections(Map<String, String> values) {
+  public static ConnectionLimits connections(Map<String, String> values) {
     Map<InetAddress, Integer> overrides = new HashMap<>();
     for (String entry : value(values, "max.connections.per.ip.overrides").split(",", -1)) {
       int colon = entry.lastIndexOf(':');

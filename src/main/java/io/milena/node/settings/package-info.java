@@ -1,7 +1,4 @@
-/**
- * Loads a node's configuration from files and the command line, and derives the settings of each
- * component from it.
- */
+/** Loads and validates the configuration of a node, from files and the command line. */
 @NullMarked
 package io.milena.node.settings;
 

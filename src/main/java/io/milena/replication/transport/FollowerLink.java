@@ -1,11 +1,11 @@
 package io.milena.replication.transport;
 
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.log.segment.CompactionState;
 import io.milena.network.NetworkLoop;
 import io.milena.network.PeerConnection;
-import io.milena.network.ServedVersions;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.peer.ServedVersions;
 import io.milena.network.transport.ReceivedBytes;
 import io.milena.replication.DivergingEpoch;
 import io.milena.replication.LeaderResponse;
@@ -249,7 +249,7 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
     }
     helloSent = true;
     open.send(
-        poll ? PrivateApi.EXCHANGE : PrivateApi.EXCHANGE_UPDATE,
+        poll ? PrivateApiKeys.EXCHANGE : PrivateApiKeys.EXCHANGE_UPDATE,
         formatVersion,
         lastPoll,
         request.body());

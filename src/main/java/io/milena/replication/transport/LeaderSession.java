@@ -1,11 +1,11 @@
 package io.milena.replication.transport;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateResponse;
 import io.milena.common.DiskTasks;
 import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.LogView;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.Divergence;
 import io.milena.replication.DivergingEpoch;
 import io.milena.replication.FollowerPosition;

@@ -1,9 +1,9 @@
 package io.milena.replication.transport;
 
-import io.milena.api.ConnectionContext.TimerTask;
 import io.milena.common.Clock;
 import io.milena.network.NetworkLoop;
 import io.milena.network.PeerConnection;
+import io.milena.network.handler.ConnectionContext.TimerTask;
 import io.milena.network.transport.ReceivedBytes;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.milena.replication.transport;
 
-import io.milena.api.MalformedFrameException;
+import io.milena.network.handler.MalformedFrameException;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 

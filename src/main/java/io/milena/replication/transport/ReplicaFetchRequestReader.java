@@ -4,7 +4,7 @@ import static io.milena.replication.transport.ReplicaFetchFormat.readLong;
 import static io.milena.replication.transport.ReplicaFetchFormat.readUnsigned;
 import static io.milena.replication.transport.ReplicaFetchFormat.require;
 
-import io.milena.api.MalformedFrameException;
+import io.milena.network.handler.MalformedFrameException;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.Uuid;
 

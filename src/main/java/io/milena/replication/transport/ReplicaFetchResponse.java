@@ -1,8 +1,8 @@
 package io.milena.replication.transport;
 
-import io.milena.api.PrivateResponse;
 import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.DivergingEpoch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

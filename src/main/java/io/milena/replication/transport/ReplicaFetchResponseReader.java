@@ -4,8 +4,8 @@ import static io.milena.replication.transport.ReplicaFetchFormat.readLong;
 import static io.milena.replication.transport.ReplicaFetchFormat.readUnsigned;
 import static io.milena.replication.transport.ReplicaFetchFormat.require;
 
-import io.milena.api.MalformedFrameException;
 import io.milena.log.segment.CompactionState;
+import io.milena.network.handler.MalformedFrameException;
 import io.milena.replication.DivergingEpoch;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;

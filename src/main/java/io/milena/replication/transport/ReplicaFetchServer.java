@@ -1,15 +1,16 @@
 package io.milena.replication.transport;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import java.nio.ByteBuffer;
@@ -68,9 +69,9 @@ public final class ReplicaFetchServer implements MetadataService.MetadataListene
   /** Returns the APIs to serve on the Kafka listeners. */
   public List<PrivateApi> apis() {
     return List.of(
-        new SessionApi(PrivateApi.EXCHANGE, "EXCHANGE", false, LeaderSession::onPoll),
+        new SessionApi(PrivateApiKeys.EXCHANGE, "EXCHANGE", false, LeaderSession::onPoll),
         new SessionApi(
-            PrivateApi.EXCHANGE_UPDATE,
+            PrivateApiKeys.EXCHANGE_UPDATE,
             "EXCHANGE_UPDATE",
             true,
             (session, body) -> {

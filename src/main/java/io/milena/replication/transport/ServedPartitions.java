@@ -1,6 +1,6 @@
 package io.milena.replication.transport;
 
-import io.milena.api.MalformedFrameException;
+import io.milena.network.handler.MalformedFrameException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,15 +1,15 @@
 package io.milena.schema.store;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.Caller;
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
+import io.milena.api.peer.LocalCall;
+import io.milena.api.peer.PeerCalls;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
-import io.milena.network.PrivateClient;
-import io.milena.network.peer.LocalCall;
-import io.milena.network.peer.PeerCalls;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.Caller;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.peer.PrivateClient;
 import io.milena.security.Authorizer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -128,7 +128,7 @@ final class PartitionLeaderClient implements AutoCloseable {
     return SchemaAppendApi.Outcome.of(
         nodes.call(
             new InetSocketAddress(endpoint.host(), endpoint.port()),
-            PrivateApi.SCHEMA_APPEND,
+            PrivateApiKeys.SCHEMA_APPEND,
             SchemaAppendApi.VERSION,
             SchemaAppendApi.request(expectedEnd, records),
             2 * SchemaAppendApi.TIMEOUT_MS));

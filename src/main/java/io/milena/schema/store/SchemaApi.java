@@ -3,12 +3,13 @@ package io.milena.schema.store;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.milena.api.Caller;
-import io.milena.api.ConnectionContext;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
-import io.milena.network.PrivateClient;
+import io.milena.api.PrivateApiKeys;
+import io.milena.network.handler.Caller;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
+import io.milena.network.peer.PrivateClient;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.Schemas;
 import io.milena.schema.type.ReferencedSchema;
@@ -78,12 +79,13 @@ public final class SchemaApi implements PrivateApi {
       throws IOException {
     ByteBuffer body = ByteBuffer.wrap(Json.MAPPER.writeValueAsBytes(question));
     return Json.MAPPER.readValue(
-        Utils.toArray(client.call(node, SCHEMA, VERSION, body, timeoutMs)), SchemaResponse.class);
+        Utils.toArray(client.call(node, PrivateApiKeys.SCHEMA, VERSION, body, timeoutMs)),
+        SchemaResponse.class);
   }
 
   @Override
   public short key() {
-    return SCHEMA;
+    return PrivateApiKeys.SCHEMA;
   }
 
   @Override

@@ -1,12 +1,13 @@
 package io.milena.schema.store;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.MalformedFrameException;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.BatchLayout;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -71,7 +72,7 @@ final class SchemaAppendApi implements PrivateApi {
 
   @Override
   public short key() {
-    return SCHEMA_APPEND;
+    return PrivateApiKeys.SCHEMA_APPEND;
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.milena.schema.store;
 
-import io.milena.api.Caller;
 import io.milena.metadata.config.SubjectStrategy;
+import io.milena.network.handler.Caller;
 import io.milena.schema.Registration;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;

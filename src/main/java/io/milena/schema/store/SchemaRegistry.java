@@ -1,11 +1,11 @@
 package io.milena.schema.store;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.PrivateApi;
 import io.milena.api.records.BatchInspector;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
-import io.milena.network.PrivateClient;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.peer.PrivateClient;
 import io.milena.replication.ReplicaDirectory;
 import java.util.List;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;

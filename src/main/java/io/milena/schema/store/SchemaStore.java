@@ -1,12 +1,12 @@
 package io.milena.schema.store;
 
-import io.milena.api.Caller;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.Caller;
 import io.milena.schema.Change;
 import io.milena.schema.Codecs;
 import io.milena.schema.Decision;

@@ -1,6 +1,6 @@
 package io.milena.schema.store;
 
-import io.milena.api.Caller;
+import io.milena.network.handler.Caller;
 import io.milena.schema.Registry;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;

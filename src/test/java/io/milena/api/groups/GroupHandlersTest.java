@@ -3,11 +3,11 @@ package io.milena.api.groups;
 import static io.milena.group.actor.CoordinatorFixture.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.ApiHandler;
-import io.milena.api.RequestContext;
 import io.milena.coordinator.actor.FakeMetadata;
 import io.milena.group.actor.CoordinatorFixture;
 import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
 import io.milena.security.Authorizer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

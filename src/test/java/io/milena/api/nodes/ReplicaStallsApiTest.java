@@ -2,10 +2,10 @@ package io.milena.api.nodes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateResponse;
 import io.milena.log.segment.LogView;
 import io.milena.monitor.health.ReplicaStallReason;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;

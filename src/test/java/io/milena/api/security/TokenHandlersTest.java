@@ -2,10 +2,10 @@ package io.milena.api.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.ApiHandler;
 import io.milena.api.DirectMetadata;
 import io.milena.api.TestConnection;
 import io.milena.common.Clock;
+import io.milena.network.handler.ApiHandler;
 import io.milena.security.TokenSecret;
 import java.util.List;
 import org.apache.kafka.common.message.CreateDelegationTokenRequestData;

@@ -3,7 +3,7 @@ package io.milena.network.sasl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.Seeds;
-import io.milena.api.PrivateApi;
+import io.milena.network.handler.PrivateApi;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

@@ -3,8 +3,8 @@ package io.milena.network.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.api.MalformedFrameException;
 import io.milena.network.Produces;
+import io.milena.network.handler.MalformedFrameException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.ArrayList;

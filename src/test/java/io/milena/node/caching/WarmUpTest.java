@@ -2,7 +2,7 @@ package io.milena.node.caching;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import io.milena.node.TestNode;
 import io.milena.node.settings.KafkaListener;
 import java.nio.file.Path;

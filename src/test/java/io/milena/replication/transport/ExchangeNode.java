@@ -2,7 +2,6 @@ package io.milena.replication.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.PrivateApi;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
@@ -16,9 +15,10 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.KafkaServer;
 import io.milena.network.ListenAddress;
-import io.milena.network.PeerSecurity;
-import io.milena.network.WireConfig;
+import io.milena.network.NetworkConfig;
 import io.milena.network.WireServer;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import java.io.IOException;
@@ -85,7 +85,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
             leading.apis().stream().map(this::withNewestVersion).toList(),
             WireServer.GUARD,
             PeerSecurity.NONE,
-            WireConfig.defaults(),
+            NetworkConfig.defaults(),
             Clock.system());
     this.following =
         new FollowerLinks(

@@ -8,9 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.milena.api.ConnectionContext;
-import io.milena.api.PrivateApi;
-import io.milena.api.PrivateResponse;
+import io.milena.api.PrivateApiKeys;
 import io.milena.common.Clock;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
@@ -21,9 +19,12 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.network.KafkaServer;
 import io.milena.network.ListenAddress;
-import io.milena.network.PeerSecurity;
-import io.milena.network.WireConfig;
+import io.milena.network.NetworkConfig;
 import io.milena.network.WireServer;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateResponse;
+import io.milena.network.peer.PeerSecurity;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.ReplicationQuota;
 import java.io.IOException;
@@ -135,7 +136,7 @@ class ExchangeTest {
   private record Newer() implements PrivateApi {
     @Override
     public short key() {
-      return PrivateApi.EXCHANGE;
+      return PrivateApiKeys.EXCHANGE;
     }
 
     @Override
@@ -173,7 +174,7 @@ class ExchangeTest {
             List.of(new Newer()),
             WireServer.GUARD,
             PeerSecurity.NONE,
-            WireConfig.defaults(),
+            NetworkConfig.defaults(),
             Clock.system());
     try {
       newer.start();

@@ -2,10 +2,10 @@ package io.milena.replication.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.MalformedFrameException;
 import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.RegionReader;
+import io.milena.network.handler.MalformedFrameException;
 import io.milena.replication.DivergingEpoch;
 import java.io.IOException;
 import java.nio.ByteBuffer;

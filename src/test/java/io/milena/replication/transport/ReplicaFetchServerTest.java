@@ -3,11 +3,11 @@ package io.milena.replication.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.api.PrivateApi;
+import io.milena.api.PrivateApiKeys;
 import io.milena.metadata.image.MetadataRecord;
-import io.milena.network.PeerSecurity;
-import io.milena.network.PrivateClient;
 import io.milena.network.WireServer;
+import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -63,7 +63,7 @@ class ReplicaFetchServerTest {
     return PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
         .call(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), leader.port()),
-            PrivateApi.EXCHANGE,
+            PrivateApiKeys.EXCHANGE,
             ReplicaFetchFormat.VERSION,
             body,
             TIMEOUT_MS);

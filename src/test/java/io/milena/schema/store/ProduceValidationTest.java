@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.metadata.config.SubjectStrategy;
-import io.milena.network.PrivateClient;
 import io.milena.network.WireClient;
+import io.milena.network.peer.PrivateClient;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import io.milena.schema.SchemaContent;

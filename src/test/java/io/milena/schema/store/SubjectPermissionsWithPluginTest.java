@@ -2,7 +2,7 @@ package io.milena.schema.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.Caller;
+import io.milena.network.handler.Caller;
 import io.milena.schema.Registry;
 import io.milena.security.Authorizer;
 import io.milena.security.Decision;

@@ -4,7 +4,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.http.peer.HttpAddressApi;
-import io.milena.network.PrivateClient;
+import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;

@@ -1,0 +1,34 @@
+package io.milena.common;
+
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+
+/** Utilities for principals and their string form, such as {@code User:ana}. */
+public final class Principals {
+
+  private Principals() {}
+
+  /**
+   * Parses the string form of a principal.
+   *
+   * @throws IllegalArgumentException if the text has no colon
+   */
+  public static KafkaPrincipal parse(String text) {
+    int colon = text.indexOf(':');
+    if (colon < 0) {
+      throw new IllegalArgumentException(
+          "'" + text + "' is not a valid principal: use the form User:NAME, such as User:ana");
+    }
+    return new KafkaPrincipal(text.substring(0, colon), text.substring(colon + 1));
+  }
+
+  /**
+   * Returns a principal with only the type and name of another. A custom principal builder may
+   * return a subclass, which never equals a parsed principal.
+   */
+  public static KafkaPrincipal base(KafkaPrincipal principal) {
+    return principal.getClass() == KafkaPrincipal.class
+        ? principal
+        : new KafkaPrincipal(
+            principal.getPrincipalType(), principal.getName(), principal.tokenAuthenticated());
+  }
+}

@@ -1,0 +1,91 @@
+package io.milena.http.rest.consumer;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.POJONode;
+import com.fasterxml.jackson.databind.util.RawValue;
+import io.milena.http.Client;
+import io.milena.http.HttpFailure;
+import io.milena.http.Responses;
+import io.milena.http.rest.EmbeddedFormat;
+import io.milena.http.schema.RecordDecoder;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts the records of one response to a REST v2 consumer. A record that cannot be converted
+ * ends the response, or fails the request if it is the first record.
+ */
+final class PolledRecords {
+
+  /** A separate limit, because decoded records can be far larger than {@code max_bytes}. */
+  private static final int DECODED_CHARACTERS_MAX = 8 << 20;
+
+  private final EmbeddedFormat format;
+  private final RecordDecoder decoder;
+  private final Client client;
+  private long decodedCharacters;
+
+  PolledRecords(EmbeddedFormat format, RecordDecoder decoder, Client client) {
+    this.format = format;
+    this.decoder = decoder;
+    this.client = client;
+  }
+
+  /** Returns a stage that completes when records can be converted. */
+  CompletionStage<Void> ready() {
+    return format.schemaType() == null ? CompletableFuture.completedFuture(null) : decoder.ready();
+  }
+
+  ObjectNode element(TopicPartition partition, Record record) {
+    if (decodedCharacters > DECODED_CHARACTERS_MAX) {
+      throw new HttpFailure(503, 503, "the response is full: poll again");
+    }
+    ObjectNode element = Responses.object().put("topic", partition.topic());
+    for (String part : List.of("key", "value")) {
+      JsonNode shown = toJson(record, part.equals("key"));
+      if (shown == null) {
+        throw unreadable(part, partition, record.offset());
+      }
+      element.set(part, shown);
+    }
+    return element.put("partition", partition.partition()).put("offset", record.offset());
+  }
+
+  private @Nullable JsonNode toJson(Record record, boolean isKey) {
+    ByteBuffer bytes = isKey ? record.key() : record.value();
+    if (bytes == null || format.schemaType() == null) {
+      return format.encode(Utils.toNullableArray(bytes));
+    }
+    Optional<String> json =
+        decoder
+            .decode(client, bytes, record.headers(), isKey, false)
+            .map(RecordDecoder.Decoded::json);
+    decodedCharacters += json.map(String::length).orElse(0);
+    return json.map(text -> new POJONode(new RawValue(text))).orElse(null);
+  }
+
+  private HttpFailure unreadable(String part, TopicPartition partition, long offset) {
+    return new HttpFailure(
+        500,
+        50002,
+        ("the %s of the record at offset %d of %s is not %s: read it with a consumer of format"
+                + " binary, or skip it: POST {\"offsets\": [{\"topic\": \"%s\", \"partition\": %d,"
+                + " \"offset\": %d}]} to this consumer's /positions")
+            .formatted(
+                part,
+                offset,
+                partition,
+                format.schemaType() == null ? "JSON" : "encoded with a known schema",
+                partition.topic(),
+                partition.partition(),
+                offset + 1));
+  }
+}

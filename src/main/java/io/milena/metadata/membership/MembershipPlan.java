@@ -1,0 +1,119 @@
+package io.milena.metadata.membership;
+
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.raft.Membership;
+import io.milena.raft.MembershipChange;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Derives the membership of the metadata quorum from the registered nodes. Every registered node
+ * replicates the metadata log, and a few of them vote. Raft requires that members change one at a
+ * time.
+ *
+ * <p>The quorum grows from one voter only when it can reach an odd number. Two voters tolerate no
+ * failure, and are more likely to suffer one than a single voter is.
+ */
+public final class MembershipPlan {
+
+  private MembershipPlan() {}
+
+  /**
+   * Returns the next membership change, if any. In order of priority, a registered node is added as
+   * a learner, an unregistered member is removed, and a live learner that has caught up is promoted
+   * to voter.
+   *
+   * @param self the quorum leader, which never removes itself
+   * @param caughtUp the members whose logs are at or near the end of the leader's log
+   * @param votersTarget the desired number of voters, if there are enough nodes
+   */
+  public static Optional<MembershipChange> next(
+      MetadataImage image, Membership now, int self, Set<Integer> caughtUp, int votersTarget) {
+    for (int nodeId : sorted(image.nodes().keySet())) {
+      if (!now.contains(nodeId)) {
+        return Optional.of(new MembershipChange.AddLearner(nodeId));
+      }
+    }
+    for (int member : now.members()) {
+      if (member != self && !image.nodes().containsKey(member)) {
+        return Optional.of(new MembershipChange.Remove(member));
+      }
+    }
+    return promotion(image, now, caughtUp, votersTarget);
+  }
+
+  /** The outcome of validating a {@link MetadataCommand.ChangeVoter}. */
+  public sealed interface VoterChangeResult {
+    /** The request is valid and requires this membership change. */
+    record Accepted(MembershipChange change) implements VoterChangeResult {}
+
+    /** The request is rejected with this reply. */
+    record Rejected(MetadataReply.Done reply) implements VoterChangeResult {}
+  }
+
+  /**
+   * Validates a request to add or remove a voter. A removed voter becomes a learner. The removal is
+   * rejected if {@link #next} would promote the node again, because a successful reply would be
+   * misleading.
+   */
+  public static VoterChangeResult validateVoterChange(
+      MetadataImage image, Membership now, MetadataCommand.ChangeVoter command, int votersTarget) {
+    int node = command.nodeId();
+    boolean isVoter = now.voters().contains(node);
+    if (command.votes()) {
+      return isVoter
+          ? rejected(Errors.DUPLICATE_VOTER, "Node " + node + " is already a voter")
+          : new VoterChangeResult.Accepted(new MembershipChange.AddVoter(node));
+    }
+    if (!isVoter) {
+      return rejected(Errors.VOTER_NOT_FOUND, "Node " + node + " is not a voter");
+    }
+    if (now.voters().size() == 1) {
+      return rejected(
+          Errors.INVALID_REQUEST, "Node " + node + " is the only voter: add another one first");
+    }
+    MembershipChange change = new MembershipChange.AddLearner(node);
+    Optional<MembershipChange> next =
+        promotion(image, now.with(change), now.members(), votersTarget);
+    if (next.isPresent() && next.get().nodeId() == node) {
+      return rejected(
+          Errors.INVALID_REQUEST,
+          "Node "
+              + node
+              + " would be promoted to voter again immediately, because milena.metadata.voters is "
+              + votersTarget
+              + ": add another voter first, or stop the node");
+    }
+    return new VoterChangeResult.Accepted(change);
+  }
+
+  private static VoterChangeResult rejected(Errors error, String reason) {
+    return new VoterChangeResult.Rejected(new MetadataReply.Done(error, reason));
+  }
+
+  private static Optional<MembershipChange> promotion(
+      MetadataImage image, Membership now, Set<Integer> caughtUp, int votersTarget) {
+    int missing = votersTarget - now.voters().size();
+    if (missing <= 0) {
+      return Optional.empty();
+    }
+    List<Integer> candidates =
+        sorted(now.learners()).stream()
+            .filter(caughtUp::contains)
+            .filter(node -> image.canLead(node))
+            .toList();
+    boolean isOdd = now.voters().size() % 2 == 1;
+    int needed = isOdd ? Math.min(2, missing) : 1;
+    return candidates.size() < needed
+        ? Optional.empty()
+        : Optional.of(new MembershipChange.AddVoter(candidates.getFirst()));
+  }
+
+  private static List<Integer> sorted(Set<Integer> nodes) {
+    return nodes.stream().sorted().toList();
+  }
+}

@@ -1,0 +1,42 @@
+package io.milena.node.settings.component;
+
+import io.milena.network.NetworkConfig;
+import io.milena.node.settings.ClusterSettings;
+import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.NodeSettings;
+import io.milena.node.settings.StartupException;
+import java.util.Map;
+
+/** The settings of the Kafka listeners, from the node's configuration. */
+public final class NetworkSettings {
+
+  private static final String THREADS = "milena.network.threads";
+
+  /** More than any machine needs. The limit catches typing errors. */
+  private static final int THREADS_MAX = 1_000;
+
+  private NetworkSettings() {}
+
+  /**
+   * @param values the node's effective static configuration, under Kafka's names
+   */
+  public static NetworkConfig of(NodeConfig config, Map<String, String> values) {
+    NetworkConfig defaults = NetworkConfig.defaults();
+    try {
+      return new NetworkConfig(
+          config.akka().hasPath(THREADS)
+              ? ClusterSettings.readInt(config.akka(), THREADS, THREADS_MAX)
+              : defaults.networkThreads(),
+          config.kafkaInt("socket.send.buffer.bytes", defaults.sendBufferBytes()),
+          config.kafkaInt("socket.receive.buffer.bytes", defaults.receiveBufferBytes()),
+          config.kafkaInt("socket.listen.backlog.size", defaults.backlog()),
+          config.kafkaInt("socket.request.max.bytes", defaults.requestMaxBytes()),
+          config.kafkaLong("queued.max.request.bytes", defaults.queuedRequestMaxBytes()),
+          config.kafkaLong("connections.max.idle.ms", defaults.idleMaxMs()),
+          NodeSettings.connections(values));
+    } catch (IllegalArgumentException outOfRange) {
+      throw StartupException.wrongConfiguration(
+          String.valueOf(outOfRange.getMessage()), outOfRange);
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.milena.node.settings.component;
+
+import io.milena.log.batch.LogConfig;
+import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.node.settings.NodeConfig;
+import io.milena.replication.ReplicaConfig;
+import io.milena.replication.actor.LocalReplicas;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.common.config.TopicConfig;
+
+/** The settings of a node's partition replicas, from the node's configuration. */
+public final class ReplicaSettings {
+
+  private ReplicaSettings() {}
+
+  /** Returns the intervals of the replicas' periodic maintenance tasks. */
+  public static LocalReplicas.Intervals intervals(NodeConfig config) {
+    return new LocalReplicas.Intervals(
+        millis(config, "log.retention.check.interval.ms", 300_000),
+        millis(config, "replica.high.watermark.checkpoint.interval.ms", 5_000),
+        millis(config, "log.flush.offset.checkpoint.interval.ms", 60_000));
+  }
+
+  /** Returns how long a replica may lag before it is removed from the ISR. */
+  public static Duration lagMax(NodeConfig config) {
+    return millis(config, "replica.lag.time.max.ms", 30_000);
+  }
+
+  private static Duration millis(NodeConfig config, String setting, int otherwise) {
+    return Duration.ofMillis(Math.max(1, config.kafkaInt(setting, otherwise)));
+  }
+
+  /**
+   * Returns the effective configuration of a topic's replicas.
+   *
+   * @param staticConfig the node's static configuration, under Kafka's names
+   */
+  public static ReplicaConfig ofTopic(
+      MetadataImage image, Map<String, String> staticConfig, String topic) {
+    Map<String, String> values = EffectiveConfigs.effectiveTopicConfig(image, staticConfig, topic);
+    Map<String, String> ofLog = new HashMap<>(values);
+    String expiration =
+        EffectiveConfigs.effectiveNodeValue(
+            image, staticConfig, LogConfig.PRODUCER_EXPIRATION_CONFIG);
+    if (expiration != null) {
+      ofLog.put(LogConfig.PRODUCER_EXPIRATION_CONFIG, expiration);
+    }
+    return new ReplicaConfig(
+        LogConfig.of(ofLog),
+        Integer.parseInt(values.getOrDefault(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1").trim()));
+  }
+}
