@@ -45,9 +45,9 @@ final class FirstSteps {
     }
   }
 
-  private static void check(boolean condition, String what) {
+  private static void check(boolean condition, String description) {
     if (!condition) {
-      throw new AssertionError(what);
+      throw new AssertionError(description);
     }
   }
 

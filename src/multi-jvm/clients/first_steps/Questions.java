@@ -53,14 +53,15 @@ final class Questions {
   }
 
   private static void security(Admin admin) throws Exception {
-    refused(SecurityDisabledException.class, admin.describeAcls(AclBindingFilter.ANY).values());
-    refused(SecurityDisabledException.class, admin.deleteAcls(List.of(AclBindingFilter.ANY)).all());
+    rejected(SecurityDisabledException.class, admin.describeAcls(AclBindingFilter.ANY).values());
+    rejected(
+        SecurityDisabledException.class, admin.deleteAcls(List.of(AclBindingFilter.ANY)).all());
     empty(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().keySet());
     empty(admin.describeUserScramCredentials().all().get().keySet());
-    refused(
+    rejected(
         ResourceNotFoundException.class,
         admin.describeUserScramCredentials(List.of("ada")).description("ada"));
-    refused(
+    rejected(
         UnsupportedByAuthenticationException.class,
         admin.describeDelegationToken().delegationTokens());
   }
@@ -110,12 +111,12 @@ final class Questions {
     check(found.get(resources.get(1)).get("interval.ms").isDefault(), found);
   }
 
-  private static void refused(Class<? extends Exception> expected, KafkaFuture<?> answer)
+  private static void rejected(Class<? extends Exception> expected, KafkaFuture<?> future)
       throws InterruptedException {
     try {
-      throw new AssertionError(answer.get());
-    } catch (ExecutionException refusal) {
-      check(expected.isInstance(refusal.getCause()), refusal.getCause());
+      throw new AssertionError(future.get());
+    } catch (ExecutionException e) {
+      check(expected.isInstance(e.getCause()), e.getCause());
     }
   }
 

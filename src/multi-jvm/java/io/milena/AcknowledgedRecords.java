@@ -40,7 +40,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
 
   private static final LoadRate FAST = new LoadRate(50_000, 0);
 
-  private static final Duration PATIENCE = Duration.ofSeconds(240);
+  private static final Duration TIMEOUT = Duration.ofSeconds(240);
 
   private final ClientAccess access;
   private final String topic;
@@ -139,7 +139,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
   }
 
   private void sendUntilStopped() {
-    long begun = System.nanoTime();
+    long startedAt = System.nanoTime();
     long number = 0;
     while (!stopped.get()) {
       long current = number++;
@@ -154,7 +154,8 @@ public final class AcknowledgedRecords implements AutoCloseable {
             acknowledged.get(partition).add(metadata.offset(), current);
             acknowledgedCount.incrementAndGet();
           });
-      long ahead = begun + number * 1_000_000_000L / pace.recordsPerSecond() - System.nanoTime();
+      long ahead =
+          startedAt + number * 1_000_000_000L / pace.recordsPerSecond() - System.nanoTime();
       if (ahead > 1_000_000) {
         LockSupport.parkNanos(ahead);
       }
@@ -174,7 +175,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
   /** Waits until {@code count} more records have been acknowledged. */
   public void awaitAnother(long count) {
     long target = acknowledgedCount.get() + count;
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (acknowledgedCount.get() < target) {
       if (System.nanoTime() > deadline) {
         throw new AssertionError(
@@ -195,7 +196,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     for (int partition = 0; partition < partitions; partition++) {
       targets.add(acknowledged.get(partition).count() + count);
     }
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     for (int partition = 0; partition < partitions; partition++) {
       while (acknowledged.get(partition).count() < targets.get(partition)) {
         if (System.nanoTime() > deadline) {
@@ -327,7 +328,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).get(partition);
-      long deadline = System.nanoTime() + PATIENCE.toNanos();
+      long deadline = System.nanoTime() + TIMEOUT.toNanos();
       while (consumer.position(partition) < end) {
         assertThat(System.nanoTime() - deadline).as("reading %s in time", partition).isNegative();
         for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {

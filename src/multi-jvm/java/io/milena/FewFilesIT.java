@@ -36,12 +36,12 @@ class FewFilesIT {
   @TempDir Path data;
 
   private NodeProcess start() throws Exception {
-    NodeProcess.Location place =
+    NodeProcess.Location location =
         new NodeProcess.Location(
             "127.0.0.1",
             FreePorts.next(),
             List.of("sh", "-c", "ulimit -n " + FILES_MAX + "; exec \"$@\"", "sh"));
-    NodeProcess node = new NodeProcess(data, place, data.resolve("output.txt"), List.of());
+    NodeProcess node = new NodeProcess(data, location, data.resolve("output.txt"), List.of());
     node.start();
     return node;
   }

@@ -58,19 +58,19 @@ class KillDuringCompactionIT {
         NodeProcess.start(
             data, "log.cleaner.backoff.ms=20", "log.cleaner.io.max.bytes.per.second=4000000")) {
       createTable(node);
-      for (int life = 0; life < KILLS; life++) {
+      for (int incarnation = 0; incarnation < KILLS; incarnation++) {
         boolean compacting = false;
         for (int tries = 0; tries < MAX_TRIES && !compacting; tries++) {
-          write(node, random, life + "-" + tries, model);
+          write(node, random, incarnation + "-" + tries, model);
           compacting = pauseDuringCompaction(node, random);
         }
         assertThat(compacting)
-            .as("compaction in progress, incarnation %d, seed %d", life, seed)
+            .as("compaction in progress, incarnation %d, seed %d", incarnation, seed)
             .isTrue();
         node.kill();
         node.start();
         InvariantViolation.assertNone(
-            "life %d, seed %d".formatted(life, seed), differences(model, read(node)));
+            "life %d, seed %d".formatted(incarnation, seed), differences(model, read(node)));
       }
       assertThat(node.output()).doesNotContain("offline").doesNotContain("Failed to compact");
     }

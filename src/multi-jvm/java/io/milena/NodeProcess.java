@@ -37,7 +37,7 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   private final Path data;
-  private final Location place;
+  private final Location location;
   private final Path output;
   private final List<String> settings;
   private Process process;
@@ -47,9 +47,9 @@ public final class NodeProcess implements AutoCloseable {
    *
    * @param output the file that receives the node's output
    */
-  public NodeProcess(Path data, Location place, Path output, List<String> settings) {
+  public NodeProcess(Path data, Location location, Path output, List<String> settings) {
     this.data = data;
-    this.place = place;
+    this.location = location;
     this.output = output;
     this.settings = new ArrayList<>(settings);
     // A test run that is interrupted must not leave nodes behind.
@@ -92,7 +92,7 @@ public final class NodeProcess implements AutoCloseable {
   void launch(List<String> flags) throws IOException {
     Files.createDirectories(data);
     Files.deleteIfExists(ready());
-    List<String> command = new ArrayList<>(place.entry());
+    List<String> command = new ArrayList<>(location.entry());
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(flags);
     command.addAll(
@@ -155,7 +155,7 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   public String bootstrap() {
-    return place.host() + ":" + place.port();
+    return location.host() + ":" + location.port();
   }
 
   public Path data() {

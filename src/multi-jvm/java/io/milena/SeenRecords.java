@@ -70,9 +70,9 @@ public final class SeenRecords {
    * Returns all violations: those within the seen records, and differences from the expected ones.
    *
    * @param expected record numbers by offset, all of which must have been seen
-   * @param who the source of the expected records, for messages
+   * @param client the source of the expected records, for messages
    */
-  public synchronized List<String> violations(Map<Long, Long> expected, String who) {
+  public synchronized List<String> violations(Map<Long, Long> expected, String client) {
     List<String> all = new ArrayList<>(violations);
     expected.forEach((offset, number) -> {
       Long found = numbers.get(offset);
@@ -80,7 +80,7 @@ public final class SeenRecords {
         all.add(
             "%s: record %d, %s at offset %d, is %s"
                 .formatted(
-                    reader, number, who, offset, found == null ? "lost" : "record " + found));
+                    reader, number, client, offset, found == null ? "lost" : "record " + found));
       }
     });
     return all;

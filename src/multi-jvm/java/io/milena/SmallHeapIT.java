@@ -35,13 +35,13 @@ class SmallHeapIT {
 
   private NodeProcess node(String heap) throws Exception {
     Path flags = Files.writeString(directory.resolve("heap"), "-Xms" + heap + " -Xmx" + heap);
-    NodeProcess.Location place =
+    NodeProcess.Location location =
         new NodeProcess.Location(
             "127.0.0.1",
             FreePorts.next(),
             List.of("bash", "-c", "exec \"${@/#-Xmx*/@" + flags + "}\"", "bash"));
     return new NodeProcess(
-        directory.resolve("data"), place, directory.resolve("output"), List.of());
+        directory.resolve("data"), location, directory.resolve("output"), List.of());
   }
 
   @Test
@@ -104,7 +104,7 @@ class SmallHeapIT {
           .all()
           .get();
       return true;
-    } catch (ExecutionException refused) {
+    } catch (ExecutionException e) {
       return false;
     }
   }

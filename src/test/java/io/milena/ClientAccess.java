@@ -112,24 +112,24 @@ public record ClientAccess(Map<String, String> settings) {
   }
 
   /** Creates the delegation token that a join token is based on. */
-  public DelegationToken delegationTokenToJoin(Duration life) throws Exception {
+  public DelegationToken delegationTokenToJoin(Duration validity) throws Exception {
     try (Admin admin = admin()) {
       return admin
           .createDelegationToken(
               new CreateDelegationTokenOptions()
                   .owner(JoinToken.OWNER)
-                  .maxLifetimeMs(life.toMillis()))
+                  .maxLifetimeMs(validity.toMillis()))
           .delegationToken()
           .get(60, TimeUnit.SECONDS);
     }
   }
 
   /** Creates a token that lets one node join a secured cluster, like {@code bin/milena token}. */
-  public String joinToken(Duration life) throws Exception {
-    DelegationToken made = delegationTokenToJoin(life);
+  public String joinToken(Duration validity) throws Exception {
+    DelegationToken created = delegationTokenToJoin(validity);
     return new JoinToken(
-            made.tokenInfo().tokenId(),
-            JoinToken.secretOf(made.hmac()),
+            created.tokenInfo().tokenId(),
+            JoinToken.secretOf(created.hmac()),
             JoinToken.fingerprint(Pem.certificates(Files.readString(trusted())).getFirst()))
         .text();
   }

@@ -17,9 +17,9 @@ public final class InvariantViolation extends AssertionError {
   }
 
   /** Fails if there are any violations. */
-  public static void assertNone(String where, List<String> violations) {
+  public static void assertNone(String location, List<String> violations) {
     if (!violations.isEmpty()) {
-      throw new InvariantViolation(where + ":\n" + String.join("\n", violations), null);
+      throw new InvariantViolation(location + ":\n" + String.join("\n", violations), null);
     }
   }
 }

@@ -31,9 +31,9 @@ public final class AuditLog {
   /**
    * Logs a node's attempt to join the cluster.
    *
-   * @param what the outcome of the attempt
+   * @param description the outcome of the attempt
    */
-  public static void joined(ConnectionContext context, String what) {
-    LOG.info("A node at {} {}", context.clientAddress().getAddress().getHostAddress(), what);
+  public static void joined(ConnectionContext context, String description) {
+    LOG.info("A node at {} {}", context.clientAddress().getAddress().getHostAddress(), description);
   }
 }

@@ -80,12 +80,12 @@ final class BootstrapProbe {
         .array();
   }
 
-  private static Optional<String> checkResponse(DataInputStream answer) throws IOException {
-    int size = answer.readInt();
+  private static Optional<String> checkResponse(DataInputStream response) throws IOException {
+    int size = response.readInt();
     if (size == HTTP) {
       return Optional.of("it is an HTTP server: use the node's Kafka port");
     }
-    if (size < Integer.BYTES || size > RESPONSE_MAX_BYTES || answer.readInt() != CORRELATION_ID) {
+    if (size < Integer.BYTES || size > RESPONSE_MAX_BYTES || response.readInt() != CORRELATION_ID) {
       return Optional.of("it is not a Kafka listener");
     }
     return Optional.empty();

@@ -39,12 +39,12 @@ public final class BulkOperation {
   }
 
   /** Records a failure. */
-  public void failed(String name, CliException refusal) {
-    entry(name).put("result", "failed").put("error", refusal.getMessage());
+  public void failed(String name, CliException rejection) {
+    entry(name).put("result", "failed").put("error", rejection.getMessage());
     if (failure == null) {
-      failure = refusal;
+      failure = rejection;
     } else {
-      output.warning(String.valueOf(refusal.getMessage()));
+      output.warning(String.valueOf(rejection.getMessage()));
     }
   }
 

@@ -201,12 +201,12 @@ public final class Connection {
   private static Map<String, String> known(Path file) {
     try {
       return ClientProperties.known(load(file));
-    } catch (ConfigException refused) {
+    } catch (ConfigException e) {
       throw new CliException(
           ExitCode.USAGE,
           "%s: %s. To use this file anyway, specify it with --command-config"
-              .formatted(file, refused.getMessage()),
-          refused);
+              .formatted(file, e.getMessage()),
+          e);
     }
   }
 

@@ -35,33 +35,34 @@ public final class Failures {
   /**
    * Waits for the result of an admin request.
    *
-   * @param what the operation, phrased to follow "cannot", for example "create topic 'orders'"
-   * @throws CliException if the request fails; the message contains {@code what}, the reason and
-   *     any remedy
+   * @param description the operation, phrased to follow "cannot", for example "create topic
+   *     'orders'"
+   * @throws CliException if the request fails; the message contains {@code description}, the reason
+   *     and any remedy
    */
-  public static <T> T await(@Nullable KafkaFuture<T> answer, String what) {
-    if (answer == null) {
-      throw new IllegalStateException("no request was sent to " + what);
+  public static <T> T await(@Nullable KafkaFuture<T> future, String description) {
+    if (future == null) {
+      throw new IllegalStateException("no request was sent to " + description);
     }
     try {
-      return answer.get();
+      return future.get();
     } catch (ExecutionException e) {
-      throw failed(what, e);
+      throw failed(description, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new CliException(ExitCode.FAILURE, "interrupted while trying to " + what, e);
+      throw new CliException(ExitCode.FAILURE, "interrupted while trying to " + description, e);
     }
   }
 
   /**
-   * Returns an exception for the failed operation {@code what}, with the reason and exit code
-   * derived from {@code failure}.
+   * Returns an exception for the failed operation {@code description}, with the reason and exit
+   * code derived from {@code failure}.
    */
-  public static CliException failed(String what, Throwable failure) {
+  public static CliException failed(String description, Throwable failure) {
     Throwable root = unwrap(failure);
-    return root instanceof CliException told
-        ? told
-        : new CliException(exitCode(root), "cannot " + what + ": " + reason(root), root);
+    return root instanceof CliException reported
+        ? reported
+        : new CliException(exitCode(root), "cannot " + description + ": " + reason(root), root);
   }
 
   /** Returns whether the failure means that the resource does not exist. */
@@ -71,7 +72,7 @@ public final class Failures {
 
   static int exitCode(Throwable failure) {
     return switch (failure) {
-      case CliException told -> told.exitCode();
+      case CliException reported -> reported.exitCode();
       case InputException _ -> ExitCode.USAGE;
       case TimeoutException e -> isUnknownTopic(e) ? ExitCode.NOT_FOUND : ExitCode.UNREACHABLE;
       case UnknownTopicOrPartitionException _ -> ExitCode.NOT_FOUND;
@@ -96,8 +97,8 @@ public final class Failures {
 
   static String reason(Throwable failure) {
     return switch (failure) {
-      case CliException told -> message(told);
-      case InputException told -> message(told);
+      case CliException reported -> message(reported);
+      case InputException reported -> message(reported);
       case TimeoutException e when isUnknownTopic(e) ->
           "the topic or partition does not exist and was not created automatically: create it with"
               + " 'bin/milena topics create'";

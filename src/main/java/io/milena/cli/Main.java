@@ -116,10 +116,10 @@ public final class Main {
     }
     try {
       return KafkaTools.translate(List.of(args)).toArray(String[]::new);
-    } catch (CliException refusal) {
-      System.err.println("milena: " + refusal.getMessage());
-      System.exit(refusal.exitCode());
-      throw refusal;
+    } catch (CliException e) {
+      System.err.println("milena: " + e.getMessage());
+      System.exit(e.exitCode());
+      throw e;
     }
   }
 

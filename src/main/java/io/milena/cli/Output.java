@@ -67,7 +67,7 @@ public final class Output {
   }
 
   /** Prints a notice to standard error, which keeps it out of piped output. */
-  public void remark(String text) {
+  public void note(String text) {
     PrintWriter err = spec().commandLine().getErr();
     err.println(isJson() ? object().put("remark", text) : text);
     err.flush();
@@ -75,7 +75,7 @@ public final class Output {
 
   /** Prints a non-fatal problem to standard error. */
   public void warning(String text) {
-    remark(isJson() ? text : PREFIX + text);
+    note(isJson() ? text : PREFIX + text);
   }
 
   /** Prints a command's failure to standard error, in the format that its arguments specify. */

@@ -33,14 +33,14 @@ public record PartitionOffsets(
   /** Requests one offset for each partition and waits for the responses. */
   public static PartitionOffsets fetch(
       Admin admin, Collection<TopicPartition> partitions, OffsetSpec spec) {
-    Map<TopicPartition, OffsetSpec> question = HashMap.newHashMap(partitions.size());
-    partitions.forEach(partition -> question.put(partition, spec));
+    Map<TopicPartition, OffsetSpec> query = HashMap.newHashMap(partitions.size());
+    partitions.forEach(partition -> query.put(partition, spec));
     ListOffsetsResult result =
         admin.listOffsets(
-            question, new ListOffsetsOptions().timeoutMs(Math.toIntExact(TIMEOUT.toMillis())));
+            query, new ListOffsetsOptions().timeoutMs(Math.toIntExact(TIMEOUT.toMillis())));
     Map<TopicPartition, Long> known = HashMap.newHashMap(partitions.size());
     SortedMap<TopicPartition, String> missing = new TreeMap<>(ORDER);
-    for (TopicPartition partition : question.keySet()) {
+    for (TopicPartition partition : query.keySet()) {
       try {
         known.put(
             partition,

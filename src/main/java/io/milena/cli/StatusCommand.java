@@ -87,9 +87,9 @@ final class StatusCommand implements Callable<Integer> {
   /** Probes all nodes concurrently, because several may be hung. */
   private void findUnresponsive(List<DataDirectory> directories) {
     Duration timeout = isGiven("--timeout") ? connection.timeout() : RESPONSE_TIMEOUT;
-    try (ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor()) {
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       for (DataDirectory directory : directories) {
-        asking.execute(() ->
+        executor.execute(() ->
             directory
                 .runningNode()
                 .map(node -> directory.readiness(node).get("kafka"))
@@ -114,21 +114,21 @@ final class StatusCommand implements Callable<Integer> {
     ArrayNode processes = report.putArray("processes");
     for (DataDirectory directory : directories) {
       ObjectNode each = processes.addObject();
-      List<String> told = new ArrayList<>();
-      if (describeOne(directory, each, told)) {
+      List<String> reported = new ArrayList<>();
+      if (describeOne(directory, each, reported)) {
         isAnyReady = true;
       }
       if (each.has("pid")) {
         report.put("running", true);
       } else {
         each.put("running", false).put("data", directory.path().toString());
-        told.add("not running");
+        reported.add("not running");
       }
       lines.add(
           "%-11s %s%s%s"
               .formatted(
                   directory.path().getFileName(),
-                  told.getFirst(),
+                  reported.getFirst(),
                   each.has("kafka") ? "  Kafka " + each.get("kafka").asText() : "",
                   each.has("error") ? "  " + each.get("error").asText() : ""));
     }

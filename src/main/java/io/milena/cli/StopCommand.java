@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 final class StopCommand implements Callable<Integer> {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
-  private static final Duration REMARK_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration NOTE_INTERVAL = Duration.ofSeconds(2);
 
   /** How long to wait for a killed process to exit. */
   private static final Duration KILL_WAIT = Duration.ofSeconds(10);
@@ -125,15 +125,15 @@ final class StopCommand implements Callable<Integer> {
 
   private boolean isGoneBy(Stopping each, long deadline) throws InterruptedException {
     long started = System.nanoTime();
-    long remarked = started;
+    long noted = started;
     while (each.directory().isNodeHere(each.node())) {
       long now = System.nanoTime();
       if (now - deadline > 0) {
         return false;
       }
-      if (now - remarked > REMARK_INTERVAL.toNanos()) {
-        remarked = now;
-        output.remark(
+      if (now - noted > NOTE_INTERVAL.toNanos()) {
+        noted = now;
+        output.note(
             "stopping process %d (%d s) ..."
                 .formatted(each.node().pid(), Duration.ofNanos(now - started).toSeconds()));
       }

@@ -59,7 +59,7 @@ final class TokenCommand implements Callable<Integer> {
     }
     try (Admin admin = connection.admin()) {
       X509Certificate authority = connection.caCertificate();
-      DelegationToken made =
+      DelegationToken created =
           Failures.await(
               admin
                   .createDelegationToken(
@@ -70,10 +70,10 @@ final class TokenCommand implements Callable<Integer> {
               "create a token");
       JoinToken token =
           new JoinToken(
-              made.tokenInfo().tokenId(),
-              JoinToken.secretOf(made.hmac()),
+              created.tokenInfo().tokenId(),
+              JoinToken.secretOf(created.hmac()),
               JoinToken.fingerprint(authority));
-      Instant expires = Instant.ofEpochMilli(made.tokenInfo().expiryTimestamp());
+      Instant expires = Instant.ofEpochMilli(created.tokenInfo().expiryTimestamp());
       if (output.isJson()) {
         output.json(Output.object().put("token", token.text()).put("expires", expires.toString()));
         return ExitCode.OK;
@@ -81,7 +81,7 @@ final class TokenCommand implements Callable<Integer> {
       output.line(token.text());
       Console console = System.console();
       if (console != null && console.isTerminal()) {
-        output.remark(
+        output.note(
             "Valid for one node until %s: MILENA_TOKEN=... bin/milena start --secure --join %s"
                 .formatted(
                     OffsetDateTime.ofInstant(expires, ZoneId.systemDefault())

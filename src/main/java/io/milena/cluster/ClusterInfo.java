@@ -61,8 +61,8 @@ public record ClusterInfo(
   }
 
   /** Returns a copy that includes the secret, for a node that is allowed to join. */
-  public ClusterInfo withSecret(String told) {
-    return new ClusterInfo(clusterId, imageIndex, nodes, fenced, told);
+  public ClusterInfo withSecret(String message) {
+    return new ClusterInfo(clusterId, imageIndex, nodes, fenced, message);
   }
 
   /** Returns the highest registered node ID plus one. */

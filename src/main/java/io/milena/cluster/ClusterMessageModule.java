@@ -11,7 +11,7 @@ import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.milena.common.Principals;
-import io.milena.metadata.actor.MetadataGroup;
+import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class ClusterMessageModule extends SimpleModule {
   public ClusterMessageModule() {
     super("milena-cluster-messages");
     for (Class<?> root :
-        List.of(MetadataCommand.class, MetadataReply.class, MetadataGroup.Outcome.class)) {
+        List.of(MetadataCommand.class, MetadataReply.class, MetadataQuorum.Outcome.class)) {
       setMixInAnnotation(root, Kinds.class);
       for (Class<?> kind : root.getPermittedSubclasses()) {
         registerSubtypes(new NamedType(kind, kind.getSimpleName()));

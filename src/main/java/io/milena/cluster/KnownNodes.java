@@ -90,8 +90,8 @@ public record KnownNodes(boolean founder, List<Known> nodes, @Nullable String co
     }
     try {
       return Optional.of(new JsonMapper().readValue(Files.readAllBytes(file), KnownNodes.class));
-    } catch (JacksonException damaged) {
-      throw new IOException(file + " is corrupt: " + damaged.getOriginalMessage(), damaged);
+    } catch (JacksonException e) {
+      throw new IOException(file + " is corrupt: " + e.getOriginalMessage(), e);
     }
   }
 

@@ -48,7 +48,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
   sealed interface Command {}
 
   /** A node's report on the load of the sets that it leads. */
-  record Told(int nodeId, long nodeEpoch, Map<Integer, Long> loadBySet)
+  record LoadReport(int nodeId, long nodeEpoch, Map<Integer, Long> loadBySet)
       implements Command, ClusterMessage {}
 
   private enum Internal implements Command {
@@ -119,16 +119,16 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
   public Behavior<Command> onMessage(Command command) {
     switch (command) {
       case Internal.CHECK -> check();
-      case Told told -> onReport(told);
+      case LoadReport report -> onReport(report);
       case Decided decided -> onDecided(decided);
     }
     return this;
   }
 
-  private void onReport(Told told) {
-    NodeImage node = metadata.image().nodes().get(told.nodeId());
-    if (node != null && node.nodeEpoch() == told.nodeEpoch()) {
-      reports.put(told.nodeId(), new ReceivedReport(told.loadBySet(), check));
+  private void onReport(LoadReport report) {
+    NodeImage node = metadata.image().nodes().get(report.nodeId());
+    if (node != null && node.nodeEpoch() == report.nodeEpoch()) {
+      reports.put(report.nodeId(), new ReceivedReport(report.loadBySet(), check));
     }
   }
 
@@ -156,7 +156,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
       return;
     }
     hasReportedLoad = !own.isEmpty();
-    Told told = new Told(nodeId, self.nodeEpoch(), own);
+    LoadReport report = new LoadReport(nodeId, self.nodeEpoch(), own);
     for (NodeImage node : image.nodes().values()) {
       if (node.id() != nodeId && !node.fenced()) {
         resolver
@@ -167,7 +167,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
                     + node.clusterAddress()
                     + "/system/"
                     + NAME)
-            .tell(told);
+            .tell(report);
       }
     }
   }

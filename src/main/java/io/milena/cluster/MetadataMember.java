@@ -8,9 +8,9 @@ import io.milena.cluster.runtime.AkkaHost;
 import io.milena.common.Clock;
 import io.milena.metadata.actor.LeaderContact;
 import io.milena.metadata.actor.MetadataClient;
-import io.milena.metadata.actor.MetadataGroup;
-import io.milena.metadata.actor.MetadataGroupSettings;
 import io.milena.metadata.actor.MetadataPublisher;
+import io.milena.metadata.actor.MetadataQuorum;
+import io.milena.metadata.actor.MetadataQuorumSettings;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.raft.HardState;
@@ -36,14 +36,14 @@ public final class MetadataMember {
   private static final int TRANSFER_REPEAT_CHECKS = 25;
 
   private final ActorSystem<?> system;
-  private final ActorRef<MetadataGroup.Command> group;
+  private final ActorRef<MetadataQuorum.Command> group;
   private final MetadataService service;
   private final LeaderContact contact;
   private final RemotePeers peers;
 
   private MetadataMember(
       ActorSystem<?> system,
-      ActorRef<MetadataGroup.Command> group,
+      ActorRef<MetadataQuorum.Command> group,
       MetadataService service,
       LeaderContact contact,
       RemotePeers peers) {
@@ -63,16 +63,18 @@ public final class MetadataMember {
    */
   public static MetadataMember start(
       ActorSystem<?> system,
-      MetadataGroupSettings settings,
+      MetadataQuorumSettings settings,
       List<ClusterInfo.Member> known,
       Duration commandTimeout) {
     MetadataPublisher publisher = new MetadataPublisher();
     LeaderContact contact = new LeaderContact(Clock.system());
     int nodeId = settings.raft().nodeId();
     RemotePeers peers = new RemotePeers(system, nodeId, publisher::image, known);
-    ActorRef<MetadataGroup.Command> group =
+    ActorRef<MetadataQuorum.Command> group =
         system.systemActorOf(
-            MetadataGroup.create(settings, publisher, contact, peers), name(nodeId), Props.empty());
+            MetadataQuorum.create(settings, publisher, contact, peers),
+            name(nodeId),
+            Props.empty());
     return new MetadataMember(
         system,
         group,
@@ -126,20 +128,20 @@ public final class MetadataMember {
   }
 
   /** Reports that the process registered with this node epoch has exited. */
-  public void reportExit(int goneNodeId, long nodeEpoch) {
-    group.tell(new MetadataGroup.PeerGone(goneNodeId, nodeEpoch));
+  public void reportExit(int exitedNodeId, long nodeEpoch) {
+    group.tell(new MetadataQuorum.PeerExited(exitedNodeId, nodeEpoch));
   }
 
   /** Returns this member's view of the quorum. */
   public CompletionStage<RaftStatus> status() {
-    return AskPattern.ask(group, MetadataGroup.GetStatus::new, STATUS_TIMEOUT, system.scheduler());
+    return AskPattern.ask(group, MetadataQuorum.GetStatus::new, STATUS_TIMEOUT, system.scheduler());
   }
 
   /** Returns the leader's view of the quorum, or this member's if no leader is known. */
-  public CompletionStage<MetadataGroup.LeaderStatus> leaderStatus() {
-    return AskPattern.<MetadataGroup.Command, MetadataGroup.LeaderStatus>ask(
+  public CompletionStage<MetadataQuorum.LeaderStatus> leaderStatus() {
+    return AskPattern.<MetadataQuorum.Command, MetadataQuorum.LeaderStatus>ask(
         group,
-        replyTo -> new MetadataGroup.GetLeaderStatus(replyTo, STATUS_HOPS_MAX),
+        replyTo -> new MetadataQuorum.GetLeaderStatus(replyTo, STATUS_HOPS_MAX),
         STATUS_TIMEOUT,
         system.scheduler());
   }
@@ -161,7 +163,7 @@ public final class MetadataMember {
       return CompletableFuture.completedStage(null);
     }
     if (isLeader && checksLeft % TRANSFER_REPEAT_CHECKS == 0) {
-      group.tell(new MetadataGroup.TransferLeadership(HardState.NO_NODE));
+      group.tell(new MetadataQuorum.TransferLeadership(HardState.NO_NODE));
     }
     CompletableFuture<Void> later = new CompletableFuture<>();
     system

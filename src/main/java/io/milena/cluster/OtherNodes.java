@@ -22,7 +22,7 @@ public final class OtherNodes implements MetadataListener {
   private final MetadataService metadata;
 
   /** The node epochs of exited processes, by node ID. */
-  private final Map<Integer, Long> gone = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> departed = new ConcurrentHashMap<>();
 
   private final CompletableFuture<Void> noneStays = new CompletableFuture<>();
   private volatile boolean isWatching;
@@ -41,7 +41,7 @@ public final class OtherNodes implements MetadataListener {
    * Records that a node's process has exited. Later registrations of that node are not affected.
    */
   public void gone(int nodeId, long nodeEpoch) {
-    gone.merge(nodeId, nodeEpoch, Math::max);
+    departed.merge(nodeId, nodeEpoch, Math::max);
     check(metadata.image());
   }
 
@@ -71,10 +71,10 @@ public final class OtherNodes implements MetadataListener {
   }
 
   private boolean stays(NodeImage node) {
-    Long goneEpoch = gone.get(node.id());
+    Long exitedEpoch = departed.get(node.id());
     return node.id() != self
         && !node.fenced()
         && !node.controlledShutdown()
-        && (goneEpoch == null || goneEpoch != node.nodeEpoch());
+        && (exitedEpoch == null || exitedEpoch != node.nodeEpoch());
   }
 }

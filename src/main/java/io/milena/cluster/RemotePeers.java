@@ -3,7 +3,7 @@ package io.milena.cluster;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorRefResolver;
 import akka.actor.typed.ActorSystem;
-import io.milena.metadata.actor.MetadataGroup;
+import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.actor.Peers;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
@@ -37,8 +37,8 @@ public final class RemotePeers implements Peers {
   /** The actor references of a node's member at one address. */
   private record Member(
       ClusterAddress address,
-      ActorRef<MetadataGroup.Command> small,
-      ActorRef<MetadataGroup.Command> large) {}
+      ActorRef<MetadataQuorum.Command> small,
+      ActorRef<MetadataQuorum.Command> large) {}
 
   private final ActorSystem<?> system;
   private final Supplier<MetadataImage> image;
@@ -64,7 +64,7 @@ public final class RemotePeers implements Peers {
   }
 
   @Override
-  public void send(int nodeId, MetadataGroup.Remote message) {
+  public void send(int nodeId, MetadataQuorum.Remote message) {
     ClusterAddress address = address(nodeId);
     if (address == null) {
       return;
@@ -118,15 +118,15 @@ public final class RemotePeers implements Peers {
         address, resolver.resolveActorRef(path), resolver.resolveActorRef(path + "/bulk"));
   }
 
-  private static boolean isLarge(MetadataGroup.Remote message) {
+  private static boolean isLarge(MetadataQuorum.Remote message) {
     return switch (message) {
-      case MetadataGroup.Receive(_, Message.AppendRequest append) ->
+      case MetadataQuorum.Receive(_, Message.AppendRequest append) ->
           sizeBytes(append.entries()) >= LARGE_BYTES;
-      case MetadataGroup.Receive(_, Message.SnapshotChunk _) -> true;
-      case MetadataGroup.Receive _ -> false;
-      case MetadataGroup.Forward forward -> isLarge(forward.command());
-      case MetadataGroup.Answered answered -> isLarge(answered.outcome());
-      case MetadataGroup.GetLeaderStatus _ -> false;
+      case MetadataQuorum.Receive(_, Message.SnapshotChunk _) -> true;
+      case MetadataQuorum.Receive _ -> false;
+      case MetadataQuorum.Forward forward -> isLarge(forward.command());
+      case MetadataQuorum.ForwardResponse response -> isLarge(response.outcome());
+      case MetadataQuorum.GetLeaderStatus _ -> false;
     };
   }
 
@@ -148,8 +148,8 @@ public final class RemotePeers implements Peers {
         || command instanceof MetadataCommand.AllocateProducerIds);
   }
 
-  private static boolean isLarge(MetadataGroup.Outcome outcome) {
-    return outcome instanceof MetadataGroup.Decided(MetadataReply reply)
+  private static boolean isLarge(MetadataQuorum.Outcome outcome) {
+    return outcome instanceof MetadataQuorum.Decided(MetadataReply reply)
         && !(reply instanceof MetadataReply.Done
             || reply instanceof MetadataReply.NodeRegistered
             || reply instanceof MetadataReply.LeadershipDecided

@@ -17,15 +17,15 @@ import org.apache.kafka.common.Uuid;
 public final class BytesReader {
 
   private final ByteBuffer bytes;
-  private final String what;
+  private final String description;
   private int version;
 
   /**
-   * @param what a description of the input for error messages
+   * @param description a description of the input for error messages
    */
-  public BytesReader(byte[] bytes, String what) {
+  public BytesReader(byte[] bytes, String description) {
     this.bytes = ByteBuffer.wrap(bytes);
-    this.what = what;
+    this.description = description;
   }
 
   /** Returns the format version, once it has been read and set. */
@@ -131,6 +131,6 @@ public final class BytesReader {
   /** Returns an exception that reports corruption at the current position. */
   public UnreadableBytesException corrupt(String how) {
     return new UnreadableBytesException(
-        what + " is corrupt at byte " + bytes.position() + ": it " + how);
+        description + " is corrupt at byte " + bytes.position() + ": it " + how);
   }
 }

@@ -127,7 +127,7 @@ public final class DiskTasks {
     return clock.monotonicNanos();
   }
 
-  synchronized void onStallBegan() {
+  synchronized void onStallStarted() {
     stalled.incrementAndGet();
     mayBeSlow = true;
   }

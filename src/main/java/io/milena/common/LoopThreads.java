@@ -167,7 +167,7 @@ public final class LoopThreads {
   private void takeOver(long inTask) {
     if (state.compareAndSet(inTask, inTask + 1)) {
       thread = (LoopThread) Thread.currentThread();
-      diskTasks.onStallBegan();
+      diskTasks.onStallStarted();
       beginRound();
       runBody();
     }

@@ -35,7 +35,7 @@ public interface CoordinatorKind {
    * @param coordinatorEpoch the leader epoch of the coordinator topic's partition in which the task
    *     was requested
    */
-  default CompletableFuture<Void> run(CoordinatorTask errand, int coordinatorEpoch) {
-    throw new IllegalArgumentException(settings().topic() + " does not support the task " + errand);
+  default CompletableFuture<Void> run(CoordinatorTask task, int coordinatorEpoch) {
+    throw new IllegalArgumentException(settings().topic() + " does not support the task " + task);
   }
 }

@@ -81,8 +81,8 @@ public interface CoordinatorStateMachine {
   Effects appended(long appendId, Errors error, Moment now);
 
   /** Handles the completion of a task. */
-  default Effects onTaskCompleted(CoordinatorTask errand, Moment now) {
-    throw new IllegalStateException(key() + " did not start the task " + errand);
+  default Effects onTaskCompleted(CoordinatorTask task, Moment now) {
+    throw new IllegalStateException(key() + " did not start the task " + task);
   }
 
   /** Handles the deadlines that have passed. It is safe to call this method early. */
@@ -95,10 +95,10 @@ public interface CoordinatorStateMachine {
   boolean hasSomethingToExpire(Moment now);
 
   /** Handles a cluster event. */
-  Effects onEvent(CoordinatorEvent notice, Moment now);
+  Effects onEvent(CoordinatorEvent event, Moment now);
 
   /** Returns whether {@link #onEvent} would have any effect for this event. */
-  boolean isAffectedBy(CoordinatorEvent notice);
+  boolean isAffectedBy(CoordinatorEvent event);
 
   /**
    * Stops coordinating because this node is no longer the coordinator. Requests with appends in

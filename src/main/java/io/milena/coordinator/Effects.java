@@ -93,7 +93,7 @@ public final class Effects {
   }
 
   /** Requests that a task be started. */
-  public void startTask(CoordinatorTask errand) {
-    tasks.add(errand);
+  public void startTask(CoordinatorTask task) {
+    tasks.add(task);
   }
 }

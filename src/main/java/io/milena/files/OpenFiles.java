@@ -104,11 +104,11 @@ public final class OpenFiles {
 
   /**
    * @param wanted the maximum number of files to close
-   * @param looks the maximum number of files to examine
+   * @param checks the maximum number of files to examine
    */
-  private int releaseFiles(int wanted, int looks, boolean evenFresh) {
+  private int releaseFiles(int wanted, int checks, boolean evenFresh) {
     int resting = 0;
-    for (int i = 0; i < looks && resting < wanted; i++) {
+    for (int i = 0; i < checks && resting < wanted; i++) {
       ReopenableFileChannel next = next();
       if (next == null) {
         break;

@@ -320,9 +320,9 @@ public final class ClassicGroup implements CoordinatorStateMachine {
    * has ended.
    */
   @Override
-  public Effects onEvent(CoordinatorEvent notice, Moment now) {
+  public Effects onEvent(CoordinatorEvent event, Moment now) {
     Effects out = new Effects();
-    switch (notice) {
+    switch (event) {
       case CoordinatorEvent.TopicsDeleted(Set<String> topics) -> {
         if (!isDead()) {
           appendTombstones(offsets.tombstonesForTopics(topics), false, out);
@@ -335,8 +335,8 @@ public final class ClassicGroup implements CoordinatorStateMachine {
   }
 
   @Override
-  public boolean isAffectedBy(CoordinatorEvent notice) {
-    return switch (notice) {
+  public boolean isAffectedBy(CoordinatorEvent event) {
+    return switch (event) {
       case CoordinatorEvent.TopicsDeleted(Set<String> topics) ->
           !offsets.tombstonesForTopics(topics).isEmpty();
       case CoordinatorEvent.TransactionEnded(long producerId, boolean _) ->

@@ -104,9 +104,9 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     @Override
     public SyncGroupResponseData errorResponse(Errors error) {
       // If the coordinator is loading, this request's rebalance is lost and must be restarted.
-      Errors told =
+      Errors reportedError =
           error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.REBALANCE_IN_PROGRESS : error;
-      return new SyncGroupResponseData().setErrorCode(told.code());
+      return new SyncGroupResponseData().setErrorCode(reportedError.code());
     }
   }
 
@@ -120,8 +120,8 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
     @Override
     public HeartbeatResponseData errorResponse(Errors error) {
       // Clients do not expect COORDINATOR_LOAD_IN_PROGRESS here and would treat it as fatal.
-      Errors told = error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.NONE : error;
-      return new HeartbeatResponseData().setErrorCode(told.code());
+      Errors reportedError = error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.NONE : error;
+      return new HeartbeatResponseData().setErrorCode(reportedError.code());
     }
   }
 

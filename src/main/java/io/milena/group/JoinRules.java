@@ -87,11 +87,11 @@ final class JoinRules {
     String instanceId = request.data().groupInstanceId();
     String memberId = request.memberIdIfNew();
     if (instanceId != null) {
-      Member former = members.findStatic(instanceId);
-      if (former == null) {
+      Member previous = members.findStatic(instanceId);
+      if (previous == null) {
         add(requestId, request, memberId, protocols, now, out);
       } else {
-        replaceStatic(requestId, request, former, protocols, now, out);
+        replaceStatic(requestId, request, previous, protocols, now, out);
       }
     } else if (request.requiresKnownMemberId()) {
       rebalance.addPending(memberId, request.data().sessionTimeoutMs(), now);
@@ -135,7 +135,7 @@ final class JoinRules {
       return;
     }
     boolean unchanged = member.offersExactly(protocols);
-    boolean answerAtOnce =
+    boolean respondImmediately =
         switch (rebalance.state()) {
           case PREPARING_REBALANCE, EMPTY, DEAD -> false;
           // The response to the member's earlier request was lost, so send it again.
@@ -144,7 +144,7 @@ final class JoinRules {
           // changed.
           case STABLE -> unchanged && !members.isLeader(memberId);
         };
-    if (answerAtOnce) {
+    if (respondImmediately) {
       out.reply(requestId, rebalance.joinResponseFor(member));
       return;
     }
@@ -164,32 +164,32 @@ final class JoinRules {
   private void replaceStatic(
       long requestId,
       Join request,
-      Member former,
+      Member previous,
       List<Member.Protocol> protocols,
       Moment now,
       Effects out) {
-    String formerLeader = members.leaderId() == null ? "" : members.leaderId();
+    String previousLeader = members.leaderId() == null ? "" : members.leaderId();
     rebalance.completeJoin(
-        former, Rebalance.error(Errors.FENCED_INSTANCE_ID, former.memberId), out);
-    rebalance.completeSync(former, Rebalance.syncError(Errors.FENCED_INSTANCE_ID), out);
-    rebalance.syncArrived(former.memberId); // The replaced member will never sync.
+        previous, Rebalance.error(Errors.FENCED_INSTANCE_ID, previous.memberId), out);
+    rebalance.completeSync(previous, Rebalance.syncError(Errors.FENCED_INSTANCE_ID), out);
+    rebalance.syncArrived(previous.memberId); // The replaced member will never sync.
     Member current =
         new Member(
             request.memberIdIfNew(),
-            former.groupInstanceId,
+            previous.groupInstanceId,
             request.clientId(),
             request.clientHost(),
             request.rebalanceTimeoutMs(),
             request.data().sessionTimeoutMs(),
             protocols);
-    current.assignment = former.assignment;
+    current.assignment = previous.assignment;
     current.joinRequestId = requestId;
-    members.replace(former, current);
+    members.replace(previous, current);
     rebalance.keepAlive(current, now);
     switch (rebalance.state()) {
       case STABLE -> {
         if (members.selectProtocol().equals(rebalance.protocol())) {
-          keepAssignment(requestId, request, former, current, formerLeader, out);
+          keepAssignment(requestId, request, previous, current, previousLeader, out);
         } else {
           rebalance.prepare(current.name() + " rejoined with different assignors", now, out);
         }
@@ -200,16 +200,16 @@ final class JoinRules {
       case PREPARING_REBALANCE -> rebalance.maybeComplete(now, out);
       case EMPTY, DEAD ->
           throw new IllegalStateException(
-              "an empty or dead group has the member " + former.memberId);
+              "an empty or dead group has the member " + previous.memberId);
     }
   }
 
   private void keepAssignment(
       long requestId,
       Join request,
-      Member former,
+      Member previous,
       Member current,
-      String formerLeader,
+      String previousLeader,
       Effects out) {
     Map<String, byte[]> assignments = HashMap.newHashMap(members.size());
     for (Member member : members.all()) {
@@ -220,9 +220,9 @@ final class JoinRules {
         new PendingAppend.StaticMemberReturned(
             List.of(rebalance.snapshot(assignments)),
             rebalance.generation(),
-            former,
+            previous,
             current,
-            formerLeader,
+            previousLeader,
             request,
             requestId));
   }

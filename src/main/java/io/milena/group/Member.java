@@ -112,15 +112,15 @@ final class Member {
    * Returns a human-readable description of this member's action, including the client's reason if
    * it gave one.
    */
-  String describeAction(String what, @Nullable String reason) {
+  String describeAction(String description, @Nullable String reason) {
     return name()
         + " "
-        + what
+        + description
         + (reason == null || reason.isEmpty() ? "" : " (" + truncate(reason) + ")");
   }
 
-  private static String truncate(String said) {
-    return said.substring(0, Math.min(said.length(), DISPLAY_LENGTH_MAX));
+  private static String truncate(String message) {
+    return message.substring(0, Math.min(message.length(), DISPLAY_LENGTH_MAX));
   }
 
   boolean isStatic() {

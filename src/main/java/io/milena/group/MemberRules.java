@@ -75,8 +75,8 @@ final class MemberRules {
         : Errors.NONE;
   }
 
-  private static boolean contradicts(@Nullable String asked, @Nullable String chosen) {
-    return asked != null && chosen != null && !asked.equals(chosen);
+  private static boolean contradicts(@Nullable String requested, @Nullable String chosen) {
+    return requested != null && chosen != null && !requested.equals(chosen);
   }
 
   private void storeAssignment(Sync request, Effects out) {

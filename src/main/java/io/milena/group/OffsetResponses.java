@@ -30,17 +30,17 @@ final class OffsetResponses {
   static OffsetCommitResponseData commitError(OffsetCommitRequestData data, Errors error) {
     OffsetCommitResponseData response = new OffsetCommitResponseData();
     for (OffsetCommitRequestTopic topic : data.topics()) {
-      OffsetCommitResponseTopic answer =
+      OffsetCommitResponseTopic result =
           new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
       for (OffsetCommitRequestPartition partition : topic.partitions()) {
-        answer
+        result
             .partitions()
             .add(
                 new OffsetCommitResponsePartition()
                     .setPartitionIndex(partition.partitionIndex())
                     .setErrorCode(error.code()));
       }
-      response.topics().add(answer);
+      response.topics().add(result);
     }
     return response;
   }
@@ -98,11 +98,11 @@ final class OffsetResponses {
 
   private static OffsetFetchResponsePartitions partition(
       int partition, @Nullable CommittedOffset committed) {
-    OffsetFetchResponsePartitions answer =
+    OffsetFetchResponsePartitions response =
         new OffsetFetchResponsePartitions().setPartitionIndex(partition);
     return committed == null
-        ? answer.setCommittedOffset(NO_OFFSET).setCommittedLeaderEpoch(NO_EPOCH).setMetadata("")
-        : answer
+        ? response.setCommittedOffset(NO_OFFSET).setCommittedLeaderEpoch(NO_EPOCH).setMetadata("")
+        : response
             .setCommittedOffset(committed.offset())
             .setCommittedLeaderEpoch(committed.leaderEpoch())
             .setMetadata(committed.metadata());

@@ -74,12 +74,12 @@ final class OffsetRules {
     OffsetCommitResponseData response = new OffsetCommitResponseData();
     List<GroupRecord> records = new ArrayList<>();
     for (OffsetCommitRequestTopic topic : data.topics()) {
-      OffsetCommitResponseTopic answer =
+      OffsetCommitResponseTopic result =
           new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
       for (OffsetCommitRequestPartition partition : topic.partitions()) {
         String metadata = partition.committedMetadata();
-        String kept = metadata == null ? "" : metadata;
-        boolean fits = kept.length() <= config.offsetMetadataMaxLength();
+        String stored = metadata == null ? "" : metadata;
+        boolean fits = stored.length() <= config.offsetMetadataMaxLength();
         if (fits) {
           records.add(
               new GroupRecord.OffsetStored(
@@ -88,19 +88,19 @@ final class OffsetRules {
                   new CommittedOffset(
                       partition.committedOffset(),
                       partition.committedLeaderEpoch(),
-                      kept,
+                      stored,
                       now.wallClockMs(),
                       expireTimestampMs,
                       topic.topicId())));
         }
-        answer
+        result
             .partitions()
             .add(
                 new OffsetCommitResponsePartition()
                     .setPartitionIndex(partition.partitionIndex())
                     .setErrorCode((fits ? Errors.NONE : Errors.OFFSET_METADATA_TOO_LARGE).code()));
       }
-      response.topics().add(answer);
+      response.topics().add(result);
     }
     if (records.isEmpty()) {
       out.reply(requestId, response);
@@ -177,7 +177,7 @@ final class OffsetRules {
     OffsetDeleteResponseData response = new OffsetDeleteResponseData();
     List<GroupRecord> records = new ArrayList<>();
     for (OffsetDeleteRequestTopic topic : request.data().topics()) {
-      OffsetDeleteResponseTopic answer = new OffsetDeleteResponseTopic().setName(topic.name());
+      OffsetDeleteResponseTopic result = new OffsetDeleteResponseTopic().setName(topic.name());
       Errors error = isSubscribed(topic.name()) ? Errors.GROUP_SUBSCRIBED_TO_TOPIC : Errors.NONE;
       for (OffsetDeleteRequestPartition index : topic.partitions()) {
         TopicPartition partition = new TopicPartition(topic.name(), index.partitionIndex());
@@ -187,14 +187,14 @@ final class OffsetRules {
                 || offsets.find(partition.topic(), partition.partition()) != null)) {
           records.add(new GroupRecord.OffsetTombstone(groupId, partition));
         }
-        answer
+        result
             .partitions()
             .add(
                 new OffsetDeleteResponsePartition()
                     .setPartitionIndex(index.partitionIndex())
                     .setErrorCode(error.code()));
       }
-      response.topics().add(answer);
+      response.topics().add(result);
     }
     if (records.isEmpty()) {
       out.reply(requestId, response);

@@ -415,15 +415,15 @@ final class Rebalance {
 
   private void onSyncDeadline(Moment now, Effects out) {
     syncDeadlineMs = Member.NEVER;
-    List<String> silent = List.copyOf(awaitedSync);
-    for (String memberId : silent) {
+    List<String> unresponsive = List.copyOf(awaitedSync);
+    for (String memberId : unresponsive) {
       Member member = members.find(memberId);
       if (member != null) {
         remove(member, out);
       }
     }
     awaitedSync.clear();
-    if (!silent.isEmpty()) {
+    if (!unresponsive.isEmpty()) {
       prepare("a member did not send its SyncGroup request in time", now, out);
     }
   }

@@ -22,10 +22,10 @@ public final class Body {
   /**
    * Accounts for one parsed record. Many small records use far more memory than the body itself.
    *
-   * @param keptBytes the approximate memory that the record holds until the response is sent
+   * @param retainedBytes the approximate memory that the record holds until the response is sent
    * @throws HttpFailure 413 if the body has too many records, 503 if no memory is available
    */
-  public void addRecord(long keptBytes) {
+  public void addRecord(long retainedBytes) {
     records++;
     if (records > RECORDS_MAX) {
       throw new HttpFailure(
@@ -34,11 +34,11 @@ public final class Body {
           "the body has more than %d records: send them in several requests"
               .formatted(RECORDS_MAX));
     }
-    retain(keptBytes);
+    retain(retainedBytes);
   }
 
   /** Accounts for other memory derived from the body. */
-  void retain(long keptBytes) {
-    share.add(keptBytes);
+  void retain(long retainedBytes) {
+    share.add(retainedBytes);
   }
 }

@@ -44,13 +44,13 @@ public record Endpoint(String method, String pattern, Handler handler) {
           exchange.apis().requireQuota(QuotaType.CONSUMER_BYTE_RATE);
           return handler
               .handle(exchange)
-              .thenApply(answer -> {
+              .thenApply(response -> {
                 exchange
                     .apis()
                     .count(
                         QuotaType.CONSUMER_BYTE_RATE,
-                        answer.entity().getContentLengthOption().orElse(0));
-                return answer;
+                        response.entity().getContentLengthOption().orElse(0));
+                return response;
               });
         });
   }

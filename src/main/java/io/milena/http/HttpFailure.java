@@ -45,8 +45,8 @@ public final class HttpFailure extends RuntimeException {
   }
 
   /** Returns a 400 failure for invalid input. */
-  public static HttpFailure of(InputException refused) {
-    return badRequest(String.valueOf(refused.getMessage()));
+  public static HttpFailure of(InputException rejected) {
+    return badRequest(String.valueOf(rejected.getMessage()));
   }
 
   /** Maps a Kafka error to an HTTP status that indicates who is at fault and whether to retry. */

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * @param apis the handlers of all Kafka APIs that the node serves
  * @param authorizer authorizes the operations of clients
  * @param quotas the client quotas
- * @param logins verifies credentials; null if authentication is disabled
- * @param isLoginRequired whether authentication is required; otherwise clients without credentials
- *     are ANONYMOUS
+ * @param authenticator verifies credentials; null if authentication is disabled
+ * @param isAuthenticationRequired whether authentication is required; otherwise clients without
+ *     credentials are ANONYMOUS
  * @param advertised the HOST:PORT at which clients reach this specific node; empty if it is not
  *     configured, in which case the address of the request is used
  * @param readiness the startup progress
@@ -47,8 +47,8 @@ public record HttpNode(
     List<ApiHandler> apis,
     Authorizer authorizer,
     HttpQuotas quotas,
-    @Nullable RequestAuthenticator logins,
-    boolean isLoginRequired,
+    @Nullable RequestAuthenticator authenticator,
+    boolean isAuthenticationRequired,
     Optional<String> advertised,
     Supplier<Readiness> readiness,
     Supplier<NetworkMetrics.Snapshot> network,

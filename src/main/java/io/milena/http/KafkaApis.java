@@ -136,8 +136,8 @@ public final class KafkaApis {
 
   /** Calls a local API in its latest supported version. */
   public <T extends ApiMessage> CompletionStage<T> call(
-      ApiKeys api, ApiMessage request, Class<T> answer) {
-    return call(api, handler(api).maxVersion(), request, answer);
+      ApiKeys api, ApiMessage request, Class<T> responseType) {
+    return call(api, handler(api).maxVersion(), request, responseType);
   }
 
   /**
@@ -147,7 +147,7 @@ public final class KafkaApis {
    * @return the response, on an executor thread; fails if the handler fails
    */
   public <T extends ApiMessage> CompletionStage<T> call(
-      ApiKeys api, short version, ApiMessage request, Class<T> answer) {
+      ApiKeys api, short version, ApiMessage request, Class<T> responseType) {
     return new LocalCall(
             new RequestHeader(api, version, HttpQuotas.CLIENT_ID, 0),
             client,
@@ -157,13 +157,13 @@ public final class KafkaApis {
             (partitions, isStrict) ->
                 client.isNode()
                     || quotas.admitsMutations(client.principal().getName(), partitions, isStrict))
-        .invoke(handler(api), request, answer);
+        .invoke(handler(api), request, responseType);
   }
 
   /** Calls an API on any node, in the latest version that this node supports. */
   public <T extends ApiMessage> CompletionStage<T> callAt(
-      int node, ApiKeys api, ApiMessage request, Class<T> answer) {
-    return callAt(node, api, handler(api).maxVersion(), request, answer);
+      int node, ApiKeys api, ApiMessage request, Class<T> responseType) {
+    return callAt(node, api, handler(api).maxVersion(), request, responseType);
   }
 
   /**
@@ -172,9 +172,9 @@ public final class KafkaApis {
    * @return the response, on an executor thread; fails like {@link PeerCalls#call}
    */
   public <T extends ApiMessage> CompletionStage<T> callAt(
-      int node, ApiKeys api, short version, ApiMessage request, Class<T> answer) {
+      int node, ApiKeys api, short version, ApiMessage request, Class<T> responseType) {
     return node == nodeId
-        ? call(api, version, request, answer)
+        ? call(api, version, request, responseType)
         : peers
             .call(
                 client.isNode() ? null : client,
@@ -183,21 +183,22 @@ public final class KafkaApis {
                 version,
                 HttpQuotas.CLIENT_ID,
                 request,
-                answer,
+                responseType,
                 PEER_TIMEOUT)
             .thenApplyAsync(value -> value, executor);
   }
 
   /** Calls an API on a group's coordinator. */
   public <T extends ApiMessage> CompletionStage<T> callCoordinator(
-      String group, ApiKeys api, ApiMessage request, Class<T> answer) {
-    return callCoordinator(group, api, handler(api).maxVersion(), request, answer);
+      String group, ApiKeys api, ApiMessage request, Class<T> responseType) {
+    return callCoordinator(group, api, handler(api).maxVersion(), request, responseType);
   }
 
   /** Calls a specific version of an API on a group's coordinator. */
   public <T extends ApiMessage> CompletionStage<T> callCoordinator(
-      String group, ApiKeys api, short version, ApiMessage request, Class<T> answer) {
-    return coordinator(group).thenCompose(node -> callAt(node, api, version, request, answer));
+      String group, ApiKeys api, short version, ApiMessage request, Class<T> responseType) {
+    return coordinator(group)
+        .thenCompose(node -> callAt(node, api, version, request, responseType));
   }
 
   /**
@@ -211,12 +212,12 @@ public final class KafkaApis {
 
   /** Calls an API on a transaction coordinator. Fails with 503 while there is none. */
   public <T extends ApiMessage> CompletionStage<T> callTransactionCoordinator(
-      String transactionalId, ApiKeys api, ApiMessage request, Class<T> answer) {
+      String transactionalId, ApiKeys api, ApiMessage request, Class<T> responseType) {
     return coordinator(TRANSACTION, transactionalId, "transactional id " + transactionalId)
-        .thenCompose(node -> callAt(node, api, request, answer));
+        .thenCompose(node -> callAt(node, api, request, responseType));
   }
 
-  private CompletionStage<Integer> coordinator(byte type, String key, String what) {
+  private CompletionStage<Integer> coordinator(byte type, String key, String description) {
     FindCoordinatorRequestData request =
         new FindCoordinatorRequestData().setKeyType(type).setCoordinatorKeys(List.of(key));
     return call(ApiKeys.FIND_COORDINATOR, request, FindCoordinatorResponseData.class)
@@ -226,7 +227,7 @@ public final class KafkaApis {
           if (error != Errors.NONE) {
             String reason =
                 error == Errors.COORDINATOR_NOT_AVAILABLE ? " has no coordinator now: " : ": ";
-            throw HttpFailure.of(error, what + reason + error.message());
+            throw HttpFailure.of(error, description + reason + error.message());
           }
           return found.nodeId();
         });

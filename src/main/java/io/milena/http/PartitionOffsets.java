@@ -67,11 +67,11 @@ public final class PartitionOffsets {
    *     boolean)}
    */
   public CompletionStage<Map<TopicPartition, Long>> at(
-      Collection<TopicPartition> partitions, StartOffset place, boolean committedOnly) {
+      Collection<TopicPartition> partitions, StartOffset position, boolean committedOnly) {
     if (partitions.isEmpty()) {
       return CompletableFuture.completedFuture(Map.of());
     }
-    return switch (place) {
+    return switch (position) {
       case StartOffset.Earliest _ -> at(partitions, EARLIEST, committedOnly);
       case StartOffset.Latest _ -> at(partitions, LATEST, committedOnly);
       case StartOffset.AtTime(long timestampMs) -> at(partitions, timestampMs, committedOnly);
@@ -79,7 +79,7 @@ public final class PartitionOffsets {
           at(partitions, EARLIEST, committedOnly)
               .thenCombine(
                   at(partitions, LATEST, committedOnly),
-                  (starts, ends) -> place.resolve(starts, ends, Map.of()));
+                  (starts, ends) -> position.resolve(starts, ends, Map.of()));
     };
   }
 

@@ -43,8 +43,8 @@ public final class Partitions {
       Exchange exchange, String topic, int partition, Reading reading) throws Exception {
     exchange.client().require(AclOperation.READ, ResourceType.TOPIC, topic);
     Replica replica = node.replicas().find(new TopicPartition(topic, partition));
-    String trouble = replica == null ? null : unreadableReason(replica);
-    if (replica != null && trouble == null) {
+    String problem = replica == null ? null : unreadableReason(replica);
+    if (replica != null && problem == null) {
       return Responses.now(reading.of(replica.view()));
     }
     List<Integer> others = others(topic, partition);
@@ -56,8 +56,8 @@ public final class Partitions {
                 .orElseThrow(() ->
                     HttpFailure.of(
                         Errors.LEADER_NOT_AVAILABLE,
-                        trouble != null
-                            ? trouble
+                        problem != null
+                            ? problem
                             : "%s-%d is on nodes %s, none of which serves HTTP now"
                                 .formatted(topic, partition, others))));
   }

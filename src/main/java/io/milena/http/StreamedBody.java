@@ -33,19 +33,19 @@ public final class StreamedBody {
    * Accounts for an object that the chunks so far have completed.
    *
    * @param sizeBytes the size of the object in the body
-   * @param keptBytes the memory that it holds until it is processed
+   * @param retainedBytes the memory that it holds until it is processed
    * @throws HttpFailure if no memory is available
    */
-  public void completed(int sizeBytes, long keptBytes) {
+  public void completed(int sizeBytes, long retainedBytes) {
     // The object ended in the last chunk, so earlier bytes such as line breaks are released too.
     long left = Math.min(incompleteBytes - sizeBytes, lastPartBytes);
-    share.add(left - incompleteBytes + keptBytes);
+    share.add(left - incompleteBytes + retainedBytes);
     incompleteBytes = left;
   }
 
   /** Releases the memory of processed objects. */
-  public void done(long keptBytes) {
-    share.add(-keptBytes);
+  public void done(long retainedBytes) {
+    share.add(-retainedBytes);
   }
 
   /** Releases all memory at the end of the stream. */

@@ -545,10 +545,10 @@ final class EventJournal implements Closeable {
    * preceding event is missing, then that preceding event and everything before it had been
    * durable.
    */
-  private boolean isAcknowledged(JournalSegment segment, long damagedFrame) throws IOException {
+  private boolean isAcknowledged(JournalSegment segment, long corruptFrame) throws IOException {
     var missing = new ArrayList<JournalFrame>();
     segment.scan(
-        segment.positionAfter(damagedFrame),
+        segment.positionAfter(corruptFrame),
         (frame, _) -> {
           if (frame instanceof JournalFrame.Events(String id, var events)
               && events.getFirst().sequenceNumber() > index.highest(id) + 1) {

@@ -109,11 +109,11 @@ final class JournalSegment implements Closeable {
    * Returns the position of the frame after a corrupt frame if the corrupt frame's length is
    * plausible, and otherwise the end of the segment.
    */
-  long positionAfter(long damagedFrame) throws IOException {
+  long positionAfter(long corruptFrame) throws IOException {
     var header = ByteBuffer.allocate(JournalFrame.HEADER_BYTES);
-    readFully(header, damagedFrame);
-    long end = damagedFrame + JournalFrame.HEADER_BYTES + header.getInt(0);
-    return end > damagedFrame && end < sizeBytes ? end : sizeBytes;
+    readFully(header, corruptFrame);
+    long end = corruptFrame + JournalFrame.HEADER_BYTES + header.getInt(0);
+    return end > corruptFrame && end < sizeBytes ? end : sizeBytes;
   }
 
   /** Truncates the file to the given size. */

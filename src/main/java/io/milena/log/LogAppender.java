@@ -67,7 +67,7 @@ final class LogAppender {
   AppendOutcome appendAsLeader(
       MemoryRecords records, int leaderEpoch, AppendOrigin origin, long nowMs) {
     return switch (validator.validate(records, origin, nowMs)) {
-      case BatchValidation.Invalid(AppendOutcome.Rejected why) -> why;
+      case BatchValidation.Invalid(AppendOutcome.Rejected rejection) -> rejection;
       case Valid valid -> appendValid(valid, leaderEpoch, origin, nowMs);
     };
   }
@@ -88,20 +88,20 @@ final class LogAppender {
     long baseOffset = log.logEndOffset;
     long next = baseOffset;
     for (int at = start; at < end; at += BatchLayout.sizeBytes(bytes, at)) {
-      AppendOutcome refusal = log.producers.check(bytes, at, origin);
-      if (refusal != null) {
-        return refusal;
+      AppendOutcome rejection = log.producers.check(bytes, at, origin);
+      if (rejection != null) {
+        return rejection;
       }
       bytes.putLong(at, next);
       bytes.putInt(at + BatchLayout.LEADER_EPOCH, leaderEpoch);
       next += BatchLayout.lastOffsetDelta(bytes, at) + 1L;
     }
-    AppendOutcome.Rejected refused = origin.rejection();
-    if (refused != null) {
-      if (refused.error().exception() instanceof RetriableException) {
+    AppendOutcome.Rejected rejected = origin.rejection();
+    if (rejected != null) {
+      if (rejected.error().exception() instanceof RetriableException) {
         log.producers.expectRetry(bytes, start, nowMs);
       }
-      return refused;
+      return rejected;
     }
     try {
       append(bytes, start, end, next - 1, valid.maxTimestampMs(), nowMs);
@@ -123,15 +123,15 @@ final class LogAppender {
     int at = start;
     long last = log.logEndOffset - 1;
     long maxTimestamp = Long.MIN_VALUE;
-    AppendOutcome.Rejected refusal = null;
+    AppendOutcome.Rejected rejection = null;
     try {
       while (bytes.limit() - at >= BatchLayout.HEADER_BYTES) {
         BatchHeader batch = BatchHeader.read(bytes, at);
         if (batch.sizeBytes() > bytes.limit() - at) {
           break;
         }
-        refusal = validateFollowerBatch(bytes, at, batch, last + 1);
-        if (refusal != null) {
+        rejection = validateFollowerBatch(bytes, at, batch, last + 1);
+        if (rejection != null) {
           break;
         }
         if (at > start
@@ -151,8 +151,8 @@ final class LogAppender {
     } finally {
       log.publish();
     }
-    return refusal != null
-        ? refusal
+    return rejection != null
+        ? rejection
         : new AppendOutcome.Appended(baseOffset, log.logEndOffset - 1, -1);
   }
 

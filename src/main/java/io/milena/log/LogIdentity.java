@@ -65,15 +65,16 @@ final class LogIdentity {
               + topicId
               + "' to the file and restart the node");
     }
-    Path aside = directory.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
-    Files.move(directory, aside);
+    Path movedAside =
+        directory.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
+    Files.move(directory, movedAside);
     Files.createDirectory(directory);
     LOG.error(
         "{} starts with an empty log, because its directory has records but no topic ID in"
             + " partition.metadata. The machine may have crashed before the first flush. The"
             + " records are quarantined in {}; see docs/operations/deletion.md",
         partition,
-        aside);
+        movedAside);
   }
 
   static boolean hasRecords(Path directory) throws IOException {

@@ -108,13 +108,13 @@ public final class LogLoader {
   private LeaderEpochHistory readEpochs() throws IOException {
     try {
       return CheckpointFile.readEpochs(directory.resolve(EPOCHS_FILE));
-    } catch (CheckpointFile.MalformedException damaged) {
+    } catch (CheckpointFile.MalformedException e) {
       if (!state.cleanShutdown()) {
         return LeaderEpochHistory.EMPTY; // The machine may have crashed before it was on disk.
       }
       throw LogFailedException.corrupt(
           directory,
-          damaged.getMessage()
+          e.getMessage()
               + "; stop the node and run 'bin/milena log repair' to rebuild it from the records");
     }
   }
@@ -130,20 +130,20 @@ public final class LogLoader {
   }
 
   void load() throws IOException {
-    Set<String> damagedIndexes = listSegments();
+    Set<String> corruptIndexes = listSegments();
     // A machine crash may have lost the leader epoch checkpoint. Rebuild it from the batches.
     boolean whole = !state.cleanShutdown() && savedEpochs.entries().isEmpty();
     long scanFrom = whole && !segments.isEmpty() ? segments.firstKey() : firstOffsetToScan();
     while (true) {
       try {
-        load(damagedIndexes, scanFrom, whole);
+        load(corruptIndexes, scanFrom, whole);
         return;
-      } catch (CorruptSegmentException damage) {
-        if (whole && damage.baseOffset() >= scanFrom) {
-          throw damage;
+      } catch (CorruptSegmentException e) {
+        if (whole && e.baseOffset() >= scanFrom) {
+          throw e;
         }
         // Corruption was found outside the scanned range. Validate everything from that segment on.
-        scanFrom = Math.min(scanFrom, damage.baseOffset());
+        scanFrom = Math.min(scanFrom, e.baseOffset());
         whole = true;
       }
     }
@@ -155,9 +155,9 @@ public final class LogLoader {
    * @param scanFrom the base offset of the first segment to validate
    * @param whole whether to validate that segment from its beginning
    */
-  private void load(Set<String> damagedIndexes, long scanFrom, boolean whole) throws IOException {
+  private void load(Set<String> corruptIndexes, long scanFrom, boolean whole) throws IOException {
     for (Segment segment : new ArrayList<>(segments.values())) {
-      if (segment.baseOffset() < scanFrom && damagedIndexes.contains(segment.file().toString())) {
+      if (segment.baseOffset() < scanFrom && corruptIndexes.contains(segment.file().toString())) {
         rebuildIndexes(segment);
       }
     }
@@ -168,7 +168,7 @@ public final class LogLoader {
     boolean isIndexed =
         first != null
             && first.sizeBytes() > 0
-            && !damagedIndexes.contains(first.file().toString())
+            && !corruptIndexes.contains(first.file().toString())
             && first.hasValidIndexes();
     long checkedEnd = whole || !isIndexed ? scanFrom : checkedEnd(scanFrom);
     if (checkedEnd == scanFrom) {
@@ -217,7 +217,7 @@ public final class LogLoader {
         Files.deleteIfExists(directory.resolve(index));
       }
     }
-    Set<String> damaged = new HashSet<>();
+    Set<String> corrupt = new HashSet<>();
     for (Segment segment : segments.values()) {
       if (indexes.isEmpty() && segment.sizeBytes() == 0) {
         continue; // The log was never written to. There may be thousands of these.
@@ -229,10 +229,10 @@ public final class LogLoader {
       if (segment.sizeBytes() > 0
           && (!hasValidSize(indexes, prefix + LogFiles.OFFSET_INDEX, SegmentIndex.Kind.OFFSET)
               || !hasValidSize(indexes, prefix + LogFiles.TIME_INDEX, SegmentIndex.Kind.TIME))) {
-        damaged.add(segment.file().toString());
+        corrupt.add(segment.file().toString());
       }
     }
-    return damaged;
+    return corrupt;
   }
 
   private boolean hasValidSize(Set<String> present, String name, SegmentIndex.Kind kind)

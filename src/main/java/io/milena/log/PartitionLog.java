@@ -541,14 +541,14 @@ public final class PartitionLog implements ReplicatedLog {
    */
   public Runnable takeExpiredFiles(long nowMs) {
     List<Segment> taken = log.segments.takeExpired(nowMs);
-    Path where = log.directory;
+    Path path = log.directory;
     return () -> {
       try {
         for (Segment segment : taken) {
           segment.dispose();
         }
       } catch (IOException e) {
-        throw LogFailedException.of(where, "deleting files of old segments", e);
+        throw LogFailedException.of(path, "deleting files of old segments", e);
       }
     };
   }
@@ -735,8 +735,8 @@ public final class PartitionLog implements ReplicatedLog {
       return scanner.next() == null
           ? Optional.of(reader.segment().file().getFileName() + ": " + scanner.fault())
           : Optional.empty();
-    } catch (CorruptSegmentException damage) {
-      return Optional.of(String.valueOf(damage.getMessage()));
+    } catch (CorruptSegmentException corruption) {
+      return Optional.of(String.valueOf(corruption.getMessage()));
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "checking it at offset " + offset, e);
     }

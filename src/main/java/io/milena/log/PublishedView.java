@@ -223,13 +223,13 @@ final class PublishedView implements LogView {
     long from = logStartOffset;
     Optional<TimestampedOffset> inFirst = Optional.empty();
     SegmentReader first = reader(floor(from));
-    SegmentReader.Located cut = first.find(from);
-    if (cut != null && cut.header().baseOffset() < from) {
+    SegmentReader.Located boundary = first.find(from);
+    if (boundary != null && boundary.header().baseOffset() < from) {
       // The log starts inside this batch, so its header also covers deleted records.
-      if (cut.header().lastOffset() < bound) {
-        inFirst = newestRecord(first, cut);
+      if (boundary.header().lastOffset() < bound) {
+        inFirst = newestRecord(first, boundary);
       }
-      from = cut.header().nextOffset();
+      from = boundary.header().nextOffset();
     }
     Optional<TimestampedOffset> inOthers = maxTimestamp(from, bound);
     return inOthers.isEmpty()

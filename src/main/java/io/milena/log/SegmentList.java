@@ -70,10 +70,10 @@ final class SegmentList {
 
   /** Removes the segments in an index range (end exclusive) without deleting their files. */
   List<Segment> remove(int from, int to) {
-    List<Segment> kept = new ArrayList<>(List.of(segments));
-    List<Segment> removed = new ArrayList<>(kept.subList(from, to));
-    kept.subList(from, to).clear();
-    replaceAll(kept);
+    List<Segment> retained = new ArrayList<>(List.of(segments));
+    List<Segment> removed = new ArrayList<>(retained.subList(from, to));
+    retained.subList(from, to).clear();
+    replaceAll(retained);
     return removed;
   }
 
@@ -135,8 +135,8 @@ final class SegmentList {
     for (Segment segment : segments) {
       segment.closeQuietly();
     }
-    for (Expiring gone : expiring) {
-      gone.segment().closeQuietly();
+    for (Expiring removed : expiring) {
+      removed.segment().closeQuietly();
     }
   }
 }

@@ -123,11 +123,11 @@ final class Assignments {
    * @param lists the replicas of each partition
    * @throws Rejection if a node's heap is too small for its new replicas
    */
-  static void requireCapacity(ReplicaCapacity room, List<List<Integer>> lists) {
-    OptionalInt full = room.findFull(lists);
+  static void requireCapacity(ReplicaCapacity capacity, List<List<Integer>> lists) {
+    OptionalInt full = capacity.findFull(lists);
     if (full.isPresent()) {
-      throw new Rejection(Errors.POLICY_VIOLATION, room.describe(full.getAsInt(), lists));
+      throw new Rejection(Errors.POLICY_VIOLATION, capacity.describe(full.getAsInt(), lists));
     }
-    room.reserve(lists);
+    capacity.reserve(lists);
   }
 }

@@ -58,8 +58,8 @@ final class ConfigRules {
         }
         alterOne(draft, changes, context);
         results.add(new MetadataReply.ItemResult<>(resource, Errors.NONE, ""));
-      } catch (Rejection refusal) {
-        results.add(new MetadataReply.ItemResult<>(resource, refusal.error(), refusal.reason()));
+      } catch (Rejection e) {
+        results.add(new MetadataReply.ItemResult<>(resource, e.error(), e.reason()));
       }
     }
     if (!draft.image().equals(image)) {

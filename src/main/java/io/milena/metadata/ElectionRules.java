@@ -43,8 +43,8 @@ final class ElectionRules {
       try {
         ReplicaSetImage set = image.replicaSetOf(DetachedSets.existing(image, partition));
         result = bySet.computeIfAbsent(set.id(), _ -> preferred(draft, set));
-      } catch (Rejection refusal) {
-        result = new Result(refusal.error(), refusal.reason());
+      } catch (Rejection e) {
+        result = new Result(e.error(), e.reason());
       }
       if (command.partitions().isPresent() || result.error() != Errors.ELECTION_NOT_NEEDED) {
         results.add(new ItemResult<>(partition, result.error(), result.message()));
@@ -100,14 +100,14 @@ final class ElectionRules {
   private static void electUncleanLeaders(
       Draft draft, List<TopicPartition> partitions, Map<Integer, Result> bySet) {
     MetadataImage image = draft.image();
-    Map<Integer, Map<Uuid, List<Integer>>> asked = new LinkedHashMap<>();
+    Map<Integer, Map<Uuid, List<Integer>>> requested = new LinkedHashMap<>();
     for (TopicPartition partition : partitions) {
       TopicImage topic = image.topic(partition.topic());
       if (topic != null
           && partition.partition() >= 0
           && partition.partition() < topic.partitions().size()) {
         List<Integer> indexes =
-            asked
+            requested
                 .computeIfAbsent(
                     topic.partitions().get(partition.partition()).replicaSetId(),
                     _ -> new TreeMap<>())
@@ -117,7 +117,7 @@ final class ElectionRules {
         }
       }
     }
-    asked.forEach((setId, members) -> {
+    requested.forEach((setId, members) -> {
       ReplicaSetImage set = image.replicaSets().get(setId);
       if (set == null || set.leader() != ReplicaSetImage.NO_LEADER) {
         bySet.put(setId, Result.NOT_NEEDED);
@@ -185,8 +185,8 @@ final class ElectionRules {
       return false;
     }
     boolean isWhole = count(members) == ReplicaSets.size(draft.image(), set.id());
-    ReplicaSetImage concerned = isWhole ? set : DetachedSets.split(draft, set, members);
-    Leadership.electUnclean(concerned, canLead)
+    ReplicaSetImage affected = isWhole ? set : DetachedSets.split(draft, set, members);
+    Leadership.electUnclean(affected, canLead)
         .ifPresent(elected -> draft.add(new MetadataRecord.ReplicaSetChanged(elected)));
     return true;
   }

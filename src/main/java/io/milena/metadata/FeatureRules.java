@@ -23,20 +23,20 @@ final class FeatureRules {
       MetadataImage image, UpdateFeatures command, DecisionContext context) {
     Draft draft = new Draft(image);
     List<ItemResult<String>> results = new ArrayList<>();
-    boolean refused = false;
+    boolean rejected = false;
     for (FeatureUpdate update : command.updates()) {
       try {
         if (isChange(image, update)) {
           draft.add(new MetadataRecord.FeatureChanged(update.name(), update.level()));
         }
         results.add(new ItemResult<>(update.name(), Errors.NONE, ""));
-      } catch (Rejection refusal) {
-        refused = true;
-        results.add(new ItemResult<>(update.name(), refusal.error(), refusal.reason()));
+      } catch (Rejection e) {
+        rejected = true;
+        results.add(new ItemResult<>(update.name(), e.error(), e.reason()));
       }
     }
     ReplicaSets.reviewEligibility(draft, context.nodeConfig());
-    Draft outcome = refused || command.validateOnly() ? new Draft(image) : draft;
+    Draft outcome = rejected || command.validateOnly() ? new Draft(image) : draft;
     return outcome.decided(new ItemResults<>(results));
   }
 

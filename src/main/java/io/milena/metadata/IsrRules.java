@@ -38,8 +38,8 @@ final class IsrRules {
                 Leadership.withIsr(set, isr, minIsr(image, set, isr, context))));
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
-    } catch (Rejection refusal) {
-      return draft.decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
+    } catch (Rejection e) {
+      return draft.decided(new MetadataReply.Done(e.error(), e.reason()));
     }
   }
 

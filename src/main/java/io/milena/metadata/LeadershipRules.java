@@ -46,8 +46,8 @@ final class LeadershipRules {
       ReplicaSetImage claimed = Leadership.grant(set, node.id(), minIsr);
       draft.add(new MetadataRecord.ReplicaSetChanged(claimed));
       return draft.decided(granted(claimed));
-    } catch (Rejection refusal) {
-      return rejected(image, command.setId(), refusal);
+    } catch (Rejection e) {
+      return rejected(image, command.setId(), e);
     }
   }
 
@@ -79,8 +79,8 @@ final class LeadershipRules {
       ReplicaSetImage handedOver = Leadership.grant(set, successor.getAsInt(), 1);
       draft.add(new MetadataRecord.ReplicaSetChanged(handedOver));
       return draft.decided(granted(handedOver));
-    } catch (Rejection refusal) {
-      return rejected(image, command.setId(), refusal);
+    } catch (Rejection e) {
+      return rejected(image, command.setId(), e);
     }
   }
 
@@ -108,8 +108,8 @@ final class LeadershipRules {
         draft.add(new MetadataRecord.ReplicaSetChanged(placed));
       }
       return draft.decided(granted(set));
-    } catch (Rejection refusal) {
-      return rejected(image, command.setId(), refusal);
+    } catch (Rejection e) {
+      return rejected(image, command.setId(), e);
     }
   }
 
@@ -221,13 +221,13 @@ final class LeadershipRules {
   }
 
   private static Decision<LeadershipDecided> rejected(
-      MetadataImage image, int setId, Rejection refusal) {
+      MetadataImage image, int setId, Rejection rejection) {
     ReplicaSetImage set = image.replicaSets().get(setId);
     return new Draft(image)
         .decided(
             new LeadershipDecided(
-                refusal.error(),
-                refusal.reason(),
+                rejection.error(),
+                rejection.reason(),
                 set == null ? ReplicaSetImage.NO_LEADER : set.leader(),
                 set == null ? -1 : set.leaderEpoch()));
   }

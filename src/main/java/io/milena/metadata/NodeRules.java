@@ -37,8 +37,8 @@ final class NodeRules {
       checkRegistration(command);
       checkIdentity(image, command);
       checkFeatures(image, command);
-    } catch (Rejection refusal) {
-      return draft.decided(new MetadataReply.NodeRegistered(refusal.error(), refusal.reason(), -1));
+    } catch (Rejection e) {
+      return draft.decided(new MetadataReply.NodeRegistered(e.error(), e.reason(), -1));
     }
     NodeImage known = image.nodes().get(command.nodeId());
     if (known != null && isRepeated(known, command)) {
@@ -227,8 +227,8 @@ final class NodeRules {
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
-    } catch (Rejection refusal) {
-      return new Draft(image).decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
+    } catch (Rejection e) {
+      return new Draft(image).decided(new MetadataReply.Done(e.error(), e.reason()));
     }
   }
 
@@ -241,8 +241,8 @@ final class NodeRules {
         fence(draft, node, context);
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
-    } catch (Rejection refusal) {
-      return new Draft(image).decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
+    } catch (Rejection e) {
+      return new Draft(image).decided(new MetadataReply.Done(e.error(), e.reason()));
     }
   }
 
@@ -265,8 +265,8 @@ final class NodeRules {
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
-    } catch (Rejection refusal) {
-      return new Draft(image).decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
+    } catch (Rejection e) {
+      return new Draft(image).decided(new MetadataReply.Done(e.error(), e.reason()));
     }
   }
 
@@ -286,8 +286,8 @@ final class NodeRules {
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
-    } catch (Rejection refusal) {
-      return new Draft(image).decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
+    } catch (Rejection e) {
+      return new Draft(image).decided(new MetadataReply.Done(e.error(), e.reason()));
     }
   }
 
@@ -365,8 +365,8 @@ final class NodeRules {
     Draft draft = new Draft(image);
     try {
       NodeImage _ = registered(image, command.nodeId(), command.nodeEpoch());
-    } catch (Rejection refusal) {
-      return draft.decided(new MetadataReply.ProducerIdBlock(refusal.error(), -1, 0));
+    } catch (Rejection e) {
+      return draft.decided(new MetadataReply.ProducerIdBlock(e.error(), -1, 0));
     }
     long first = image.next().producerId();
     if (first > Long.MAX_VALUE - PRODUCER_ID_BLOCK_SIZE) {

@@ -70,19 +70,19 @@ final class OfflineRules {
     Draft draft = new Draft(image);
     try {
       NodeImage _ = NodeRules.registered(image, nodeId, nodeEpoch);
-    } catch (Rejection refusal) {
-      return draft.decided(new MetadataReply.Done(refusal.error(), refusal.reason()));
+    } catch (Rejection e) {
+      return draft.decided(new MetadataReply.Done(e.error(), e.reason()));
     }
-    List<Integer> concerned = new ArrayList<>();
+    List<Integer> affected = new ArrayList<>();
     membersBySet.forEach((setId, members) -> {
       ReplicaSetImage set = Objects.requireNonNull(image.replicaSets().get(setId));
       boolean isWhole = count(members) == ReplicaSets.size(image, setId);
-      concerned.add(
+      affected.add(
           set.detached() && isWhole ? setId : DetachedSets.split(draft, set, members).id());
     });
-    if (!concerned.isEmpty()) {
+    if (!affected.isEmpty()) {
       Map<Integer, Integer> minIsr = ReplicaSets.minIsrBySet(draft.image(), context.nodeConfig());
-      for (int setId : concerned) {
+      for (int setId : affected) {
         ReplicaSetImage set = Objects.requireNonNull(draft.image().replicaSets().get(setId));
         draft.add(
             new MetadataRecord.ReplicaSetChanged(

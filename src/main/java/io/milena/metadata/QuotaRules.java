@@ -58,8 +58,8 @@ final class QuotaRules {
         check(changes);
         changes.changes().forEach(change -> apply(draft, changes.entity(), change));
         results.add(new ItemResult<>(name, Errors.NONE, ""));
-      } catch (Rejection refusal) {
-        results.add(new ItemResult<>(name, refusal.error(), refusal.reason()));
+      } catch (Rejection e) {
+        results.add(new ItemResult<>(name, e.error(), e.reason()));
       }
     }
     Draft outcome = command.validateOnly() ? new Draft(image) : draft;

@@ -43,7 +43,7 @@ final class ReassignmentRules {
     Set<TopicPartition> seen = new HashSet<>();
     Map<Move, Map<Uuid, List<Integer>>> moves = new LinkedHashMap<>();
     List<ItemResult<TopicPartition>> results = new ArrayList<>();
-    ReplicaCapacity room = new ReplicaCapacity(image);
+    ReplicaCapacity capacity = new ReplicaCapacity(image);
     for (Reassignment reassignment : command.partitions()) {
       TopicPartition partition = reassignment.partition();
       try {
@@ -58,7 +58,7 @@ final class ReassignmentRules {
           if (!topic.internal()) {
             List<Integer> added =
                 target.stream().filter(node -> !set.replicas().contains(node)).toList();
-            Assignments.requireCapacity(room, List.of(added));
+            Assignments.requireCapacity(capacity, List.of(added));
           }
           moves
               .computeIfAbsent(new Move(set.id(), target), _ -> new TreeMap<>())
@@ -66,8 +66,8 @@ final class ReassignmentRules {
               .add(found.partition());
         }
         results.add(new ItemResult<>(partition, Errors.NONE, ""));
-      } catch (Rejection refusal) {
-        results.add(new ItemResult<>(partition, refusal.error(), refusal.reason()));
+      } catch (Rejection e) {
+        results.add(new ItemResult<>(partition, e.error(), e.reason()));
       }
     }
     moves.forEach((move, partitions) -> {
@@ -113,8 +113,8 @@ final class ReassignmentRules {
 
   /** Checks that at least one of the retained replicas has all committed records. */
   private static void checkEligible(
-      ReplicaSetImage set, List<Integer> kept, TopicPartition partition) {
-    if (kept.stream().noneMatch(node -> set.isr().contains(node) || set.elr().contains(node))) {
+      ReplicaSetImage set, List<Integer> retained, TopicPartition partition) {
+    if (retained.stream().noneMatch(node -> set.isr().contains(node) || set.elr().contains(node))) {
       throw new Rejection(
           Errors.INVALID_REPLICA_ASSIGNMENT,
           "Unable to revert partition assignment for "

@@ -51,8 +51,8 @@ final class SecurityRules {
           add(draft, new SecurityRecord.AclAdded(acl));
         }
         results.add(new ItemResult<>(acl.name(), Errors.NONE, ""));
-      } catch (Rejection refusal) {
-        results.add(new ItemResult<>(acl.name(), refusal.error(), refusal.reason()));
+      } catch (Rejection e) {
+        results.add(new ItemResult<>(acl.name(), e.error(), e.reason()));
       }
     }
     return draft.decided(new MetadataReply.ItemResults<>(results));
@@ -150,8 +150,8 @@ final class SecurityRules {
         checkUser(image, changes);
         changes.forEach(change -> apply(draft, change));
         results.add(new ItemResult<>(user, Errors.NONE, ""));
-      } catch (Rejection refusal) {
-        results.add(new ItemResult<>(user, refusal.error(), refusal.reason()));
+      } catch (Rejection e) {
+        results.add(new ItemResult<>(user, e.error(), e.reason()));
       }
     });
     return draft.decided(new MetadataReply.ItemResults<>(results));

@@ -54,17 +54,17 @@ final class TopicNameCollisions {
 
   /** Tries both characters at every dot or underscore from index {@code from} onward. */
   private static @Nullable String find(char[] name, int from, Map<String, ?> topics) {
-    int place = from;
-    while (place < name.length && !isCollisionChar(name[place])) {
-      place++;
+    int index = from;
+    while (index < name.length && !isCollisionChar(name[index])) {
+      index++;
     }
-    if (place == name.length) {
+    if (index == name.length) {
       String similar = new String(name);
       return topics.containsKey(similar) ? similar : null;
     }
     for (char character : COLLISION_CHARS) {
-      name[place] = character;
-      String found = find(name, place + 1, topics);
+      name[index] = character;
+      String found = find(name, index + 1, topics);
       if (found != null) {
         return found;
       }

@@ -54,10 +54,10 @@ final class TopicRules {
         }
         MetadataReply.TopicCreated created = creation.create(topic);
         results.add(command.validateOnly() ? withoutId(created) : created);
-      } catch (Rejection refusal) {
+      } catch (Rejection e) {
         results.add(
             new MetadataReply.TopicCreated(
-                topic.name(), refusal.error(), refusal.reason(), Optional.empty(), -1, -1));
+                topic.name(), e.error(), e.reason(), Optional.empty(), -1, -1));
       }
     }
     ReplicaSets.reviewEligibility(creation.draft, context.nodeConfig());
@@ -77,9 +77,8 @@ final class TopicRules {
         }
         creation.addPartitions(more);
         results.add(new MetadataReply.ItemResult<>(more.topic(), Errors.NONE, ""));
-      } catch (Rejection refusal) {
-        results.add(
-            new MetadataReply.ItemResult<>(more.topic(), refusal.error(), refusal.reason()));
+      } catch (Rejection e) {
+        results.add(new MetadataReply.ItemResult<>(more.topic(), e.error(), e.reason()));
       }
     }
     ReplicaSets.reviewEligibility(creation.draft, context.nodeConfig());
@@ -120,10 +119,10 @@ final class TopicRules {
         results.add(
             new MetadataReply.TopicDeleted(
                 Optional.of(topic.name()), Optional.of(topic.id()), Errors.NONE, ""));
-      } catch (Rejection refusal) {
+      } catch (Rejection e) {
         results.add(
             new MetadataReply.TopicDeleted(
-                reference.name(), reference.id(), refusal.error(), refusal.reason()));
+                reference.name(), reference.id(), e.error(), e.reason()));
       }
     }
     if (results.stream().anyMatch(result -> result.error() == Errors.NONE)) {

@@ -158,12 +158,12 @@ public final class ClusterSnapshot {
     if (led == null || (committed == null && led.lag(0) > 0)) {
       return null;
     }
-    Position place = new Position(partition, committed == null ? 0 : committed.offset());
-    Backlog backlog = backlogs.get(place);
-    if (backlog == null && place.committed() > led.logEndOffset()) {
+    Position position = new Position(partition, committed == null ? 0 : committed.offset());
+    Backlog backlog = backlogs.get(position);
+    if (backlog == null && position.committed() > led.logEndOffset()) {
       return null;
     }
-    return backlog != null && backlog.records() == 0 ? 0 : led.lag(place.committed());
+    return backlog != null && backlog.records() == 0 ? 0 : led.lag(position.committed());
   }
 
   /**

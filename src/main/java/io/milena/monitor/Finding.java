@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Finding(
     Severity severity,
-    About about,
+    Subject about,
     List<String> names,
     String title,
     String cause,
@@ -41,7 +41,7 @@ public record Finding(
   }
 
   /** The subject of a finding, ordered so that causes come before their effects. */
-  public enum About {
+  public enum Subject {
     NODE,
     TOPIC,
     GROUP

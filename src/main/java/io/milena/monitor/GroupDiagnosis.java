@@ -5,8 +5,8 @@ import io.milena.group.GroupState;
 import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;
 import io.milena.monitor.Backlog.Position;
-import io.milena.monitor.Finding.About;
 import io.milena.monitor.Finding.Severity;
+import io.milena.monitor.Finding.Subject;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -147,15 +147,15 @@ public record GroupDiagnosis(
   }
 
   private Optional<Finding> missedRecords(GroupStatus group) {
-    for (Position place : positions(group).toList()) {
-      NodeReport.Partition led = led(place);
-      if (led != null && place.committed() < led.logStartOffset()) {
+    for (Position position : positions(group).toList()) {
+      NodeReport.Partition led = led(position);
+      if (led != null && position.committed() < led.logStartOffset()) {
         return finding(
-            group.readers().containsKey(place.partition()) ? Severity.WARNING : Severity.NOTE,
+            group.readers().containsKey(position.partition()) ? Severity.WARNING : Severity.NOTE,
             group,
-            "has missed records of " + place.partition(),
+            "has missed records of " + position.partition(),
             "Its committed offset is %d, but all records before offset %d have been deleted."
-                .formatted(place.committed(), led.logStartOffset()),
+                .formatted(position.committed(), led.logStartOffset()),
             "Its members resume where `auto.offset.reset` specifies. Raise the topic's"
                 + " `retention.ms`, or consume faster.",
             lastCommitMs(group));
@@ -233,18 +233,18 @@ public record GroupDiagnosis(
 
   /** Returns the group's position in each partition for which it has a committed offset. */
   public static Stream<Position> positions(GroupStatus group) {
-    List<Position> places = new ArrayList<>();
+    List<Position> positions = new ArrayList<>();
     group
         .offsets()
         .forEach((topic, offsets) ->
             offsets.forEach((partition, committed) ->
-                places.add(
+                positions.add(
                     new Position(new TopicPartition(topic, partition), committed.offset()))));
-    return places.stream();
+    return positions.stream();
   }
 
-  private NodeReport.@Nullable Partition led(Position place) {
-    return snapshot.partition(place.partition().topic(), place.partition().partition());
+  private NodeReport.@Nullable Partition led(Position position) {
+    return snapshot.partition(position.partition().topic(), position.partition().partition());
   }
 
   private static long lastCommitMs(GroupStatus group) {
@@ -269,7 +269,7 @@ public record GroupDiagnosis(
     return Optional.of(
         new Finding(
             severity,
-            About.GROUP,
+            Subject.GROUP,
             List.of(group.groupId()),
             "Group " + group.groupId() + " " + title,
             cause,

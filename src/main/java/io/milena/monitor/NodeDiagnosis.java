@@ -1,8 +1,8 @@
 package io.milena.monitor;
 
 import io.milena.metadata.image.NodeImage;
-import io.milena.monitor.Finding.About;
 import io.milena.monitor.Finding.Severity;
+import io.milena.monitor.Finding.Subject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -16,11 +16,11 @@ public final class NodeDiagnosis {
   private NodeDiagnosis() {}
 
   /** Returns the findings for all registered nodes. */
-  public static List<Finding> of(ClusterSnapshot survey, ChangeTimes times) {
+  public static List<Finding> of(ClusterSnapshot snapshot, ChangeTimes times) {
     List<Finding> found = new ArrayList<>();
-    for (NodeImage node : survey.image().nodes().values()) {
+    for (NodeImage node : snapshot.image().nodes().values()) {
       int id = node.id();
-      NodeReport report = survey.reports().get(id);
+      NodeReport report = snapshot.reports().get(id);
       if (node.fenced()) {
         found.add(
             finding(
@@ -95,7 +95,7 @@ public final class NodeDiagnosis {
       @Nullable Long sinceMs) {
     return new Finding(
         severity,
-        About.NODE,
+        Subject.NODE,
         List.of(Integer.toString(node)),
         "Node " + node + " " + title,
         cause,

@@ -5,8 +5,8 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.monitor.Finding.About;
 import io.milena.monitor.Finding.Severity;
+import io.milena.monitor.Finding.Subject;
 import io.milena.monitor.health.NodeState;
 import io.milena.monitor.health.PartitionHealthIssue;
 import io.milena.monitor.health.PartitionState;
@@ -41,14 +41,14 @@ public record PartitionDiagnosis(
         && image.replicaSets().values().stream().allMatch(PartitionDiagnosis::isHealthy)) {
       return List.of();
     }
-    Set<String> hindered =
+    Set<String> stalled =
         stallReasons.stream().map(ReplicaStallReason::topic).collect(Collectors.toSet());
     List<PartitionState> suspects = new ArrayList<>();
     Map<String, Integer> minInSync = new HashMap<>();
     for (TopicImage topic : topics) {
       for (PartitionImage partition : topic.partitions()) {
         ReplicaSetImage set = image.replicaSetOf(partition);
-        if (!isHealthy(set) || hindered.contains(topic.name())) {
+        if (!isHealthy(set) || stalled.contains(topic.name())) {
           suspects.add(PartitionState.of(topic.name(), partition.partition(), set));
           minInSync.computeIfAbsent(topic.name(), this::minInSync);
         }
@@ -93,7 +93,7 @@ public record PartitionDiagnosis(
     List<String> topics = alike.stream().map(PartitionHealthIssue::topic).distinct().toList();
     List<Integer> partitions =
         alike.stream().flatMap(each -> each.partitions().stream()).sorted().toList();
-    String which =
+    String label =
         topics.size() > 1
             ? Finding.count(partitions.size(), "partition")
                 + " of "
@@ -103,7 +103,7 @@ public record PartitionDiagnosis(
                     partitions.size() == 1 ? "Partition" : "Partitions",
                     PartitionHealthIssue.ranges(partitions),
                     first.topic());
-    String what =
+    String description =
         switch (first.kind()) {
           case NO_LEADER -> "no leader";
           case DISK_FULL -> "the disk is full";
@@ -125,22 +125,22 @@ public record PartitionDiagnosis(
         first.kind() == PartitionHealthIssue.Kind.UNDER_REPLICATED
             ? Severity.WARNING
             : Severity.CRITICAL,
-        About.TOPIC,
+        Subject.TOPIC,
         topics,
-        which + ": " + what,
+        label + ": " + description,
         Finding.sentence(first.reason()),
         remedy,
         sinceMs(first, times));
   }
 
-  private @Nullable Long sinceMs(PartitionHealthIssue trouble, ChangeTimes times) {
-    TopicImage topic = Objects.requireNonNull(image.topic(trouble.topic()));
-    return switch (trouble.kind()) {
+  private @Nullable Long sinceMs(PartitionHealthIssue issue, ChangeTimes times) {
+    TopicImage topic = Objects.requireNonNull(image.topic(issue.topic()));
+    return switch (issue.kind()) {
       case DISK_FULL, HELD_BACK -> null; // The metadata does not record these.
       case NO_LEADER, BELOW_MIN_IN_SYNC, UNDER_REPLICATED ->
           times
               .byReplicaSet()
-              .get(topic.partitions().get(trouble.state().partition()).replicaSetId());
+              .get(topic.partitions().get(issue.state().partition()).replicaSetId());
     };
   }
 
@@ -148,7 +148,7 @@ public record PartitionDiagnosis(
   public static Finding finding(LongTransaction transaction) {
     return new Finding(
         transaction.isHanging() ? Severity.CRITICAL : Severity.WARNING,
-        About.TOPIC,
+        Subject.TOPIC,
         transaction.partitions().stream().map(TopicPartition::topic).distinct().toList(),
         "Consumers are waiting for an open transaction",
         Finding.sentence(transaction.reason()),

@@ -23,27 +23,27 @@ public final class StalledGroupTracker {
   }
 
   /** Returns the state updated with a newer cluster snapshot. */
-  public StalledGroupTracker next(ClusterSnapshot survey) {
+  public StalledGroupTracker next(ClusterSnapshot snapshot) {
     Map<String, Map<Position, Long>> next = new HashMap<>();
-    survey
+    snapshot
         .groups()
         .filter(group -> group.state() == GroupState.STABLE)
-        .forEach(group -> next.put(group.groupId(), next(survey, group)));
+        .forEach(group -> next.put(group.groupId(), next(snapshot, group)));
     return new StalledGroupTracker(next);
   }
 
-  private Map<Position, Long> next(ClusterSnapshot survey, GroupStatus group) {
+  private Map<Position, Long> next(ClusterSnapshot snapshot, GroupStatus group) {
     Map<Position, Long> known = of(group.groupId());
     Map<Position, Long> since = new HashMap<>();
     group
         .offsets()
         .forEach((topic, offsets) ->
             offsets.forEach((partition, committed) -> {
-              NodeReport.Partition led = survey.partition(topic, partition);
+              NodeReport.Partition led = snapshot.partition(topic, partition);
               if (led != null && led.lag(committed.offset()) > 0) {
-                Position place =
+                Position position =
                     new Position(new TopicPartition(topic, partition), committed.offset());
-                since.put(place, known.getOrDefault(place, committed.commitTimestampMs()));
+                since.put(position, known.getOrDefault(position, committed.commitTimestampMs()));
               }
             }));
     return since;

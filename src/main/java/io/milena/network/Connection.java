@@ -119,7 +119,7 @@ final class Connection {
   private boolean isNode;
 
   /** The SASL session, or null if the listener does not use SASL. */
-  final @Nullable AuthenticationSession login;
+  final @Nullable AuthenticationSession authentication;
 
   /** Closes the connection if it does not authenticate in time. Null once it has. */
   private @Nullable TimerTask authenticationTimeout;
@@ -175,15 +175,15 @@ final class Connection {
     this.listener = listener;
     this.transport = transport;
     this.key = key;
-    ListenerAuthenticator logins = listener.security().logins();
-    if (logins == null) {
-      this.login = null;
+    ListenerAuthenticator authenticator = listener.security().authenticator();
+    if (authenticator == null) {
+      this.authentication = null;
       this.pool = loop.pool;
       this.frames = FrameReader.ofRequests(pool, loop.config.requestMaxBytes());
     } else {
-      this.login = logins.begin(this::endpoint);
+      this.authentication = authenticator.begin(this::endpoint);
       this.pool = loop.unauthenticatedPool;
-      this.frames = FrameReader.beforeAuthentication(pool, login.frameMaxBytes());
+      this.frames = FrameReader.beforeAuthentication(pool, authentication.frameMaxBytes());
       this.authenticationTimeout =
           loop.schedule(AUTHENTICATION_MS_MAX, this::onAuthenticationTimeout);
     }
@@ -213,7 +213,7 @@ final class Connection {
           tooLate.cancel();
           if (failure == null) {
             handshaking = false;
-            if (login == null && listener.security().principals() == null) {
+            if (authentication == null && listener.security().principals() == null) {
               principal = tls.principal(peer.getAddress());
             }
             updateInterest();
@@ -331,7 +331,7 @@ final class Connection {
    * started so that it is rejected.
    */
   private boolean mayStartNext() {
-    if (login != null && !login.isDone() && !inFlight.isEmpty()) {
+    if (authentication != null && !authentication.isDone() && !inFlight.isEmpty()) {
       return false;
     }
     return frames.frameBytes() < Short.BYTES
@@ -363,7 +363,7 @@ final class Connection {
    * other nodes; clients send other requests first, and so wait.
    */
   private boolean isSaslRequest(short apiId) {
-    return login != null
+    return authentication != null
         && (apiId == ApiKeys.SASL_HANDSHAKE.id || apiId == ApiKeys.SASL_AUTHENTICATE.id);
   }
 
@@ -371,11 +371,11 @@ final class Connection {
     RequestHeader header = null;
     try {
       ByteBuffer frame = source.bytes.limit(from + sizeBytes).position(from);
-      if (login != null && login.expectsRawToken()) {
-        started(TokenRequest.start(this, login, frame, pool));
+      if (authentication != null && authentication.expectsRawToken()) {
+        started(TokenRequest.start(this, authentication, frame, pool));
         return;
       }
-      if (awaitsFirstRequest && login == null) {
+      if (awaitsFirstRequest && authentication == null) {
         awaitsFirstRequest = false;
         loop.markAuthenticated(this);
         boolean isNodeProof =
@@ -384,12 +384,12 @@ final class Connection {
           return;
         }
       }
-      String refusal =
-          login == null || sizeBytes < Short.BYTES
+      String rejectionReason =
+          authentication == null || sizeBytes < Short.BYTES
               ? null
-              : login.rejectionReason(frame.getShort(from));
-      if (refusal != null) {
-        closeWithWarning(refusal);
+              : authentication.rejectionReason(frame.getShort(from));
+      if (rejectionReason != null) {
+        closeWithWarning(rejectionReason);
         return;
       }
       if (sizeBytes >= Short.BYTES && PrivateApi.isPrivate(frame.getShort(from))) {
@@ -489,7 +489,7 @@ final class Connection {
                     " is for joining nodes and requires the ClusterAction permission, which "
                         + principal
                         + " lacks";
-                case USER, ANYBODY ->
+                case USER, UNAUTHENTICATED ->
                     throw new IllegalStateException("This API is open to every caller");
               });
     }
@@ -508,23 +508,28 @@ final class Connection {
   }
 
   private void servesNode(NodeAuthentication proof) throws MalformedFrameException {
-    NodeAuthentication.Client spokenFor = proof.client();
-    isNode = spokenFor == null;
+    NodeAuthentication.Client forwardedClient = proof.client();
+    isNode = forwardedClient == null;
     throttle.exempt();
     try {
       principal =
-          spokenFor == null
+          forwardedClient == null
               ? KafkaPrincipal.ANONYMOUS
-              : loop.guard.authorizer().deserialize(spokenFor.principal(), spokenFor.serialized());
+              : loop.guard
+                  .authorizer()
+                  .deserialize(forwardedClient.principal(), forwardedClient.serialized());
     } catch (KafkaException unreadable) {
       throw new MalformedFrameException(
           "principal.builder.class cannot deserialize a forwarded principal: "
               + unreadable.getMessage());
     }
-    client = spokenFor == null ? peer : new InetSocketAddress(spokenFor.address(), peer.getPort());
-    authorizer = spokenFor == null ? Authorizer.NONE : loop.guard.authorizer();
-    if (login != null) {
-      login.authenticateAsNode();
+    client =
+        forwardedClient == null
+            ? peer
+            : new InetSocketAddress(forwardedClient.address(), peer.getPort());
+    authorizer = forwardedClient == null ? Authorizer.NONE : loop.guard.authorizer();
+    if (authentication != null) {
+      authentication.authenticateAsNode();
       onAuthenticated();
     }
   }
@@ -536,7 +541,7 @@ final class Connection {
           case CLIENT -> may(AclOperation.DESCRIBE);
           // The response contains the cluster secret, which grants every permission.
           case JOINING_NODE -> may(AclOperation.CLUSTER_ACTION);
-          case USER, ANYBODY -> true;
+          case USER, UNAUTHENTICATED -> true;
         };
   }
 
@@ -551,9 +556,9 @@ final class Connection {
    */
   private void rejectVersion(PrivateApi api, short version, int correlationId) {
     if (!api.isOneWay()) {
-      PrivateRequest refused = new PrivateRequest(this, api, version, ~correlationId);
-      refused.await(CompletableFuture.completedFuture(ServedVersions.of(api).response()));
-      started(refused);
+      PrivateRequest rejected = new PrivateRequest(this, api, version, ~correlationId);
+      rejected.await(CompletableFuture.completedFuture(ServedVersions.of(api).response()));
+      started(rejected);
     }
   }
 
@@ -588,13 +593,13 @@ final class Connection {
 
   private void respondToUnsupportedVersion(RequestHeader header, ApiHandler handler)
       throws MalformedFrameException {
-    ApiMessage answer = handler.unsupportedVersionResponse();
-    if (answer == null) {
+    ApiMessage response = handler.unsupportedVersionResponse();
+    if (response == null) {
       throw new MalformedFrameException(
           "only versions %d to %d are supported"
               .formatted(handler.minVersion(), handler.maxVersion()));
     }
-    loop.batch.add(header.correlationId(), (short) 0, answer, (short) 0);
+    loop.batch.add(header.correlationId(), (short) 0, response, (short) 0);
   }
 
   /** Called on the loop's thread when a request has completed. */
@@ -641,10 +646,10 @@ final class Connection {
   private void respond(InFlightRequest<?> request) {
     try {
       String reason = request.closeReason;
-      if (reason == null && login != null && !loop.isServing()) {
+      if (reason == null && authentication != null && !loop.isServing()) {
         // The node may not have loaded its users yet. Close without a response, so that the client
         // retries.
-        reason = login.failure();
+        reason = authentication.failure();
       }
       if (reason != null) {
         closeWithWarning(request + ": " + reason);
@@ -655,8 +660,8 @@ final class Connection {
         case PrivateRequest own -> respond(own);
         case TokenRequest token -> token.respond(loop.batch);
       }
-      if (login != null && !closed && isAuthenticationStep(request)) {
-        onAuthenticationStep(login);
+      if (authentication != null && !closed && isAuthenticationStep(request)) {
+        onAuthenticationStep(authentication);
       }
     } catch (IOException e) {
       close();
@@ -677,9 +682,9 @@ final class Connection {
    * Handles the result of an authentication step, which has succeeded, failed or is still in
    * progress.
    */
-  private void onAuthenticationStep(AuthenticationSession login) {
-    String failure = login.failure();
-    KafkaPrincipal user = login.principal();
+  private void onAuthenticationStep(AuthenticationSession authentication) {
+    String failure = authentication.failure();
+    KafkaPrincipal user = authentication.principal();
     if (failure != null) {
       closeWithWarning(failure);
     } else if (user != null) {
@@ -738,14 +743,14 @@ final class Connection {
   }
 
   private void respond(PrivateRequest request) throws IOException {
-    PrivateResponse answer = request.response;
-    if (answer == null) {
+    PrivateResponse response = request.response;
+    if (response == null) {
       failed(request, request.failure);
       flush();
       close();
       return;
     }
-    loop.batch.add(request.correlationId, answer);
+    loop.batch.add(request.correlationId, response);
     if (loop.batch.isFull()) {
       flush();
     }
@@ -959,9 +964,11 @@ final class Connection {
   }
 
   /** Logs that the connection is being closed because of an internal error. */
-  private void failed(Object what, @Nullable Throwable cause) {
+  private void failed(Object detail, @Nullable Throwable cause) {
     loop.peerLog.failed(
-        peer.getHostString(), "Closing connection from %s: %s failed".formatted(peer, what), cause);
+        peer.getHostString(),
+        "Closing connection from %s: %s failed".formatted(peer, detail),
+        cause);
   }
 
   void close() {

@@ -229,11 +229,11 @@ public final class KafkaServer {
    * budget for connections is reached.
    */
   void backlogged() {
-    boolean room;
+    boolean hasCapacity;
     boolean wasShortOfFiles;
     synchronized (this) {
       backlogged = true;
-      room = canAcceptConnection();
+      hasCapacity = canAcceptConnection();
       wasShortOfFiles = isShortOfFiles;
       isShortOfFiles = !files.hasCapacityForConnection();
     }
@@ -248,7 +248,7 @@ public final class KafkaServer {
       }
       // HTTP connections count too, and there is no notification when they close, so poll.
       loops.getFirst().schedule(Acceptor.RETRY_MS, this::resumeAccepting);
-    } else if (room) {
+    } else if (hasCapacity) {
       resumeAccepting();
     }
   }

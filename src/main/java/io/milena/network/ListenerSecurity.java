@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
  * How a listener authenticates its connections.
  *
  * @param tls encrypts them, and may require a certificate; null without TLS
- * @param logins authenticates clients with SASL; null without SASL
+ * @param authenticator authenticates clients with SASL; null without SASL
  * @param principals builds the principals of clients if there is no SASL; null for the default
  * @param isController whether {@code controller.listener.names} contains the listener. As in Kafka,
  *     clients can then neither produce, consume nor use groups through it
  */
 public record ListenerSecurity(
     @Nullable TlsContext tls,
-    @Nullable ListenerAuthenticator logins,
+    @Nullable ListenerAuthenticator authenticator,
     @Nullable PrincipalPlugin principals,
     boolean isController) {
 

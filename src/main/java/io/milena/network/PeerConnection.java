@@ -82,7 +82,7 @@ public final class PeerConnection implements Runnable {
   private PeerConnection(
       NetworkLoop loop,
       InetSocketAddress address,
-      int answerMaxBytes,
+      int responseMaxBytes,
       Listener listener,
       SocketChannel channel)
       throws IOException {
@@ -95,7 +95,7 @@ public final class PeerConnection implements Runnable {
         tls == null
             ? new PlainTransport(channel)
             : TlsTransport.connecting(channel, address, tls, loop.pool, loop::tlsBuffers);
-    this.frames = FrameReader.ofResponses(loop.pool, answerMaxBytes);
+    this.frames = FrameReader.ofResponses(loop.pool, responseMaxBytes);
     this.lastReadNanos = loop.nowNanos();
   }
 
@@ -103,11 +103,11 @@ public final class PeerConnection implements Runnable {
    * Starts connecting.
    *
    * @param address the resolved address of the other node's Kafka listener, including its host name
-   * @param answerMaxBytes the maximum response size, including the header
+   * @param responseMaxBytes the maximum response size, including the header
    * @throws IOException if the attempt cannot be started, in which case the listener is not called
    */
   public static PeerConnection connect(
-      NetworkLoop loop, InetSocketAddress address, int answerMaxBytes, Listener listener)
+      NetworkLoop loop, InetSocketAddress address, int responseMaxBytes, Listener listener)
       throws IOException {
     if (loop.isDraining()) {
       throw new IOException("this node is shutting down");
@@ -118,7 +118,7 @@ public final class PeerConnection implements Runnable {
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
       channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
       PeerConnection connection =
-          new PeerConnection(loop, address, answerMaxBytes, listener, channel);
+          new PeerConnection(loop, address, responseMaxBytes, listener, channel);
       boolean atOnce = channel.connect(address);
       connection.key =
           channel.register(
@@ -287,8 +287,9 @@ public final class PeerConnection implements Runnable {
           throw new MalformedFrameException("a response of only " + sizeBytes + " bytes");
         }
         PooledBuffer memory = frames.memory();
-        ByteBuffer answer = memory.bytes.duplicate().clear().limit(from + sizeBytes).position(from);
-        listener.onResponse(answer.getInt(), answer, memory);
+        ByteBuffer response =
+            memory.bytes.duplicate().clear().limit(from + sizeBytes).position(from);
+        listener.onResponse(response.getInt(), response, memory);
         if (closed) {
           return;
         }

@@ -103,7 +103,7 @@ public final class PeerLog {
     if (interval != null) {
       // The summary is due within two intervals of the first line, unless its task was lost.
       long lifetime = interval.counted > 0 ? 2 * INTERVAL_NANOS : INTERVAL_NANOS;
-      if (now - interval.begunNanos < lifetime) {
+      if (now - interval.startNanos < lifetime) {
         return interval;
       }
       intervals.remove(address);
@@ -139,13 +139,13 @@ public final class PeerLog {
   }
 
   private static final class Interval {
-    final long begunNanos;
+    final long startNanos;
     int linesLeft;
     int counted;
     String last = "";
 
-    Interval(long begunNanos, int linesLeft) {
-      this.begunNanos = begunNanos;
+    Interval(long startNanos, int linesLeft) {
+      this.startNanos = startNanos;
       this.linesLeft = linesLeft;
     }
   }

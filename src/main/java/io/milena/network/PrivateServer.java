@@ -66,11 +66,12 @@ public final class PrivateServer implements AutoCloseable {
    *
    * @param key the API key; see {@link io.milena.network.handler.PrivateApi}
    * @param version the only supported version
-   * @param answer supplies the body of each response; called concurrently
+   * @param responder supplies the body of each response; called concurrently
    * @throws IOException if the address cannot be bound
    */
   public static PrivateServer start(
-      ListenAddress address, short key, short version, Supplier<byte[]> answer) throws IOException {
+      ListenAddress address, short key, short version, Supplier<byte[]> responder)
+      throws IOException {
     ServerSocket listening = new ServerSocket();
     try {
       listening.setReuseAddress(true);
@@ -82,7 +83,8 @@ public final class PrivateServer implements AutoCloseable {
       listening.close();
       throw failure;
     }
-    PrivateServer server = new PrivateServer(listening, address.security(), key, version, answer);
+    PrivateServer server =
+        new PrivateServer(listening, address.security(), key, version, responder);
     server.accepting.start();
     return server;
   }
@@ -122,9 +124,9 @@ public final class PrivateServer implements AutoCloseable {
       TlsContext tls = security.tls();
       Socket socket = tls == null ? accepted : tls.accept(accepted);
       DataInputStream in = new DataInputStream(socket.getInputStream());
-      ListenerAuthenticator logins = security.logins();
-      if (logins != null) {
-        logins.await(
+      ListenerAuthenticator authenticator = security.authenticator();
+      if (authenticator != null) {
+        authenticator.await(
             new ClientEndpoint(
                 accepted.getInetAddress(),
                 socket instanceof SSLSocket encrypted
@@ -149,8 +151,8 @@ public final class PrivateServer implements AutoCloseable {
                     .put(body)
                     .array());
       }
-    } catch (IOException gone) {
-      log.debug("{}: {}", accepted, gone.toString());
+    } catch (IOException e) {
+      log.debug("{}: {}", accepted, e.toString());
     }
   }
 

@@ -96,7 +96,7 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
 
   @Override
   public @Nullable SaslAuthentication saslAuthentication() {
-    return connection.login;
+    return connection.authentication;
   }
 
   @Override

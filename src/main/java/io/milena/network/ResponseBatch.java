@@ -70,10 +70,10 @@ final class ResponseBatch {
   }
 
   /** Serializes an inter-node response. If that fails, the batch is unchanged. */
-  void add(int correlationId, PrivateResponse answer) {
-    int memoryBytes = answer.memoryBytes();
-    int frameBytes = Math.addExact(4, Math.addExact(memoryBytes, answer.recordsBytes()));
-    add(correlationId, frameBytes, memoryBytes, answer::write);
+  void add(int correlationId, PrivateResponse response) {
+    int memoryBytes = response.memoryBytes();
+    int frameBytes = Math.addExact(4, Math.addExact(memoryBytes, response.recordsBytes()));
+    add(correlationId, frameBytes, memoryBytes, response::write);
   }
 
   /** Adds a headerless frame of at most a few kilobytes to an empty batch. */

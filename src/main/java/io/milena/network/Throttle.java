@@ -105,7 +105,7 @@ final class Throttle {
    * Charges a request and its response to the client's quotas, and sets the response's throttle
    * time.
    */
-  void count(Request request, @Nullable ApiMessage answer) {
+  void count(Request request, @Nullable ApiMessage response) {
     if (!isLimited()) {
       return;
     }
@@ -123,17 +123,17 @@ final class Throttle {
             switch (request.header.apiKey()) {
               case PRODUCE -> charge(usage, QuotaType.PRODUCER_BYTE_RATE, request.sizeBytes, nowMs);
               case FETCH ->
-                  answer != null && usage.isLimited(QuotaType.CONSUMER_BYTE_RATE)
+                  response != null && usage.isLimited(QuotaType.CONSUMER_BYTE_RATE)
                       ? charge(
                           usage,
                           QuotaType.CONSUMER_BYTE_RATE,
-                          sizeBytes(answer, request.header.apiVersion()),
+                          sizeBytes(response, request.header.apiVersion()),
                           nowMs)
                       : 0;
               default -> 0;
             });
-    if (waitMs > 0 && answer != null) {
-      ThrottleTime.set(answer, waitMs);
+    if (waitMs > 0 && response != null) {
+      ThrottleTime.set(response, waitMs);
     }
   }
 
@@ -163,7 +163,7 @@ final class Throttle {
   private boolean isLimited() {
     return quotas.isLimited()
         && !isExempt
-        && (connection.login == null || connection.login.isDone());
+        && (connection.authentication == null || connection.authentication.isDone());
   }
 
   private ClientUsage usage(Request request, long nowMs) {
@@ -177,9 +177,9 @@ final class Throttle {
     return await(type, usage.record(type, amount, nowMs));
   }
 
-  private static int sizeBytes(ApiMessage answer, short version) {
+  private static int sizeBytes(ApiMessage response, short version) {
     MessageSizeAccumulator size = new MessageSizeAccumulator();
-    answer.addSize(size, new ObjectSerializationCache(), version);
+    response.addSize(size, new ObjectSerializationCache(), version);
     return size.totalSize();
   }
 

@@ -25,11 +25,11 @@ final class ThrottleTime {
   private ThrottleTime() {}
 
   /** Sets the throttle time of a response, if it has that field. */
-  static void set(ApiMessage answer, int throttleMs) {
-    Method setter = SETTERS.get(answer.getClass());
+  static void set(ApiMessage response, int throttleMs) {
+    Method setter = SETTERS.get(response.getClass());
     if (setter != null) {
       try {
-        setter.invoke(answer, throttleMs);
+        setter.invoke(response, throttleMs);
       } catch (ReflectiveOperationException e) {
         throw new IllegalStateException(e);
       }

@@ -32,12 +32,15 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
    * @param pool the pool for unauthenticated clients
    */
   static TokenRequest start(
-      Connection connection, AuthenticationSession login, ByteBuffer frame, BufferPool pool) {
+      Connection connection,
+      AuthenticationSession authentication,
+      ByteBuffer frame,
+      BufferPool pool) {
     byte[] token = new byte[frame.remaining()];
     frame.get(token);
     TokenRequest request = new TokenRequest(connection, pool.acquire(token.length));
     request.await(
-        login
+        authentication
             .authenticate(request, new SaslAuthenticateRequestData().setAuthBytes(token))
             .toCompletableFuture());
     return request;

@@ -62,8 +62,8 @@ final class ControlledShutdown {
   }
 
   /** Performs the shutdown steps, unless no other node remains. */
-  static void leave(Node.Parts life) {
-    new ControlledShutdown(life).leave();
+  static void leave(Node.Parts parts) {
+    new ControlledShutdown(parts).leave();
   }
 
   private void leave() {
@@ -114,8 +114,8 @@ final class ControlledShutdown {
 
   private void step(String doing, Duration max, Supplier<CompletionStage<?>> begin) {
     LOG.debug("{}", doing);
-    long begunNanos = System.nanoTime();
-    long leftNanos = Math.min(deadlineNanos - begunNanos, max.toNanos());
+    long startNanos = System.nanoTime();
+    long leftNanos = Math.min(deadlineNanos - startNanos, max.toNanos());
     if (noOtherNodes.isDone() || leftNanos <= 0) {
       return;
     }
@@ -128,7 +128,7 @@ final class ControlledShutdown {
       LOG.warn(
           "{} did not finish within {} ms; continuing the shutdown",
           doing,
-          (System.nanoTime() - begunNanos) / 1_000_000);
+          (System.nanoTime() - startNanos) / 1_000_000);
     } catch (ExecutionException failure) {
       LOG.warn("{} failed: {}", doing, String.valueOf(failure.getCause()));
     }

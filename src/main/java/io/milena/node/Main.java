@@ -47,11 +47,11 @@ public final class Main {
       first = FirstStart.of(options, config.isSecured());
       node = Node.start(config);
     } catch (RuntimeException | Error failure) {
-      StartupException said = StartupException.of(failure);
+      StartupException startupFailure = StartupException.of(failure);
       LoggerFactory.getLogger(Main.class).debug("Startup failed", failure);
-      System.err.println("milena: " + said.getMessage());
+      System.err.println("milena: " + startupFailure.getMessage());
       files.remove();
-      System.exit(said.exitCode());
+      System.exit(startupFailure.exitCode());
       return;
     }
     NodeLogging.startBackgroundWriter();

@@ -1,6 +1,6 @@
 package io.milena.node;
 
-import io.milena.metadata.actor.MetadataGroupSettings;
+import io.milena.metadata.actor.MetadataQuorumSettings;
 import io.milena.metadata.membership.PeerActivityTracker;
 import io.milena.node.joining.ClusterIdentity;
 import io.milena.node.settings.NodeConfig;
@@ -24,33 +24,33 @@ final class MetadataSettings {
    * smaller value, all partition leaders would stop while an unresponsive metadata leader is
    * replaced.
    */
-  private static final int CUT_OFF_SILENCES = 2;
+  private static final int ISOLATION_TIMEOUTS = 2;
 
   private MetadataSettings() {}
 
   /**
    * @param staticConfig the node's static configuration, under Kafka's names
-   * @param signsOfLife tracks other traffic from other nodes as evidence that they are alive
+   * @param peerActivity tracks other traffic from other nodes as evidence that they are alive
    * @param loadBySet supplies the load of each replica set
    */
-  static MetadataGroupSettings of(
+  static MetadataQuorumSettings of(
       NodeConfig config,
-      ClusterIdentity belonging,
+      ClusterIdentity identity,
       Map<String, String> staticConfig,
-      PeerActivityTracker signsOfLife,
+      PeerActivityTracker peerActivity,
       Supplier<Map<Integer, Long>> loadBySet) {
-    int nodeId = belonging.nodeId();
-    return new MetadataGroupSettings(
+    int nodeId = identity.nodeId();
+    return new MetadataQuorumSettings(
         RaftConfig.defaults(nodeId),
-        belonging.founder() ? Membership.ofVoters(nodeId) : Membership.EMPTY,
+        identity.founder() ? Membership.ofVoters(nodeId) : Membership.EMPTY,
         staticConfig,
         new SecureRandom().nextLong(),
         TICK_INTERVAL,
         SUBMIT_TIMEOUT,
-        config.cluster().silenceTimeout(),
+        config.cluster().sessionTimeout(),
         config.cluster().voters(),
-        MetadataGroupSettings.DEFAULT_SNAPSHOT_BYTES,
-        signsOfLife,
+        MetadataQuorumSettings.DEFAULT_SNAPSHOT_BYTES,
+        peerActivity,
         loadBySet,
         "",
         "");
@@ -62,6 +62,6 @@ final class MetadataSettings {
    */
   static Duration cutOffTime(NodeConfig config) {
     // Avoids multipliedBy, which initializes BigDecimal and costs a twentieth of the startup time.
-    return Duration.ofNanos(config.cluster().silenceTimeout().toNanos() * CUT_OFF_SILENCES);
+    return Duration.ofNanos(config.cluster().sessionTimeout().toNanos() * ISOLATION_TIMEOUTS);
   }
 }

@@ -290,18 +290,18 @@ public final class Node {
   }
 
   /** Stops an incarnation that the cluster has already removed, without a controlled shutdown. */
-  private static void abandon(Parts life) {
-    life.watch().close();
-    life.replication().close();
-    life.peers().close();
-    life.schemas().close();
-    life.http().stop();
-    await(life.server().stop(0), "Closing connections");
-    life.replicas().close((closed, of) -> LOG.debug("Closed {} of {} logs", closed, of));
-    life.system().terminate();
-    await(life.system().getWhenTerminated(), "Stopping actors");
-    life.plugins().close();
-    life.threads().shutdown();
+  private static void abandon(Parts parts) {
+    parts.watch().close();
+    parts.replication().close();
+    parts.peers().close();
+    parts.schemas().close();
+    parts.http().stop();
+    await(parts.server().stop(0), "Closing connections");
+    parts.replicas().close((closed, of) -> LOG.debug("Closed {} of {} logs", closed, of));
+    parts.system().terminate();
+    await(parts.system().getWhenTerminated(), "Stopping actors");
+    parts.plugins().close();
+    parts.threads().shutdown();
   }
 
   /**
@@ -325,19 +325,19 @@ public final class Node {
     }
   }
 
-  private static void stop(Parts life) {
-    ControlledShutdown.leave(life);
-    life.watch().close();
-    life.http().stop();
-    life.replication().close();
-    life.peers().close();
-    life.schemas().close();
-    await(life.server().stop(DRAIN_TIMEOUT_MS), "Closing connections");
-    life.replicas().close((closed, of) -> LOG.debug("Closed {} of {} logs", closed, of));
-    life.system().terminate();
-    await(life.system().getWhenTerminated(), "Stopping actors");
-    life.plugins().close();
-    life.threads().shutdown();
+  private static void stop(Parts parts) {
+    ControlledShutdown.leave(parts);
+    parts.watch().close();
+    parts.http().stop();
+    parts.replication().close();
+    parts.peers().close();
+    parts.schemas().close();
+    await(parts.server().stop(DRAIN_TIMEOUT_MS), "Closing connections");
+    parts.replicas().close((closed, of) -> LOG.debug("Closed {} of {} logs", closed, of));
+    parts.system().terminate();
+    await(parts.system().getWhenTerminated(), "Stopping actors");
+    parts.plugins().close();
+    parts.threads().shutdown();
   }
 
   private static void await(CompletionStage<?> stage, String doing) {

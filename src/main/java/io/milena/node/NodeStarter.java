@@ -32,7 +32,7 @@ import io.milena.common.Clock;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.HttpNode;
 import io.milena.http.transport.HttpQuotas;
-import io.milena.metadata.actor.MetadataGroupSettings;
+import io.milena.metadata.actor.MetadataQuorumSettings;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
@@ -149,16 +149,16 @@ final class NodeStarter {
    * @throws StartupException if it cannot start
    */
   static Node.Parts start(NodeConfig config, DataDirectory data) {
-    ClusterIdentity belonging = ClusterIdentity.of(config, data);
-    SecuritySetup.prepare(config, belonging.clusterId().toString(), !belonging.hasOthers());
+    ClusterIdentity identity = ClusterIdentity.of(config, data);
+    SecuritySetup.prepare(config, identity.clusterId().toString(), !identity.hasOthers());
     while (true) {
       try {
-        return new NodeStarter(config, data, belonging).start();
+        return new NodeStarter(config, data, identity).start();
       } catch (NodeIdTakenException taken) {
-        if (!belonging.isIdChosen()) {
+        if (!identity.isIdChosen()) {
           throw taken;
         }
-        belonging = belonging.withAnotherId(config, data);
+        identity = identity.withAnotherId(config, data);
       }
     }
   }
@@ -288,7 +288,7 @@ final class NodeStarter {
             clock);
     KafkaServer server = kafka.server();
     OtherNodes others = new OtherNodes(nodeId, metadata);
-    ShutdownIsrCheck standIns = new ShutdownIsrCheck(nodeId, metadata);
+    ShutdownIsrCheck isrCheck = new ShutdownIsrCheck(nodeId, metadata);
     PeerCrashDetector watch = nodeWatch(services, others);
     try {
       metadata.subscribe(
@@ -300,7 +300,7 @@ final class NodeStarter {
               threads.io()));
       metadata.subscribe(watch);
       metadata.subscribe(others);
-      metadata.subscribe(standIns);
+      metadata.subscribe(isrCheck);
       metadata.subscribe(services.replicas());
       metadata.subscribe(dynamicSettings(services.replicas(), services.replication(), server));
       NodeAccess.watchCertificates(config, system, threads.io());
@@ -323,7 +323,7 @@ final class NodeStarter {
           services.member(),
           watch,
           others,
-          standIns,
+          isrCheck,
           leaders,
           services.replicas(),
           services.replication(),
@@ -534,7 +534,7 @@ final class NodeStarter {
   }
 
   private MetadataMember metadata(ActorSystem<Void> system) {
-    MetadataGroupSettings settings =
+    MetadataQuorumSettings settings =
         MetadataSettings.of(
             config, clusterIdentity, identity.staticConfig(), peerActivity, clusterLoad::bySet);
     return MetadataMember.start(

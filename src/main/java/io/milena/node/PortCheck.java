@@ -94,12 +94,15 @@ final class PortCheck {
     } catch (BindException failure) {
       String reason = String.valueOf(failure.getMessage());
       boolean isInUse = OsError.of(failure) == OsError.EADDRINUSE;
-      String where = address.host().isEmpty() ? "port " + address.port() : address.toString();
+      String location = address.host().isEmpty() ? "port " + address.port() : address.toString();
       failures.add(
           new BindFailure(
               "%s for %s is %s; set by %s"
                   .formatted(
-                      where, purpose, isInUse ? "in use" : "unavailable (" + reason + ")", setBy),
+                      location,
+                      purpose,
+                      isInUse ? "in use" : "unavailable (" + reason + ")",
+                      setBy),
               isInUse,
               failure));
     }

@@ -73,18 +73,18 @@ public final class JsonRecord {
    * rejected.
    *
    * @param source one JSON object in UTF-8; the returned record shares this array
-   * @param what describes the input in error messages, for example "the line"
+   * @param description describes the input in error messages, for example "the line"
    * @throws InputException if the input is not a JSON object, a field is unknown, duplicated or
    *     invalid, or anything follows the object
    */
-  public static NewRecord read(byte[] source, String what, ExtraFieldHandler ownFields) {
+  public static NewRecord read(byte[] source, String description, ExtraFieldHandler ownFields) {
     try (JsonParser json = StrictJson.parser(source)) {
       json.nextToken();
-      NewRecord record = read(json, source, what, ownFields);
+      NewRecord record = read(json, source, description, ownFields);
       StrictJson.end(json);
       return record;
     } catch (IOException wrong) {
-      throw StrictJson.notJson(what, wrong);
+      throw StrictJson.notJson(description, wrong);
     }
   }
 
@@ -96,15 +96,16 @@ public final class JsonRecord {
    * @throws IOException if the input is not valid JSON
    */
   public static NewRecord read(
-      JsonParser json, byte[] source, String what, ExtraFieldHandler ownFields) throws IOException {
+      JsonParser json, byte[] source, String description, ExtraFieldHandler ownFields)
+      throws IOException {
     if (json.currentToken() != JsonToken.START_OBJECT) {
       throw new InputException(
-          what + " is not a JSON object such as {\"key\": \"k\", \"value\": \"v\"}");
+          description + " is not a JSON object such as {\"key\": \"k\", \"value\": \"v\"}");
     }
     JsonRecord reading = new JsonRecord(json, source, ownFields);
-    InputException refused = StrictJson.fields(json, reading::take);
-    if (refused != null) {
-      throw refused;
+    InputException rejected = StrictJson.fields(json, reading::take);
+    if (rejected != null) {
+      throw rejected;
     }
     return new NewRecord(
         reading.partition, reading.timestamp, reading.key, reading.value, reading.headers);

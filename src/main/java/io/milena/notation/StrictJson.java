@@ -103,21 +103,21 @@ public final class StrictJson {
   /**
    * Returns an exception that describes a parse error and its position without parser jargon.
    *
-   * @param what describes the input in the message
+   * @param description describes the input in the message
    */
-  public static InputException notJson(String what, IOException wrong) {
+  public static InputException notJson(String description, IOException wrong) {
     if (!(wrong instanceof JsonProcessingException parsing)) {
       return new InputException(
-          what + " is not UTF-8, which JSON requires: send binary data as Base64");
+          description + " is not UTF-8, which JSON requires: send binary data as Base64");
     }
     JsonLocation at = parsing.getLocation();
-    String where =
+    String location =
         at == null
             ? ""
             : (at.getLineNr() == 1 ? " at " : " at line " + at.getLineNr() + ", ")
                 + "column "
                 + at.getColumnNr();
-    return new InputException(what + " is not JSON: " + reason(parsing) + where);
+    return new InputException(description + " is not JSON: " + reason(parsing) + location);
   }
 
   private static String reason(JsonProcessingException wrong) {
@@ -172,8 +172,8 @@ public final class StrictJson {
       String name = json.currentName();
       try {
         field.take(name, json.nextToken());
-      } catch (InputException refused) {
-        first = first == null ? refused : first;
+      } catch (InputException e) {
+        first = first == null ? e : first;
         while (json.getParsingContext() != object) {
           json.nextToken();
         }
@@ -191,14 +191,14 @@ public final class StrictJson {
    * @throws InputException if the field is a duplicate
    */
   public static int once(int seen, List<String> known, String field) {
-    int place = known.indexOf(field);
-    if (place < 0) {
+    int index = known.indexOf(field);
+    if (index < 0) {
       return seen;
     }
-    if ((seen >> place & 1) != 0) {
+    if ((seen >> index & 1) != 0) {
       throw new InputException("duplicate field " + field + ": send it only once");
     }
-    return seen | 1 << place;
+    return seen | 1 << index;
   }
 
   /**

@@ -59,5 +59,5 @@ public sealed interface Input {
    * A peer's process is known to have terminated because its port refuses connections. If the peer
    * was the leader, a pre-vote starts immediately.
    */
-  record PeerGone(int nodeId) implements Input {}
+  record PeerExited(int nodeId) implements Input {}
 }

@@ -67,9 +67,9 @@ final class Acknowledgements {
   }
 
   /** Acknowledges the appends that end at or below the exclusive offset that they wait for. */
-  void acknowledge(long highWatermark, long keptEndOffset) {
+  void acknowledge(long highWatermark, long durableEndOffset) {
     acknowledge(forHighWatermark, highWatermark);
-    acknowledge(forFlush, keptEndOffset);
+    acknowledge(forFlush, durableEndOffset);
   }
 
   private static void acknowledge(ArrayDeque<PendingAppend> queue, long endOffset) {

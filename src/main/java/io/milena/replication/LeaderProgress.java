@@ -124,9 +124,9 @@ public final class LeaderProgress {
   }
 
   /** Updates the leader's own end offsets. Returns true if the high watermark advanced. */
-  public boolean onLocalEnd(long newLogEndOffset, long newKeptEndOffset) {
+  public boolean onLocalEnd(long newLogEndOffset, long newDurableEndOffset) {
     logEndOffset = newLogEndOffset;
-    durableEndOffset = newKeptEndOffset;
+    durableEndOffset = newDurableEndOffset;
     return advance();
   }
 

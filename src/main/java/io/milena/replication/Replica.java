@@ -96,7 +96,7 @@ public interface Replica {
    * diverged, or restarts the log if the leader's starts after this one's end. It also updates the
    * high watermark and the log start offset.
    *
-   * @param answer the response; its record buffer may be reused after the stage completes
+   * @param response the response; its record buffer may be reused after the stage completes
    * @return a stage that completes once {@link #view()} reflects the response and provides the next
    *     fetch position, or once the response was dropped because the epoch or position no longer
    *     matches. It fails with {@link org.apache.kafka.common.errors.KafkaStorageException} if the
@@ -105,7 +105,7 @@ public interface Replica {
    *     the preceding batches have been appended. After a failure, the caller should back off and
    *     fetch again.
    */
-  CompletionStage<Void> onLeaderResponse(LeaderResponse answer);
+  CompletionStage<Void> onLeaderResponse(LeaderResponse response);
 
   /**
    * Reports that the records at an offset may be corrupt. If they are, this replica is repaired

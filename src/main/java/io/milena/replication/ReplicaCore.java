@@ -453,45 +453,45 @@ public final class ReplicaCore {
    * @param nowMs the wall-clock time
    * @throws io.milena.log.segment.LogFailedException if the log cannot be written
    */
-  public FollowerAppendResult onLeaderResponse(LeaderResponse answer, long nowMs) {
-    if (role != ReplicaRole.FOLLOWER || answer.leaderEpoch() != leaderEpoch) {
+  public FollowerAppendResult onLeaderResponse(LeaderResponse response, long nowMs) {
+    if (role != ReplicaRole.FOLLOWER || response.leaderEpoch() != leaderEpoch) {
       return FollowerAppendResult.Unchanged.UNCHANGED;
     }
-    if (answer.fetchOffset() != log.logEndOffset()
-        || answer.lastFetchedEpoch() != log.view().latestLeaderEpoch()) {
+    if (response.fetchOffset() != log.logEndOffset()
+        || response.lastFetchedEpoch() != log.view().latestLeaderEpoch()) {
       return FollowerAppendResult.Unchanged.UNCHANGED;
     }
-    return switch (answer.error()) {
-      case OFFSET_OUT_OF_RANGE -> restartAtLeaderStart(answer.logStartOffset());
+    return switch (response.error()) {
+      case OFFSET_OUT_OF_RANGE -> restartAtLeaderStart(response.logStartOffset());
       case NONE ->
-          answer.diverging() == null
-              ? continueOrRebuild(answer, nowMs)
-              : truncate(answer.diverging(), answer);
+          response.diverging() == null
+              ? continueOrRebuild(response, nowMs)
+              : truncate(response.diverging(), response);
       default -> FollowerAppendResult.Unchanged.UNCHANGED;
     };
   }
 
-  private FollowerAppendResult continueOrRebuild(LeaderResponse answer, long nowMs) {
+  private FollowerAppendResult continueOrRebuild(LeaderResponse response, long nowMs) {
     long end = log.logEndOffset();
     if (!CompactedCopy.mustRebuild(
-        log.view().compaction(), end, answer.compaction(), leaderEpoch)) {
-      return append(answer, false, nowMs);
+        log.view().compaction(), end, response.compaction(), leaderEpoch)) {
+      return append(response, false, nowMs);
     }
-    FollowerAppendResult rebuilding = rebuild(answer);
+    FollowerAppendResult rebuilding = rebuild(response);
     if (log.logEndOffset() != end) {
       return rebuilding;
     }
     // The follower had nothing from the leader's log start on, so the records still fit.
-    FollowerAppendResult appended = append(answer, true, nowMs);
+    FollowerAppendResult appended = append(response, true, nowMs);
     return appended instanceof FollowerAppendResult.Unchanged
         ? FollowerAppendResult.Applied.APPLIED
         : appended;
   }
 
-  private FollowerAppendResult rebuild(LeaderResponse answer) {
+  private FollowerAppendResult rebuild(LeaderResponse response) {
     long end = log.logEndOffset();
     try {
-      log.truncateFullyAndStartAt(answer.logStartOffset());
+      log.truncateFullyAndStartAt(response.logStartOffset());
     } finally {
       setHighWatermark(Math.clamp(highWatermark, log.logStartOffset(), log.logEndOffset()));
     }
@@ -511,7 +511,7 @@ public final class ReplicaCore {
    * Truncates to the smaller end offset of the largest epoch that both logs have (KIP-279). Earlier
    * records may still differ in an epoch that only one log has, which the next fetch detects.
    */
-  private FollowerAppendResult truncate(DivergingEpoch diverging, LeaderResponse answer) {
+  private FollowerAppendResult truncate(DivergingEpoch diverging, LeaderResponse response) {
     long end = log.logEndOffset();
     long before = highWatermark;
     long target =
@@ -533,40 +533,41 @@ public final class ReplicaCore {
     setHighWatermark(Math.clamp(before, log.logStartOffset(), log.logEndOffset()));
     if (isPartialCopy()) {
       // The truncated records had superseded others, which compaction has removed.
-      rebuild(answer);
+      rebuild(response);
     }
     return new FollowerAppendResult.Truncated(end, log.logEndOffset(), before);
   }
 
-  private FollowerAppendResult append(LeaderResponse answer, boolean fromNothing, long nowMs) {
+  private FollowerAppendResult append(LeaderResponse response, boolean fromNothing, long nowMs) {
     long end = log.logEndOffset();
     long start = log.logStartOffset();
-    AppendOutcome.@Nullable Rejected refused = null;
-    if (answer.records().sizeInBytes() > 0) {
+    AppendOutcome.@Nullable Rejected rejection = null;
+    if (response.records().sizeInBytes() > 0) {
       if (start == end) {
-        alignToFirstBatch(answer);
+        alignToFirstBatch(response);
       }
       log.updateCompaction(
           CompactedCopy.beforeAppend(
-              log.view().compaction(), end, fromNothing, answer.compaction(), leaderEpoch));
-      refused =
-          log.appendAsFollower(answer.records(), nowMs) instanceof AppendOutcome.Rejected rejected
+              log.view().compaction(), end, fromNothing, response.compaction(), leaderEpoch));
+      rejection =
+          log.appendAsFollower(response.records(), nowMs) instanceof AppendOutcome.Rejected rejected
               ? rejected
               : null;
     }
     boolean changed = log.logEndOffset() != end;
-    long committed = Math.min(Math.max(highWatermark, answer.highWatermark()), log.logEndOffset());
+    long committed =
+        Math.min(Math.max(highWatermark, response.highWatermark()), log.logEndOffset());
     if (committed != highWatermark) {
       setHighWatermark(committed);
       changed = true;
     }
-    long newStart = Math.min(Math.max(start, answer.logStartOffset()), highWatermark);
+    long newStart = Math.min(Math.max(start, response.logStartOffset()), highWatermark);
     if (newStart > log.logStartOffset()) {
       log.advanceLogStartOffset(newStart);
       changed = true;
     }
-    if (refused != null) {
-      return new FollowerAppendResult.Rejected(refused.error(), refused.message());
+    if (rejection != null) {
+      return new FollowerAppendResult.Rejected(rejection.error(), rejection.message());
     }
     return changed
         ? FollowerAppendResult.Applied.APPLIED
@@ -577,8 +578,8 @@ public final class ReplicaCore {
    * Restarts an empty log at the first batch, because the leader's log start offset may be inside
    * that batch and batches are replicated whole.
    */
-  private void alignToFirstBatch(LeaderResponse answer) {
-    var first = answer.records().batches().iterator();
+  private void alignToFirstBatch(LeaderResponse response) {
+    var first = response.records().batches().iterator();
     if (first.hasNext()) {
       long base = first.next().baseOffset();
       if (base < log.logEndOffset()) {

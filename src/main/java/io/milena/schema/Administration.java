@@ -45,7 +45,7 @@ public final class Administration {
     requireWritable(registry, subject);
     List<SchemaVersion> all = registry.existing(subject, true);
     List<SchemaVersion> live = registry.versions(subject, false);
-    List<SchemaVersion> concerned = forGood ? all : live;
+    List<SchemaVersion> affected = forGood ? all : live;
     if (forGood && !live.isEmpty()) {
       throw new RegistryException(
           RegistryException.SUBJECT_NOT_SOFT_DELETED,
@@ -57,7 +57,7 @@ public final class Administration {
           "Subject '%s' was soft deleted. Set permanent=true to delete permanently"
               .formatted(subject));
     }
-    concerned.forEach(each -> requireUnreferenced(each, forGood));
+    affected.forEach(each -> requireUnreferenced(each, forGood));
     List<Change> changes = new ArrayList<>();
     if (forGood) {
       for (SchemaVersion each : all.reversed()) {
@@ -72,7 +72,7 @@ public final class Administration {
     } else {
       changes.add(RecordFormat.upTo(RecordFormat.DELETE_SUBJECT, subject, all.getLast().version()));
     }
-    return new Decision<>(changes, concerned.stream().map(SchemaVersion::version).toList());
+    return new Decision<>(changes, affected.stream().map(SchemaVersion::version).toList());
   }
 
   /** Deletes a version. The result is its number. */
@@ -126,12 +126,12 @@ public final class Administration {
    */
   public Decision<SubjectConfig> configure(String subject, SubjectConfig sent) {
     requireWritable(registry, subject);
-    ObjectNode former = registry.configs().get(subject);
-    boolean isSo = former != null && former.properties().containsAll(sent.json().properties());
+    ObjectNode previous = registry.configs().get(subject);
+    boolean isSo = previous != null && previous.properties().containsAll(sent.json().properties());
     return new Decision<>(
         isSo
             ? List.of()
-            : List.of(RecordFormat.setting(RecordFormat.CONFIG, subject, sent.json(), former)),
+            : List.of(RecordFormat.setting(RecordFormat.CONFIG, subject, sent.json(), previous)),
         sent);
   }
 

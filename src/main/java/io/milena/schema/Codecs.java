@@ -90,9 +90,9 @@ public final class Codecs {
     }
   }
 
-  private synchronized void put(CacheEntry made) {
-    CacheEntry former = cache.put(made.content(), made);
-    weight += made.weight() - (former == null ? 0 : former.weight());
+  private synchronized void put(CacheEntry created) {
+    CacheEntry previous = cache.put(created.content(), created);
+    weight += created.weight() - (previous == null ? 0 : previous.weight());
     while (weight > WEIGHT_MAX && cache.size() > 1) {
       weight -= cache.pollFirstEntry().getValue().weight();
     }

@@ -108,14 +108,14 @@ final class RecordFormat {
 
   /** Returns the record that stores settings, preserving the other fields of the previous value. */
   static Change setting(
-      String type, String subject, ObjectNode settings, @Nullable ObjectNode former) {
+      String type, String subject, ObjectNode settings, @Nullable ObjectNode previous) {
     ObjectNode value = object();
     if (!subject.equals(Subjects.ALL)) {
       value.put("subject", subject);
     }
     value.setAll(settings);
-    if (former != null) {
-      former.properties().forEach(each -> value.putIfAbsent(each.getKey(), each.getValue()));
+    if (previous != null) {
+      previous.properties().forEach(each -> value.putIfAbsent(each.getKey(), each.getValue()));
     }
     return new Change(key(type, subject), text(value));
   }

@@ -101,13 +101,14 @@ public final class Registration {
       changes.add(RecordFormat.context(context, true));
     }
     changes.add(RecordFormat.schema(added));
-    for (SchemaVersion former : registry.versions(subject, true)) {
-      if (former.isDeleted()
-          && former.id() == added.id()
-          && former.version() != added.version()
-          && registry.referringTo(former, true).isEmpty()) {
+    for (SchemaVersion previous : registry.versions(subject, true)) {
+      if (previous.isDeleted()
+          && previous.id() == added.id()
+          && previous.version() != added.version()
+          && registry.referringTo(previous, true).isEmpty()) {
         changes.addAll(
-            Administration.tombstones(registry, RecordFormat.schemaKey(subject, former.version())));
+            Administration.tombstones(
+                registry, RecordFormat.schemaKey(subject, previous.version())));
       }
     }
     return new Decision<>(changes, added);
@@ -326,10 +327,10 @@ public final class Registration {
         continue;
       }
       if (level.isBackward) {
-        reads.apply(parsed, earlier).forEach(why -> reasons.add(with + why));
+        reads.apply(parsed, earlier).forEach(reason -> reasons.add(with + reason));
       }
       if (level.isForward) {
-        reads.apply(earlier, parsed).forEach(why -> reasons.add(with + why));
+        reads.apply(earlier, parsed).forEach(reason -> reasons.add(with + reason));
       }
     }
     return reasons.size() > REASONS_MAX ? reasons.subList(0, REASONS_MAX) : reasons;

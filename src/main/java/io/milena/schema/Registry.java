@@ -59,10 +59,10 @@ public record Registry(
    * A registered schema with its ID.
    *
    * @param guid the GUID of the content
-   * @param places the subject versions that use the schema, including soft-deleted ones
+   * @param usages the subject versions that use the schema, including soft-deleted ones
    */
   public record RegisteredSchema(
-      int id, SchemaContent content, UUID guid, PSet<SubjectVersion> places) {}
+      int id, SchemaContent content, UUID guid, PSet<SubjectVersion> usages) {}
 
   /**
    * The schema IDs of a context.
@@ -90,14 +90,15 @@ public record Registry(
       RegisteredSchema known = byId.get(version.id());
       SchemaContent content = known == null ? version.content() : known.content();
       UUID guid = known == null ? SchemaGuid.of(content) : known.guid();
-      PSet<SubjectVersion> places = known == null ? HashTreePSet.empty() : known.places();
-      SubjectVersion place = new SubjectVersion(version.subject(), version.version());
+      PSet<SubjectVersion> usages = known == null ? HashTreePSet.empty() : known.usages();
+      SubjectVersion subjectVersion = new SubjectVersion(version.subject(), version.version());
       return new Ids(
           byId.plus(
-              version.id(), new RegisteredSchema(version.id(), content, guid, places.plus(place))),
+              version.id(),
+              new RegisteredSchema(version.id(), content, guid, usages.plus(subjectVersion))),
           byGuid.plus(guid, byGuid.getOrDefault(guid, HashTreePSet.empty()).plus(version.id())),
           Math.max(highest, version.id()),
-          textLength + place.length() + (known == null ? content.length() : 0));
+          textLength + subjectVersion.length() + (known == null ? content.length() : 0));
     }
 
     Ids minus(SchemaVersion version) {
@@ -105,8 +106,8 @@ public record Registry(
       if (known == null) {
         return this;
       }
-      SubjectVersion place = new SubjectVersion(version.subject(), version.version());
-      PSet<SubjectVersion> left = known.places().minus(place);
+      SubjectVersion subjectVersion = new SubjectVersion(version.subject(), version.version());
+      PSet<SubjectVersion> left = known.usages().minus(subjectVersion);
       PSet<Integer> twins =
           byGuid.getOrDefault(known.guid(), HashTreePSet.empty()).minus(known.id());
       return left.isEmpty()
@@ -114,14 +115,14 @@ public record Registry(
               byId.minus(version.id()),
               twins.isEmpty() ? byGuid.minus(known.guid()) : byGuid.plus(known.guid(), twins),
               highest,
-              textLength - place.length() - known.content().length())
+              textLength - subjectVersion.length() - known.content().length())
           : new Ids(
               byId.plus(
                   version.id(),
                   new RegisteredSchema(known.id(), known.content(), known.guid(), left)),
               byGuid,
               highest,
-              textLength - place.length());
+              textLength - subjectVersion.length());
     }
   }
 
@@ -135,16 +136,16 @@ public record Registry(
    */
   public Registry apply(String key, @Nullable String value, long timestampMs) {
     JsonNode name;
-    JsonNode said;
+    JsonNode response;
     try {
       name = RecordFormat.parse(key);
-      said = value == null ? null : RecordFormat.parse(value);
+      response = value == null ? null : RecordFormat.parse(value);
     } catch (JsonProcessingException wrong) {
       throw new IllegalArgumentException("invalid JSON: " + wrong.getOriginalMessage(), wrong);
     }
     String subject = Subjects.normal(name.path("subject").asText(Subjects.ALL));
     String type = name.path("keytype").asText();
-    ObjectNode setting = said instanceof ObjectNode object ? object : null;
+    ObjectNode setting = response instanceof ObjectNode object ? object : null;
     return switch (type) {
       case RecordFormat.SCHEMA -> {
         int version = name.path("version").asInt();
@@ -276,15 +277,15 @@ public record Registry(
   private Registry without(String subject, int version) {
     TreePMap<Integer, SchemaVersion> versions =
         subjects.getOrDefault(subject, TreePMap.<Integer, SchemaVersion>empty());
-    SchemaVersion former = versions.get(version);
-    if (former == null) {
+    SchemaVersion previous = versions.get(version);
+    if (previous == null) {
       return this;
     }
     String context = Subjects.context(subject);
     TreePMap<Integer, SchemaVersion> left = versions.minus(version);
     return new Registry(
         left.isEmpty() ? subjects.minus(subject) : subjects.plus(subject, left),
-        contexts.plus(context, ids(context).minus(former)),
+        contexts.plus(context, ids(context).minus(previous)),
         configs,
         modes,
         spellings);

@@ -23,11 +23,12 @@ public final class SchemaRule implements RecordInspection.Rule {
   private final List<Part> parts;
   private boolean hasMissedSchemas;
 
-  public SchemaRule(Registry registry, Codecs codecs, String topic, List<SchemaValidation> asked) {
+  public SchemaRule(
+      Registry registry, Codecs codecs, String topic, List<SchemaValidation> requested) {
     this.registry = registry;
     this.codecs = codecs;
     this.topic = topic;
-    this.parts = asked.stream().map(Part::new).toList();
+    this.parts = requested.stream().map(Part::new).toList();
   }
 
   /** Returns whether a record was rejected that a newer state of the registry might accept. */
@@ -112,9 +113,9 @@ public final class SchemaRule implements RecordInspection.Rule {
       return envelope.open(codec);
     }
 
-    private String missed(Envelope envelope, String where) {
+    private String missed(Envelope envelope, String location) {
       hasMissedSchemas = true;
-      return "refers to schema " + envelope.schema() + ", which is not registered" + where;
+      return "refers to schema " + envelope.schema() + ", which is not registered" + location;
     }
   }
 }

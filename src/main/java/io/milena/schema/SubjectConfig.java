@@ -96,10 +96,10 @@ public record SubjectConfig(ObjectNode json) {
     return json.has(LEVEL) ? sent.set("compatibility", sent.remove(LEVEL)) : sent;
   }
 
-  private static RegistryException invalid(String what, String name, List<?> choices) {
+  private static RegistryException invalid(String description, String name, List<?> choices) {
     return new RegistryException(
         RegistryException.INVALID_COMPATIBILITY,
-        "Invalid compatibility %s '%s': use one of %s".formatted(what, name, choices));
+        "Invalid compatibility %s '%s': use one of %s".formatted(description, name, choices));
   }
 
   private static SubjectConfig known(JsonNode value) {

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AclRules {
 
-  private static final KafkaPrincipal EVERYBODY = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, "*");
+  private static final KafkaPrincipal WILDCARD_PRINCIPAL =
+      new KafkaPrincipal(KafkaPrincipal.USER_TYPE, "*");
   private static final String ANY = "*";
 
   /**
@@ -103,7 +104,7 @@ public final class AclRules {
     Decision.@Nullable ByRule found =
         stronger(
             find(principal, host, operation, type, name),
-            find(EVERYBODY, host, operation, type, name));
+            find(WILDCARD_PRINCIPAL, host, operation, type, name));
     if (found != null) {
       return found;
     }
@@ -117,7 +118,7 @@ public final class AclRules {
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type) {
     return decide(principal, host, operation, type, UNUSED).isAllowed()
         || allowsExample(Principals.base(principal), principal, host, operation, type)
-        || allowsExample(EVERYBODY, principal, host, operation, type);
+        || allowsExample(WILDCARD_PRINCIPAL, principal, host, operation, type);
   }
 
   /**

@@ -30,26 +30,26 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   public record Identity(PrivateKey key, List<X509Certificate> chain) {}
 
   /** Creates a CA with a self-signed certificate. */
-  public static CertificateAuthority create(String name, Instant now, Duration life) {
-    return ofKeys(new X500Principal("CN=" + name), newKeys(), now, life);
+  public static CertificateAuthority create(String name, Instant now, Duration validity) {
+    return ofKeys(new X500Principal("CN=" + name), newKeys(), now, validity);
   }
 
   /**
    * Returns the same CA with a new validity period. Both the old and the new CA certificate
    * validate everything that it has issued or will issue.
    */
-  public CertificateAuthority renewed(Instant now, Duration life) {
+  public CertificateAuthority renewed(Instant now, Duration validity) {
     return ofKeys(
         certificate.getSubjectX500Principal(),
         new KeyPair(certificate.getPublicKey(), key),
         now,
-        life);
+        validity);
   }
 
   private static CertificateAuthority ofKeys(
-      X500Principal name, KeyPair keys, Instant now, Duration life) {
+      X500Principal name, KeyPair keys, Instant now, Duration validity) {
     return new CertificateAuthority(
-        CertificateSigner.signAuthority(name, keys, now, life), keys.getPrivate());
+        CertificateSigner.signAuthority(name, keys, now, validity), keys.getPrivate());
   }
 
   /**
@@ -60,11 +60,11 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
    * @param hosts the host names and IP addresses for hostname verification (subject alternative
    *     names)
    */
-  public Identity issue(String name, Collection<String> hosts, Instant now, Duration life) {
+  public Identity issue(String name, Collection<String> hosts, Instant now, Duration validity) {
     KeyPair keys = newKeys();
     X509Certificate issued =
         CertificateSigner.signNode(
-            this, new X500Principal("CN=" + name), keys.getPublic(), hosts, now, life);
+            this, new X500Principal("CN=" + name), keys.getPublic(), hosts, now, validity);
     return new Identity(keys.getPrivate(), List.of(issued, certificate));
   }
 

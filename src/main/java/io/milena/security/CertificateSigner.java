@@ -50,10 +50,10 @@ final class CertificateSigner {
 
   /** Returns a self-signed CA certificate. */
   static X509Certificate signAuthority(
-      X500Principal name, KeyPair keys, Instant now, Duration life) {
+      X500Principal name, KeyPair keys, Instant now, Duration validity) {
     try {
       return sign(
-          builder(name, name, keys.getPublic(), now, life)
+          builder(name, name, keys.getPublic(), now, validity)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
               .addExtension(
                   Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign))
@@ -74,14 +74,14 @@ final class CertificateSigner {
       PublicKey key,
       Collection<String> hosts,
       Instant now,
-      Duration life) {
+      Duration validity) {
     X509Certificate issuer = authority.certificate();
     KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
     GeneralName[] names =
         hosts.stream().map(CertificateSigner::alternativeName).toArray(GeneralName[]::new);
     try {
       return sign(
-          builder(issuer.getSubjectX500Principal(), subject, key, now, life)
+          builder(issuer.getSubjectX500Principal(), subject, key, now, validity)
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
               .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
               .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names))
@@ -102,10 +102,15 @@ final class CertificateSigner {
    * issuer name with the CA's subject name byte by byte.
    */
   private static X509v3CertificateBuilder builder(
-      X500Principal issuer, X500Principal subject, PublicKey key, Instant now, Duration life) {
+      X500Principal issuer, X500Principal subject, PublicKey key, Instant now, Duration validity) {
     BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
     return new JcaX509v3CertificateBuilder(
-        issuer, serial, Date.from(now.minus(CLOCK_SKEW)), Date.from(now.plus(life)), subject, key);
+        issuer,
+        serial,
+        Date.from(now.minus(CLOCK_SKEW)),
+        Date.from(now.plus(validity)),
+        subject,
+        key);
   }
 
   private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key)

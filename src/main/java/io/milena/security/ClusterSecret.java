@@ -62,9 +62,9 @@ public final class ClusterSecret {
   }
 
   /** Consumes the next {@value #PROOF_BYTES} bytes and returns whether they are the proof. */
-  public boolean isProvedBy(ByteBuffer shown) {
-    byte[] bytes = new byte[Math.min(PROOF_BYTES, shown.remaining())];
-    shown.get(bytes);
+  public boolean isProvedBy(ByteBuffer view) {
+    byte[] bytes = new byte[Math.min(PROOF_BYTES, view.remaining())];
+    view.get(bytes);
     return MessageDigest.isEqual(proof, bytes);
   }
 

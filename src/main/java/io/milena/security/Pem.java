@@ -68,19 +68,19 @@ public final class Pem {
     return KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(found.getFirst()));
   }
 
-  private static String block(String what, byte[] bytes) {
+  private static String block(String description, byte[] bytes) {
     return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
         .formatted(
-            what,
+            description,
             Base64.getMimeEncoder(LINE_CHARACTERS, new byte[] {'\n'}).encodeToString(bytes),
-            what);
+            description);
   }
 
-  private static List<byte[]> blocks(String what, String text) {
+  private static List<byte[]> blocks(String description, String text) {
     List<byte[]> found = new ArrayList<>();
     Matcher matcher = BLOCK.matcher(text);
     while (matcher.find()) {
-      if (matcher.group(1).equals(what)) {
+      if (matcher.group(1).equals(description)) {
         found.add(Base64.getMimeDecoder().decode(matcher.group(2)));
       }
     }

@@ -61,7 +61,7 @@ public final class PluginAuthorizer implements Authorizer {
       Map<String, SecurityProtocol> protocols,
       @Nullable PrincipalPlugin principals,
       Clock clock,
-      AuthorizationFailureLog refusals,
+      AuthorizationFailureLog failureLog,
       AtomicLong nextFailureLogNanos) {}
 
   private record Context(
@@ -223,7 +223,7 @@ public final class PluginAuthorizer implements Authorizer {
       AclOperation operation,
       ResourceType type,
       String name) {
-    shared.refusals.logDenied(
+    shared.failureLog.logDenied(
         principal, host, operation, type, name, new Decision.ByPlugin(false, className()));
   }
 

@@ -66,8 +66,8 @@ public record LongTransaction(
     Map<Long, List<HeldBack>> byProducer = new HashMap<>();
     for (ProducerReport report : reports) {
       for (HeldBack each : report.heldBack()) {
-        long silentMs = report.nowMs() - each.lastTimestampMs();
-        if (openMs.getOrDefault(each.producerId(), silentMs) >= OPEN_MS_MIN) {
+        long idleMs = report.nowMs() - each.lastTimestampMs();
+        if (openMs.getOrDefault(each.producerId(), idleMs) >= OPEN_MS_MIN) {
           byProducer.computeIfAbsent(each.producerId(), _ -> new ArrayList<>()).add(each);
         }
       }

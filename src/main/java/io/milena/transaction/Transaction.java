@@ -183,11 +183,11 @@ public final class Transaction implements CoordinatorStateMachine {
     }
     TransactionRequest<?> request = done.request();
     if (request != null) {
-      Message answer = done.response();
+      Message response = done.response();
       out.reply(
           done.requestId(),
-          error == Errors.NONE && answer != null
-              ? answer
+          error == Errors.NONE && response != null
+              ? response
               : request.errorResponse(WriteErrors.toClient(error)));
     }
     retryAtMs = error == Errors.NONE ? NEVER : now.monotonicMs() + RETRY_MS;
@@ -213,9 +213,9 @@ public final class Transaction implements CoordinatorStateMachine {
       @Nullable TransactionMetadata next,
       long requestId,
       @Nullable TransactionRequest<?> request,
-      @Nullable Message answer,
+      @Nullable Message response,
       Effects out) {
-    write = new Write(nextAppendId++, next, requestId, request, answer);
+    write = new Write(nextAppendId++, next, requestId, request, response);
     if (next == null) {
       out.append(write.appendId(), new TransactionRecord.Tombstone(transactionalId), false);
     } else {
@@ -261,9 +261,9 @@ public final class Transaction implements CoordinatorStateMachine {
   }
 
   @Override
-  public Effects onTaskCompleted(CoordinatorTask errand, Moment now) {
+  public Effects onTaskCompleted(CoordinatorTask task, Moment now) {
     Effects out = new Effects();
-    if (errand.equals(markers)) {
+    if (task.equals(markers)) {
       markersWritten = true;
       advance(now, out);
     }
@@ -339,12 +339,12 @@ public final class Transaction implements CoordinatorStateMachine {
   }
 
   @Override
-  public Effects onEvent(CoordinatorEvent notice, Moment now) {
+  public Effects onEvent(CoordinatorEvent event, Moment now) {
     return new Effects();
   }
 
   @Override
-  public boolean isAffectedBy(CoordinatorEvent notice) {
+  public boolean isAffectedBy(CoordinatorEvent event) {
     return false; // The marker writer detects deleted partitions itself.
   }
 
@@ -358,12 +358,12 @@ public final class Transaction implements CoordinatorStateMachine {
   @Override
   public Effects handle(long requestId, CoordinatorRequest<?> request, Moment now) {
     Effects out = new Effects();
-    TransactionRequest<?> asked = (TransactionRequest<?>) request;
-    if (!waiting.isEmpty() || !serve(requestId, asked, now, out)) {
+    TransactionRequest<?> requested = (TransactionRequest<?>) request;
+    if (!waiting.isEmpty() || !serve(requestId, requested, now, out)) {
       if (waiting.size() < WAITING_MAX) {
-        waiting.add(new PendingRequest(requestId, asked, now.monotonicMs() + WAIT_MS_MAX));
+        waiting.add(new PendingRequest(requestId, requested, now.monotonicMs() + WAIT_MS_MAX));
       } else {
-        out.reply(requestId, asked.errorResponse(Errors.CONCURRENT_TRANSACTIONS));
+        out.reply(requestId, requested.errorResponse(Errors.CONCURRENT_TRANSACTIONS));
       }
     }
     return out;

@@ -71,7 +71,7 @@ public record TransactionKind(
   }
 
   @Override
-  public CompletableFuture<Void> run(CoordinatorTask errand, int coordinatorEpoch) {
-    return markers.apply((Markers) errand, coordinatorEpoch);
+  public CompletableFuture<Void> run(CoordinatorTask task, int coordinatorEpoch) {
+    return markers.apply((Markers) task, coordinatorEpoch);
   }
 }

@@ -91,13 +91,13 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
     }
 
     AddPartitionsToTxnResult response(java.util.function.Function<TopicPartition, Errors> errorOf) {
-      AddPartitionsToTxnResult answer =
+      AddPartitionsToTxnResult response =
           new AddPartitionsToTxnResult().setTransactionalId(transactionalId);
       for (TopicPartition each : partitions) {
-        AddPartitionsToTxnTopicResult topic = answer.topicResults().find(each.topic());
+        AddPartitionsToTxnTopicResult topic = response.topicResults().find(each.topic());
         if (topic == null) {
           topic = new AddPartitionsToTxnTopicResult().setName(each.topic());
-          answer.topicResults().add(topic);
+          response.topicResults().add(topic);
         }
         topic
             .resultsByPartition()
@@ -106,7 +106,7 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
                     .setPartitionIndex(each.partition())
                     .setPartitionErrorCode(errorOf.apply(each).code()));
       }
-      return answer;
+      return response;
     }
   }
 
@@ -140,8 +140,8 @@ public sealed interface TransactionRequest<A extends Message> extends Coordinato
      * epoch to use next.
      */
     EndTxnResponseData response(long producerId, short epoch) {
-      EndTxnResponseData answer = new EndTxnResponseData();
-      return bumpsEpoch() ? answer.setProducerId(producerId).setProducerEpoch(epoch) : answer;
+      EndTxnResponseData response = new EndTxnResponseData();
+      return bumpsEpoch() ? response.setProducerId(producerId).setProducerEpoch(epoch) : response;
     }
   }
 

@@ -278,7 +278,7 @@ final class TransactionRules {
     if (it == null) {
       return request.errorResponse(Errors.TRANSACTIONAL_ID_NOT_FOUND);
     }
-    DescribeTransactionsResponseData.TransactionState answer =
+    DescribeTransactionsResponseData.TransactionState response =
         request
             .errorResponse(Errors.NONE)
             .setTransactionState(it.state().protocolName())
@@ -287,13 +287,13 @@ final class TransactionRules {
             .setProducerId(it.producerId())
             .setProducerEpoch(it.producerEpoch());
     for (TopicPartition each : it.partitions()) {
-      TopicData topic = answer.topics().find(each.topic());
+      TopicData topic = response.topics().find(each.topic());
       if (topic == null) {
         topic = new TopicData().setTopic(each.topic());
-        answer.topics().add(topic);
+        response.topics().add(topic);
       }
       topic.partitions().add(each.partition());
     }
-    return answer;
+    return response;
   }
 }

@@ -67,7 +67,10 @@ class PermissionsComparedWithKafkaIT {
 
   /** The permissions of each user. A user's name is its index. */
   private static final List<Set<String>> USERS =
-      RequiredPermissions.all().stream().flatMap(row -> askers(row).stream()).distinct().toList();
+      RequiredPermissions.all().stream()
+          .flatMap(row -> principals(row).stream())
+          .distinct()
+          .toList();
 
   @TempDir static Path directory;
   private static KafkaBroker broker;
@@ -75,17 +78,17 @@ class PermissionsComparedWithKafkaIT {
   private static Side kafka;
   private static Side milena;
 
-  private static Set<Set<String>> askers(RequiredPermissions row) {
-    Set<Set<String>> askers = new LinkedHashSet<>();
+  private static Set<Set<String>> principals(RequiredPermissions row) {
+    Set<Set<String>> principals = new LinkedHashSet<>();
     for (String missing : row.needed().keySet()) {
       Set<String> others = new TreeSet<>(row.needed().keySet());
       others.remove(missing);
-      askers.add(Set.copyOf(others));
+      principals.add(Set.copyOf(others));
       others.add("DESCRIBE " + missing.split(" ")[1]);
-      askers.add(others);
+      principals.add(others);
     }
-    askers.add(row.needed().keySet());
-    return askers;
+    principals.add(row.needed().keySet());
+    return principals;
   }
 
   @BeforeAll
@@ -140,17 +143,17 @@ class PermissionsComparedWithKafkaIT {
     for (int version : new TreeSet<>(List.of(versions.getFirst(), versions.getLast()))) {
       milena.createTopicAndGroup();
       kafka.createTopicAndGroup();
-      for (Set<String> rights : askers(row)) {
-        AbstractResponse ours = milena.ask(rights, row, version);
-        AbstractResponse theirs = kafka.ask(rights, row, version);
-        String what =
-            "%s version %d with %s:%n%s%n%s".formatted(row, version, rights, ours, theirs);
+      for (Set<String> permissions : principals(row)) {
+        AbstractResponse ours = milena.roundTrip(permissions, row, version);
+        AbstractResponse theirs = kafka.roundTrip(permissions, row, version);
+        String description =
+            "%s version %d with %s:%n%s%n%s".formatted(row, version, permissions, ours, theirs);
         assertThat(RequiredPermissions.authorizationErrors(ours))
-            .as(what)
+            .as(description)
             .isEqualTo(RequiredPermissions.authorizationErrors(theirs));
         if (row.needed().containsValue(RequiredPermissions.NOTHING)) {
           assertThat(ours.toString().contains(NAME))
-              .as(what)
+              .as(description)
               .isEqualTo(theirs.toString().contains(NAME));
         }
       }
@@ -230,9 +233,9 @@ class PermissionsComparedWithKafkaIT {
           .get();
     }
 
-    AbstractResponse ask(Set<String> rights, RequiredPermissions row, int version)
+    AbstractResponse roundTrip(Set<String> permissions, RequiredPermissions row, int version)
         throws IOException {
-      byte[] login = ("\0" + USERS.indexOf(rights) + "\0" + PASSWORD).getBytes(UTF_8);
+      byte[] login = ("\0" + USERS.indexOf(permissions) + "\0" + PASSWORD).getBytes(UTF_8);
       try (WireClient client = new WireClient(port)) {
         client.call(
             ApiKeys.SASL_HANDSHAKE,

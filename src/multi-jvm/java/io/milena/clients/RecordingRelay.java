@@ -44,7 +44,7 @@ public final class RecordingRelay {
     final int connection;
     final RequestHeader header;
     final byte[] frame;
-    volatile JsonNode answer;
+    volatile JsonNode response;
 
     Pending(int connection, byte[] frame) {
       this.connection = connection;
@@ -82,7 +82,7 @@ public final class RecordingRelay {
         int connection = ++connections;
         Thread.ofVirtual()
             .start(() -> relay(client, broker, frame -> ask(connection, frame, unanswered)));
-        Thread.ofVirtual().start(() -> relay(broker, client, frame -> answer(frame, unanswered)));
+        Thread.ofVirtual().start(() -> relay(broker, client, frame -> respond(frame, unanswered)));
       } catch (IOException closed) {
         return;
       }
@@ -118,30 +118,30 @@ public final class RecordingRelay {
     }
   }
 
-  private static void answer(byte[] frame, Queue<Pending> unanswered) {
+  private static void respond(byte[] frame, Queue<Pending> unanswered) {
     Pending request = unanswered.remove();
     ByteBuffer bytes = ByteBuffer.wrap(frame, Integer.BYTES, frame.length - Integer.BYTES);
     short version = request.header.apiVersion();
     if (request.api().responseHeaderVersion(version) >= 1) {
       bytes.get();
     }
-    ApiMessage answer = request.api().messageType.newResponse();
-    answer.read(new ByteBufferAccessor(bytes), version);
-    request.answer = ComparableResponse.of(answer, version);
+    ApiMessage response = request.api().messageType.newResponse();
+    response.read(new ByteBufferAccessor(bytes), version);
+    request.response = ComparableResponse.of(response, version);
   }
 
   private void write(Path file, String description) throws IOException {
     StringBuilder text = new StringBuilder("# ").append(description).append('\n');
     synchronized (requests) {
       for (Pending request : requests) {
-        if (request.answer != null && isNews(request)) {
+        if (request.response != null && isNews(request)) {
           text.append(
               new Exchange(
                       request.connection,
                       request.api(),
                       request.header.apiVersion(),
                       request.frame,
-                      request.answer)
+                      request.response)
                   .lines());
         }
       }

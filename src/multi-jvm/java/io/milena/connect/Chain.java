@@ -185,8 +185,8 @@ final class Chain implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
-  void await(Callable<Boolean> condition, String what) throws Exception {
-    Scripts.await(condition, () -> what + "\n" + milena(0, "connect status"));
+  void await(Callable<Boolean> condition, String description) throws Exception {
+    Scripts.await(condition, () -> description + "\n" + milena(0, "connect status"));
   }
 
   @Override

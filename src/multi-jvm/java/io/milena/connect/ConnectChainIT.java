@@ -152,15 +152,16 @@ class ConnectChainIT {
   void restPortDoesNotBypassAuthentication() throws Exception {
     String password =
         WorkerDirectory.read(chain.first().credentials()).get(WorkerDirectory.REST_PASSWORD);
-    String login =
+    String credentials =
         "Basic " + Base64.getEncoder().encodeToString(("connect:" + password).getBytes(UTF_8));
     String shop = worker + "/connectors/shop";
-    assertThat(chain.http("GET", shop, "", "Authorization", login).body())
+    assertThat(chain.http("GET", shop, "", "Authorization", credentials).body())
         .contains("${env:SHOP_PASSWORD}")
         .doesNotContain("ScramLoginModule");
     assertThat(
             chain
-                .http("GET", shop, "", "Authorization", login, "Origin", "http://evil.example")
+                .http(
+                    "GET", shop, "", "Authorization", credentials, "Origin", "http://evil.example")
                 .statusCode())
         .isEqualTo(403);
     for (String url : List.of(shop, shop + "/tasks", worker + "/admin/loggers")) {

@@ -39,9 +39,9 @@ public record Scripts(Map<String, String> environment) {
                 String.join(" ", NodeJvm.flags())));
     builder.environment().putAll(environment);
     Process process = builder.start();
-    String said = new String(process.getInputStream().readAllBytes(), UTF_8);
-    assertThat(process.waitFor()).as("%s: %s", words, said).isEqualTo(exitCode);
-    return said;
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as("%s: %s", words, output).isEqualTo(exitCode);
+    return output;
   }
 
   /**

@@ -131,15 +131,15 @@ public final class Chromium implements AutoCloseable {
    * Calls a method and returns its result, or a missing node if the page was unloaded meanwhile.
    */
   JsonNode call(String method, Map<String, ?> parameters) throws Exception {
-    CompletableFuture<JsonNode> answer = new CompletableFuture<>();
-    calls.put(++nextId, answer);
+    CompletableFuture<JsonNode> response = new CompletableFuture<>();
+    calls.put(++nextId, response);
     socket
         .sendText(
             Responses.JSON.writeValueAsString(
                 Map.of("id", nextId, "method", method, "params", parameters)),
             true)
         .get();
-    JsonNode message = answer.get(1, TimeUnit.MINUTES);
+    JsonNode message = response.get(1, TimeUnit.MINUTES);
     assertThat(message.at("/error/message").asText())
         .as(method)
         .matches("|.*(navigated|context).*");

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 public final class Visitor implements AutoCloseable {
 
   /** The directory for screenshots. Those in the docs are copied from here. */
-  private static final Path PICTURES = Path.of("target/console");
+  private static final Path SCREENSHOTS = Path.of("target/console");
 
   private static final int TABS_MAX = 300;
   private static final String LABEL =
@@ -35,7 +35,7 @@ public final class Visitor implements AutoCloseable {
   private final String console;
   private final Path downloads;
   private final List<String> errors = new CopyOnWriteArrayList<>();
-  private final Set<String> requestsUnderWay = ConcurrentHashMap.newKeySet();
+  private final Set<String> requestsInFlight = ConcurrentHashMap.newKeySet();
 
   /**
    * @param node the node's base URL
@@ -55,17 +55,18 @@ public final class Visitor implements AutoCloseable {
     look(1280, "light");
   }
 
-  private void on(String event, JsonNode said) {
+  private void on(String event, JsonNode response) {
     switch (event) {
-      case "Runtime.exceptionThrown", "Runtime.consoleAPICalled" -> errors.add(said.toString());
+      case "Runtime.exceptionThrown", "Runtime.consoleAPICalled" -> errors.add(response.toString());
       case "Log.entryAdded" -> {
-        if (said.at("/entry/level").asText().equals("error")) {
-          errors.add(said.at("/entry/text").asText() + " " + said.at("/entry/url").asText());
+        if (response.at("/entry/level").asText().equals("error")) {
+          errors.add(
+              response.at("/entry/text").asText() + " " + response.at("/entry/url").asText());
         }
       }
-      case "Network.requestWillBeSent" -> requestsUnderWay.add(said.path("requestId").asText());
+      case "Network.requestWillBeSent" -> requestsInFlight.add(response.path("requestId").asText());
       case "Network.loadingFinished", "Network.loadingFailed" ->
-          requestsUnderWay.remove(said.path("requestId").asText());
+          requestsInFlight.remove(response.path("requestId").asText());
       default -> {}
     }
   }
@@ -82,7 +83,7 @@ public final class Visitor implements AutoCloseable {
     browser.call("Page.navigate", Map.of("url", "about:blank"));
     // The browser does not report that the requests of a frozen page have ended.
     evaluate("0");
-    requestsUnderWay.clear();
+    requestsInFlight.clear();
   }
 
   /** Waits until the page contains each text. Runs of white space are collapsed to one space. */
@@ -102,9 +103,9 @@ public final class Visitor implements AutoCloseable {
         .replaceAll("\\s+", " ");
   }
 
-  private void until(Callable<Boolean> condition, String what) throws Exception {
+  private void until(Callable<Boolean> condition, String description) throws Exception {
     try {
-      Await.until(condition, what);
+      Await.until(condition, description);
     } catch (AssertionError late) {
       throw new AssertionError(
           late.getMessage() + "\nthe page: " + text() + "\nits log: " + errors, late);
@@ -169,16 +170,16 @@ public final class Visitor implements AutoCloseable {
    * no errors, both in the light theme at desktop width and in the dark theme at phone width. Saves
    * a screenshot of each.
    */
-  public void inspect(String picture) throws Exception {
+  public void inspect(String screenshot) throws Exception {
     if (!evaluate("'axe' in window").asBoolean()) {
       evaluate(axe());
     }
-    inspect(picture + "-phone", 390, "dark");
-    inspect(picture, 1280, "light");
+    inspect(screenshot + "-phone", 390, "dark");
+    inspect(screenshot, 1280, "light");
     assertThat(takeErrors()).isEmpty();
   }
 
-  private void inspect(String picture, int width, String scheme) throws Exception {
+  private void inspect(String screenshot, int width, String scheme) throws Exception {
     look(width, scheme);
     JsonNode findings =
         evaluate(
@@ -186,9 +187,9 @@ public final class Visitor implements AutoCloseable {
             axe.run({resultTypes: ['violations'], preload: false}).then(result => result.violations.flatMap(
                 rule => rule.nodes.map(node => `${node.html}: ${node.failureSummary}`)))\
             """);
-    assertThat(findings.toString()).as(picture).isEqualTo("[]");
+    assertThat(findings.toString()).as(screenshot).isEqualTo("[]");
     assertThat(evaluate("document.documentElement.scrollWidth").asInt())
-        .as("width of " + picture)
+        .as("width of " + screenshot)
         .isEqualTo(width);
     evaluate("scrollTo(0, 0); document.getElementById('toast').replaceChildren()");
     String png =
@@ -197,7 +198,7 @@ public final class Visitor implements AutoCloseable {
             .path("data")
             .asText();
     Files.write(
-        Files.createDirectories(PICTURES).resolve(picture + ".png"),
+        Files.createDirectories(SCREENSHOTS).resolve(screenshot + ".png"),
         Base64.getDecoder().decode(png));
   }
 
@@ -239,13 +240,13 @@ public final class Visitor implements AutoCloseable {
    * switches back.
    */
   void whileAway(Callable<?> meanwhile) throws Exception {
-    assertThat(requestsUnderWay).isNotEmpty();
+    assertThat(requestsInFlight).isNotEmpty();
     String other =
         browser.call("Target.createTarget", Map.of("url", "about:blank")).path("targetId").asText();
     try {
-      Await.until(requestsUnderWay::isEmpty, "a hidden page ends its requests");
+      Await.until(requestsInFlight::isEmpty, "a hidden page ends its requests");
       meanwhile.call();
-      assertThat(requestsUnderWay).isEmpty();
+      assertThat(requestsInFlight).isEmpty();
     } finally {
       browser.call("Target.closeTarget", Map.of("targetId", other));
       browser.call("Page.bringToFront", Map.of());

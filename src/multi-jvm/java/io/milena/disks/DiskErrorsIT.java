@@ -91,9 +91,9 @@ class DiskErrorsIT {
     FaultyDisk.run("localedef", "-i", name, "-f", charset, directory.resolve(locale).toString());
     List<String> environment = List.of("LOCPATH=" + directory, "LC_ALL=" + locale, "LANGUAGE=");
     // Only the rejected connection can reveal the crash within the time that the test waits.
-    String patience = "milena.cluster.silence.timeout=5m";
+    String timeout = "milena.cluster.silence.timeout=5m";
     FaultyDisk disk = new FaultyDisk(directory.resolve("1"));
-    try (NodeProcess node = disk.startNode(environment, "node.id=1", patience);
+    try (NodeProcess node = disk.startNode(environment, "node.id=1", timeout);
         TopicClient topic = topic(node, "INVOICES");
         Admin admin = ClientAccess.open(node.bootstrap()).admin()) {
       topic.roundTrip();
@@ -110,7 +110,7 @@ class DiskErrorsIT {
       try (NodeProcess other =
           new FaultyDisk(directory.resolve("2"))
               .startNode(
-                  environment, "node.id=2", patience, "milena.cluster.join=" + node.bootstrap())) {
+                  environment, "node.id=2", timeout, "milena.cluster.join=" + node.bootstrap())) {
         Await.until(() -> admin.describeCluster().nodes().get().size() == 2, "node 2 has joined");
         other.kill();
         Await.until(

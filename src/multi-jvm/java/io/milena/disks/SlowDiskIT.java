@@ -289,12 +289,12 @@ class SlowDiskIT {
   @ParameterizedTest(name = "{0} on the {1}")
   @CsvSource({"WRITE, follower", "READ, leader", "SENDFILE, leader"})
   void blockedReplication(Operation operation, String role) throws Exception {
-    String patience = "milena.cluster.silence.timeout=30s";
-    start("node.id=1", patience);
+    String timeout = "milena.cluster.silence.timeout=30s";
+    start("node.id=1", timeout);
     FaultyDisk followerDisk = new FaultyDisk(directory.resolve("2"));
     closeLater(
         followerDisk.startNode(
-            List.of(), "node.id=2", patience, "milena.cluster.join=" + node.bootstrap()));
+            List.of(), "node.id=2", timeout, "milena.cluster.join=" + node.bootstrap()));
     TopicClient healthy = topic(replicated("healthy"));
     List<TopicClient> slow = new ArrayList<>();
     for (String name : List.of("slow-a", "slow-b", "slow-c")) {

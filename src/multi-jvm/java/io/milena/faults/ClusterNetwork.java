@@ -10,7 +10,7 @@ interface ClusterNetwork extends AutoCloseable {
   int CLIENTS = 0;
 
   /** Returns the location of a node, which is the same on every call. */
-  Location place(int node) throws IOException;
+  Location locate(int node) throws IOException;
 
   /** Returns why network partitions are not supported, or an empty string if they are. */
   String whyNoCuts();

@@ -34,7 +34,7 @@ final class CommittedOffsetsProbe implements AutoCloseable {
   private void probe() {
     try {
       while (!stopped) {
-        ask();
+        poll();
         TimeUnit.MILLISECONDS.sleep(INTERVAL_MS);
       }
     } catch (InterruptedException ended) {
@@ -42,7 +42,7 @@ final class CommittedOffsetsProbe implements AutoCloseable {
     }
   }
 
-  private void ask() throws InterruptedException {
+  private void poll() throws InterruptedException {
     try {
       see(
           admin

@@ -81,7 +81,7 @@ class CorruptionFaultsIT {
       Await.until(() -> files.sealedSegments().size() > 1, "a segment is sealed");
       assertThat(cluster.node(victim).terminate()).isIn(0, 143);
       ReplicaFiles.corrupt(files.sealedSegments().getFirst());
-      assertThat(LogCheck.check(files.directory()).has(Kind.DAMAGED)).isTrue();
+      assertThat(LogCheck.check(files.directory()).has(Kind.CORRUPT)).isTrue();
       faults.awaitProgress();
       cluster.start(victim);
       cluster.awaitHealed(faults.topic());

@@ -63,14 +63,14 @@ final class ExactlyOnceCase implements AutoCloseable {
   static ExactlyOnceCase begin(
       String name, FaultCluster cluster, int leader, List<CopierProcess.Client> clients)
       throws Exception {
-    ExactlyOnceCase begun = new ExactlyOnceCase(name, cluster, leader, clients);
+    ExactlyOnceCase started = new ExactlyOnceCase(name, cluster, leader, clients);
     try {
-      begun.feed.awaitAnother(WARM_UP_TRANSACTIONS);
-      begun.awaitProgress();
-      begun.feed.measureGaps();
-      return begun;
+      started.feed.awaitAnother(WARM_UP_TRANSACTIONS);
+      started.awaitProgress();
+      started.feed.measureGaps();
+      return started;
     } catch (AssertionError failure) {
-      begun.close();
+      started.close();
       throw failure;
     }
   }

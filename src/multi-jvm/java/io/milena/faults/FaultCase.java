@@ -81,13 +81,13 @@ final class FaultCase implements AutoCloseable {
   static FaultCase begin(
       String name, FaultCluster cluster, int leader, LoadRate pace, Map<String, String> producer)
       throws Exception {
-    FaultCase begun = new FaultCase(name, cluster, leader, pace, producer);
+    FaultCase started = new FaultCase(name, cluster, leader, pace, producer);
     try {
-      begun.load.awaitAnotherInEach(WARM_UP_RECORDS);
-      begun.load.measureGaps();
-      return begun;
+      started.load.awaitAnotherInEach(WARM_UP_RECORDS);
+      started.load.measureGaps();
+      return started;
     } catch (AssertionError failure) {
-      begun.close();
+      started.close();
       throw failure;
     }
   }

@@ -47,7 +47,7 @@ final class FaultCluster implements AutoCloseable {
   private static final String DISK_SIZE = "512m";
 
   /** Generous, because restarting several nodes at once is slow on a busy two-core machine. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(180);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(180);
 
   /** The kind of disk that the nodes use. */
   enum Disks {
@@ -100,13 +100,14 @@ final class FaultCluster implements AutoCloseable {
           whyNoPowerCuts = notAllowed.getMessage();
         }
       }
-      NodeProcess.Location place = network.place(id);
+      NodeProcess.Location location = network.locate(id);
       List<String> settings = settings(id, kind.size());
       if (kind.hasHttp()) {
         // A fixed port keeps the address stable across restarts.
-        settings.add("milena.http=" + place.host() + ":" + FreePorts.next());
+        settings.add("milena.http=" + location.host() + ":" + FreePorts.next());
       }
-      nodes.put(id, new NodeProcess(data, place, outputs.resolve("node-" + id + ".txt"), settings));
+      nodes.put(
+          id, new NodeProcess(data, location, outputs.resolve("node-" + id + ".txt"), settings));
     }
   }
 
@@ -500,14 +501,14 @@ final class FaultCluster implements AutoCloseable {
   }
 
   private Map<TopicPartition, Long> ends(String topic, IsolationLevel isolation) throws Exception {
-    Map<TopicPartition, OffsetSpec> asked = new HashMap<>();
+    Map<TopicPartition, OffsetSpec> requests = new HashMap<>();
     describe(topic)
         .partitions()
         .forEach(
-            each -> asked.put(new TopicPartition(topic, each.partition()), OffsetSpec.latest()));
+            each -> requests.put(new TopicPartition(topic, each.partition()), OffsetSpec.latest()));
     Map<TopicPartition, Long> ends = new HashMap<>();
     admin
-        .listOffsets(asked, new ListOffsetsOptions(isolation))
+        .listOffsets(requests, new ListOffsetsOptions(isolation))
         .all()
         .get(20, TimeUnit.SECONDS)
         .forEach((partition, end) -> ends.put(partition, end.offset()));
@@ -515,7 +516,7 @@ final class FaultCluster implements AutoCloseable {
   }
 
   /** Waits for a condition whose check may fail temporarily while nodes are down. */
-  private void await(Callable<Boolean> condition, String what) throws Exception {
+  private void await(Callable<Boolean> condition, String description) throws Exception {
     Throwable[] last = {null};
     try {
       Await.until(
@@ -527,8 +528,8 @@ final class FaultCluster implements AutoCloseable {
               return false;
             }
           },
-          what,
-          PATIENCE_NANOS);
+          description,
+          TIMEOUT_NANOS);
     } catch (AssertionError late) {
       if (last[0] != null) {
         late.addSuppressed(last[0]);

@@ -124,9 +124,9 @@ final class GroupReaders implements AutoCloseable {
     }
   }
 
-  private void violation(String what) {
+  private void violation(String description) {
     synchronized (violations) {
-      violations.add(what);
+      violations.add(description);
     }
   }
 

@@ -37,11 +37,11 @@ final class HighWatermarkProbe implements AutoCloseable {
   }
 
   private void probe() {
-    Map<TopicPartition, OffsetSpec> question = new HashMap<>();
-    seen.keySet().forEach(partition -> question.put(partition, OffsetSpec.latest()));
+    Map<TopicPartition, OffsetSpec> query = new HashMap<>();
+    seen.keySet().forEach(partition -> query.put(partition, OffsetSpec.latest()));
     try {
       while (!stopped) {
-        ask(question);
+        poll(query);
         TimeUnit.MILLISECONDS.sleep(INTERVAL_MS);
       }
     } catch (InterruptedException ended) {
@@ -49,12 +49,12 @@ final class HighWatermarkProbe implements AutoCloseable {
     }
   }
 
-  private void ask(Map<TopicPartition, OffsetSpec> question) throws InterruptedException {
-    ListOffsetsResult answers = admin.listOffsets(question);
+  private void poll(Map<TopicPartition, OffsetSpec> query) throws InterruptedException {
+    ListOffsetsResult responses = admin.listOffsets(query);
     seen.forEach((partition, records) -> {
       try {
         records.seeHighWatermark(
-            answers.partitionResult(partition).get(30, TimeUnit.SECONDS).offset());
+            responses.partitionResult(partition).get(30, TimeUnit.SECONDS).offset());
       } catch (ExecutionException | TimeoutException passing) {
         // Failures are expected during faults.
       } catch (InterruptedException ended) {

@@ -86,31 +86,31 @@ class HttpFaultsIT {
     cluster.createTopic(partition.topic(), 1, leader, Map.of("segment.bytes", "1073741824"));
     long end = fill(cluster, partition);
     String path = "/log/downloaded/0/batches?from=0&to=" + end;
-    ByteArrayOutputStream got = new ByteArrayOutputStream();
+    ByteArrayOutputStream received = new ByteArrayOutputStream();
     try (HttpClient http = cluster.access().httpClient()) {
       try (InputStream body = get(http, cluster, leader, path, 0).body()) {
         // Read enough for the download to be in progress, but leave most of it outstanding.
-        got.write(body.readNBytes(1_000_000));
+        received.write(body.readNBytes(1_000_000));
         cluster.node(leader).kill();
         for (int next = body.read(); next >= 0; next = body.read()) {
-          got.write(next);
+          received.write(next);
         }
       } catch (IOException cutOff) {
         // The bytes received so far are still valid.
       }
-      int before = got.size();
+      int before = received.size();
       HttpResponse<InputStream> rest = get(http, cluster, follower, path, before);
       assertThat(rest.statusCode()).isEqualTo(206);
       try (InputStream body = rest.body()) {
-        assertThat(body.transferTo(got)).as("bytes from the other node").isPositive();
+        assertThat(body.transferTo(received)).as("bytes from the other node").isPositive();
       }
-      System.out.printf("%,d bytes, %,d of them before the kill%n", got.size(), before);
+      System.out.printf("%,d bytes, %,d of them before the kill%n", received.size(), before);
     } finally {
       cluster.start(leader);
     }
     for (int node : List.of(leader, follower)) {
       byte[] file = Files.readAllBytes(cluster.replica(node, partition).segments().getFirst());
-      assertThat(Arrays.mismatch(file, got.toByteArray()))
+      assertThat(Arrays.mismatch(file, received.toByteArray()))
           .as("the file of node " + node)
           .isEqualTo(-1);
     }

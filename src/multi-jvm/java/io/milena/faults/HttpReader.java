@@ -112,7 +112,7 @@ final class HttpReader implements AutoCloseable {
           }
         }
         TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
-      } catch (IOException gone) {
+      } catch (IOException e) {
         // Expected when the node is killed.
       } catch (InterruptedException end) {
         return;

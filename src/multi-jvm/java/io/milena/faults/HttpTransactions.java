@@ -31,7 +31,7 @@ final class HttpTransactions implements AutoCloseable {
   private final String prefix;
   private final String body;
   private final Set<Integer> committed = new ConcurrentSkipListSet<>();
-  private final Set<Integer> refused = new ConcurrentSkipListSet<>();
+  private final Set<Integer> rejected = new ConcurrentSkipListSet<>();
   private final Thread thread = new Thread(this::write, "transactions by HTTP");
   private final List<String> violations = new CopyOnWriteArrayList<>();
   private volatile boolean stopped;
@@ -65,18 +65,18 @@ final class HttpTransactions implements AutoCloseable {
                   HttpRequest.BodyPublishers.ofString(
                       body.replace("NUMBER", Integer.toString(number))))
               .build();
-      long beganNanos = System.nanoTime();
+      long startNanos = System.nanoTime();
       try {
-        HttpResponse<String> answer = http.send(request, HttpResponse.BodyHandlers.ofString());
-        if (answer.statusCode() == 200) {
+        HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+        if (response.statusCode() == 200) {
           committed.add(number);
-          longestNanos = Math.max(longestNanos, System.nanoTime() - beganNanos);
-        } else if (answer.statusCode() == 503) {
-          refused.add(number);
-        } else if (answer.statusCode() != 504) {
-          violations.add(prefix + number + " was answered with " + answer.body());
+          longestNanos = Math.max(longestNanos, System.nanoTime() - startNanos);
+        } else if (response.statusCode() == 503) {
+          rejected.add(number);
+        } else if (response.statusCode() != 504) {
+          violations.add(prefix + number + " was answered with " + response.body());
         }
-      } catch (IOException gone) {
+      } catch (IOException e) {
         // The node was killed, so the outcome is unknown.
       } catch (InterruptedException stop) {
         return;
@@ -99,7 +99,7 @@ final class HttpTransactions implements AutoCloseable {
 
   /** Returns the number of transactions that the node rejected with a retriable error. */
   int rejectedCount() {
-    return refused.size();
+    return rejected.size();
   }
 
   /** Returns the longest duration of a committed transaction. */
@@ -121,21 +121,21 @@ final class HttpTransactions implements AutoCloseable {
   }
 
   /** Compares the values read from a partition with the node's responses. */
-  List<String> violations(String where, List<String> values) {
+  List<String> violations(String location, List<String> values) {
     List<Integer> seen = seen(values);
     List<String> violations = new ArrayList<>();
     if (!seen.equals(List.copyOf(new TreeSet<>(seen)))) {
-      violations.add(where + " has transactions twice, or out of order: " + seen);
+      violations.add(location + " has transactions twice, or out of order: " + seen);
     }
     Set<Integer> lost = new TreeSet<>(committed);
     seen.forEach(lost::remove);
     if (!lost.isEmpty()) {
-      violations.add(where + " lacks committed transactions " + lost);
+      violations.add(location + " lacks committed transactions " + lost);
     }
-    Set<Integer> undead = new TreeSet<>(refused);
+    Set<Integer> undead = new TreeSet<>(rejected);
     undead.retainAll(seen);
     if (!undead.isEmpty()) {
-      violations.add(where + " has transactions of which nothing was to be written " + undead);
+      violations.add(location + " has transactions of which nothing was to be written " + undead);
     }
     return violations;
   }

@@ -8,7 +8,7 @@ import java.util.Map;
 /** Runs all nodes on the loopback interface, which does not support network partitions. */
 final class LoopbackNetwork implements ClusterNetwork {
 
-  private final Map<Integer, Location> places = new HashMap<>();
+  private final Map<Integer, Location> locations = new HashMap<>();
   private final String whyNoCuts;
 
   LoopbackNetwork(String whyNoCuts) {
@@ -16,13 +16,13 @@ final class LoopbackNetwork implements ClusterNetwork {
   }
 
   @Override
-  public Location place(int node) throws IOException {
-    Location place = places.get(node);
-    if (place == null) {
-      place = Location.onLoopback();
-      places.put(node, place);
+  public Location locate(int node) throws IOException {
+    Location location = locations.get(node);
+    if (location == null) {
+      location = Location.onLoopback();
+      locations.put(node, location);
     }
-    return place;
+    return location;
   }
 
   @Override

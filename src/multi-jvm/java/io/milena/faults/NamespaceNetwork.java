@@ -17,7 +17,7 @@ import java.util.List;
 final class NamespaceNetwork implements ClusterNetwork {
 
   private static final int KAFKA_PORT = 9092;
-  private static final String NOBODY = "02:00:00:00:00:ff";
+  private static final String UNUSED_MAC = "02:00:00:00:00:ff";
   private static final String PREFIX = "mln";
 
   private final int nodes;
@@ -102,7 +102,7 @@ final class NamespaceNetwork implements ClusterNetwork {
   }
 
   @Override
-  public Location place(int node) {
+  public Location locate(int node) {
     return new Location(ip(node), KAFKA_PORT, List.of("ip", "netns", "exec", namespace(node)));
   }
 
@@ -113,7 +113,7 @@ final class NamespaceNetwork implements ClusterNetwork {
 
   @Override
   public void cut(int from, int to) throws IOException {
-    setNeighbour(from, to, NOBODY);
+    setNeighbour(from, to, UNUSED_MAC);
   }
 
   @Override

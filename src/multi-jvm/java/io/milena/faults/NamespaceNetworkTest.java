@@ -50,7 +50,7 @@ class NamespaceNetworkTest {
 
   private static String sentByNodeOne(
       NamespaceNetwork network, DatagramSocket receiver, String text) throws Exception {
-    List<String> command = new ArrayList<>(network.place(1).entry());
+    List<String> command = new ArrayList<>(network.locate(1).entry());
     String target =
         "/dev/udp/" + network.ip(ClusterNetwork.CLIENTS) + "/" + receiver.getLocalPort();
     command.addAll(List.of("bash", "-c", "printf '%s' '" + text + "' > " + target));

@@ -62,7 +62,7 @@ class NetworkFaultsIT {
   }
 
   private static void cut(
-      Victim victim, String what, boolean outgoing, boolean incoming, boolean clients)
+      Victim victim, String description, boolean outgoing, boolean incoming, boolean clients)
       throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
     CLUSTER.assumeCuts();
@@ -71,7 +71,7 @@ class NetworkFaultsIT {
         victim == Victim.BOTH ? metadataLeader : cluster.otherThan(List.of(metadataLeader));
     int one =
         victim == Victim.FOLLOWER ? cluster.otherThan(List.of(metadataLeader, leader)) : leader;
-    String name = "%s %s for %d s".formatted(victim.words, what, CUT_SECONDS);
+    String name = "%s %s for %d s".formatted(victim.words, description, CUT_SECONDS);
     try (FaultCase faults = FaultCase.begin(name, cluster, leader, PACE, IMPATIENT)) {
       List<Integer> others = new ArrayList<>(cluster.others(one));
       if (clients) {

@@ -43,7 +43,7 @@ class OneNodeFaultsIT {
   private static final int NODE = 1;
   private static final int RESTARTS = 3;
   private static final int KILLS = 12;
-  private static final Duration LIFE_MAX = Duration.ofSeconds(5);
+  private static final Duration LIFETIME_MAX = Duration.ofSeconds(5);
 
   @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(1, Disks.SMALL);
 
@@ -92,7 +92,7 @@ class OneNodeFaultsIT {
         if (i % 2 == 0) {
           faults.awaitProgress();
         } else {
-          TimeUnit.NANOSECONDS.sleep(random.nextLong(LIFE_MAX.toNanos()));
+          TimeUnit.NANOSECONDS.sleep(random.nextLong(LIFETIME_MAX.toNanos()));
         }
         node.kill();
         node.launch();
@@ -167,8 +167,8 @@ class OneNodeFaultsIT {
     LoadRate pace = inActiveSegment ? PACE : SEGMENTS;
     try (FaultCase faults = FaultCase.begin(name, cluster, NODE, pace, Map.of())) {
       AcknowledgedRecords load = faults.load();
-      TopicPartition damaged = faults.partition(0);
-      ReplicaFiles files = cluster.replica(NODE, damaged);
+      TopicPartition corrupt = faults.partition(0);
+      ReplicaFiles files = cluster.replica(NODE, corrupt);
       Path segment;
       if (inActiveSegment) {
         cluster.node(NODE).kill();
@@ -178,7 +178,7 @@ class OneNodeFaultsIT {
         assertThat(cluster.node(NODE).terminate()).isIn(0, 143);
         segment = files.sealedSegments().getFirst();
       }
-      CorruptedRange damage = ReplicaFiles.corrupt(segment);
+      CorruptedRange corruption = ReplicaFiles.corrupt(segment);
       cluster.start(NODE);
       faults.awaitProgress();
       load.close();
@@ -186,11 +186,13 @@ class OneNodeFaultsIT {
       Map<Long, Long> expected = load.acknowledgedIn(0);
       expected
           .keySet()
-          .removeIf(offset -> offset >= damage.baseOffset() && offset < damage.nextOffset());
-      SeenRecords seen = readAround(cluster, damaged, damage);
+          .removeIf(
+              offset -> offset >= corruption.baseOffset() && offset < corruption.nextOffset());
+      SeenRecords seen = readAround(cluster, corrupt, corruption);
       List<String> violations = seen.violations(expected, "acknowledged");
       String gap =
-          "reader: offset %d after %d".formatted(damage.nextOffset(), damage.baseOffset() - 1);
+          "reader: offset %d after %d"
+              .formatted(corruption.nextOffset(), corruption.baseOffset() - 1);
       assertThat(violations).contains(gap);
       violations.remove(gap);
       InvariantViolation.assertNone(name, violations);
@@ -203,10 +205,10 @@ class OneNodeFaultsIT {
 
   /** Reads a partition and skips the corrupt batch, whose fetch is rejected. */
   private static SeenRecords readAround(
-      FaultCluster cluster, TopicPartition partition, CorruptedRange damage) throws Exception {
+      FaultCluster cluster, TopicPartition partition, CorruptedRange corruption) throws Exception {
     SeenRecords seen = new SeenRecords("reader");
     long end = cluster.highWatermark(partition);
-    boolean[] refused = {false};
+    boolean[] rejected = {false};
     try (KafkaConsumer<String, String> consumer =
         new KafkaConsumer<>(
             cluster.access().with(Map.of()), new StringDeserializer(), new StringDeserializer())) {
@@ -219,15 +221,15 @@ class OneNodeFaultsIT {
                 seen.see(record.offset(), AcknowledgedRecords.numberOf(record.value()));
               }
             } catch (KafkaException invalid) {
-              assertThat(consumer.position(partition)).isEqualTo(damage.baseOffset());
-              consumer.seek(partition, damage.nextOffset());
-              refused[0] = true;
+              assertThat(consumer.position(partition)).isEqualTo(corruption.baseOffset());
+              consumer.seek(partition, corruption.nextOffset());
+              rejected[0] = true;
             }
             return consumer.position(partition) >= end;
           },
           "the rest of the partition is read");
     }
-    assertThat(refused[0]).as("the damaged batch is refused").isTrue();
+    assertThat(rejected[0]).as("the damaged batch is refused").isTrue();
     return seen;
   }
 }

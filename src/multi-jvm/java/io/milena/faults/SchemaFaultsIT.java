@@ -109,12 +109,12 @@ class SchemaFaultsIT {
             new ByteArraySerializer())) {
       while (!isDone) {
         String name = "E" + address.replaceAll("\\D", "") + "_" + sent.size();
-        String answer =
+        String response =
             send(
                 request(address, "/subjects/" + name + "/versions")
                     .header("Content-Type", "application/json")
                     .POST(HttpRequest.BodyPublishers.ofString(schema(name))));
-        int id = Integer.parseInt(answer.replaceAll("\\D", ""));
+        int id = Integer.parseInt(response.replaceAll("\\D", ""));
         acknowledged.put(name, id);
         sent.add(
             producer.send(
@@ -145,18 +145,18 @@ class SchemaFaultsIT {
    * it is unavailable.
    */
   private String send(HttpRequest.Builder request) throws Exception {
-    AtomicReference<HttpResponse<String>> answer = new AtomicReference<>();
+    AtomicReference<HttpResponse<String>> response = new AtomicReference<>();
     Await.until(
         () -> {
           try {
-            answer.set(http.send(request.build(), HttpResponse.BodyHandlers.ofString()));
-            return answer.get().statusCode() < 503;
+            response.set(http.send(request.build(), HttpResponse.BodyHandlers.ofString()));
+            return response.get().statusCode() < 503;
           } catch (IOException _) {
             return false;
           }
         },
         "the registry answers");
-    assertThat(answer.get().statusCode()).as(answer.get().body()).isEqualTo(200);
-    return answer.get().body();
+    assertThat(response.get().statusCode()).as(response.get().body()).isEqualTo(200);
+    return response.get().body();
   }
 }

@@ -197,21 +197,21 @@ class ThreeNodeFaultsIT {
     FaultCluster cluster = CLUSTER.cluster();
     try (FaultCase faults =
         FaultCase.begin("controlled stop of all at once, restart", cluster, 1)) {
-      long begun = System.nanoTime();
+      long startedAt = System.nanoTime();
       for (int id = 1; id <= cluster.size(); id++) {
         cluster.node(id).signalTermination();
       }
       for (int id = 1; id <= cluster.size(); id++) {
         assertThat(cluster.node(id).terminate()).isIn(0, 143);
       }
-      System.out.printf("all stopped after %d ms%n", (System.nanoTime() - begun) / 1_000_000);
-      List<Integer> saidBefore = new ArrayList<>();
+      System.out.printf("all stopped after %d ms%n", (System.nanoTime() - startedAt) / 1_000_000);
+      List<Integer> previouslyLogged = new ArrayList<>();
       for (int id = 1; id <= cluster.size(); id++) {
-        saidBefore.add(cluster.node(id).output().length());
+        previouslyLogged.add(cluster.node(id).output().length());
       }
       cluster.startAll();
       for (int id = 1; id <= cluster.size(); id++) {
-        assertThat(cluster.node(id).output().substring(saidBefore.get(id - 1)))
+        assertThat(cluster.node(id).output().substring(previouslyLogged.get(id - 1)))
             .as("node %d, started again", id)
             .doesNotContain("did not stop cleanly");
       }

@@ -130,7 +130,7 @@ final class TransactionalFeed implements AutoCloseable {
    * Compares the values in a partition with those written. A transaction whose outcome the producer
    * never learned may be present, but only in full.
    */
-  List<String> violations(String where, List<String> values) {
+  List<String> violations(String location, List<String> values) {
     List<String> violations = new ArrayList<>();
     Set<Integer> seen = new TreeSet<>();
     values.forEach(value -> seen.add(Integer.parseInt(value.substring(0, value.indexOf(':')))));
@@ -141,17 +141,17 @@ final class TransactionalFeed implements AutoCloseable {
       }
     }
     if (!values.equals(expected)) {
-      violations.add(where + ": " + firstDifference(expected, values));
+      violations.add(location + ": " + firstDifference(expected, values));
     }
     Set<Integer> lost = new TreeSet<>(committed);
     lost.removeAll(seen);
     if (!lost.isEmpty()) {
-      violations.add(where + " lacks committed transactions " + lost);
+      violations.add(location + " lacks committed transactions " + lost);
     }
     Set<Integer> undead = new TreeSet<>(aborted);
     undead.retainAll(seen);
     if (!undead.isEmpty()) {
-      violations.add(where + " has aborted transactions " + undead);
+      violations.add(location + " has aborted transactions " + undead);
     }
     return violations;
   }

@@ -94,9 +94,10 @@ class ClusterChangeHandlersTest {
 
   @Test
   void rejectionAppliesToWholeRequest() {
-    UpdateFeaturesResponseData refused = connection.send(update, 2, request("group.version", 1, 1));
-    assertThat(refused.errorCode()).isEqualTo(Errors.INVALID_UPDATE_VERSION.code());
-    assertThat(refused.errorMessage()).contains("group.version");
+    UpdateFeaturesResponseData rejected =
+        connection.send(update, 2, request("group.version", 1, 1));
+    assertThat(rejected.errorCode()).isEqualTo(Errors.INVALID_UPDATE_VERSION.code());
+    assertThat(rejected.errorMessage()).contains("group.version");
     UpdateFeaturesResponseData before = connection.send(update, 1, request("group.version", 1, 1));
     assertThat(before.results().find("group.version").errorCode())
         .isEqualTo(Errors.INVALID_UPDATE_VERSION.code());

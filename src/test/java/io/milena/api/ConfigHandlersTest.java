@@ -299,12 +299,12 @@ class ConfigHandlersTest {
                 change(resource(2, "good"), SET, "retention.ms", "7")));
 
     assertThat(responses).hasSize(2);
-    AlterConfigsResourceResponse refused =
+    AlterConfigsResourceResponse rejected =
         responses.stream().filter(each -> each.errorCode() != 0).findAny().orElseThrow();
-    assertThat(Errors.forCode(refused.errorCode())).isEqualTo(error);
-    assertThat(refused.errorMessage()).contains(message);
-    assertThat(refused.resourceType()).isEqualTo((byte) type);
-    assertThat(refused.resourceName()).isEqualTo(name);
+    assertThat(Errors.forCode(rejected.errorCode())).isEqualTo(error);
+    assertThat(rejected.errorMessage()).contains(message);
+    assertThat(rejected.resourceType()).isEqualTo((byte) type);
+    assertThat(rejected.resourceName()).isEqualTo(name);
     assertThat(override("good", "retention.ms")).isEqualTo("7");
   }
 

@@ -59,7 +59,7 @@ class ReassignmentHandlersTest {
     return new ElectLeadersRequestData().setElectionType((byte) type).setTopicPartitions(topics);
   }
 
-  private OngoingPartitionReassignment underWay(ListPartitionReassignmentsRequestData request) {
+  private OngoingPartitionReassignment inProgress(ListPartitionReassignmentsRequestData request) {
     ListPartitionReassignmentsResponseData response = connection.send(list, 0, request);
     assertThat(response.topics()).hasSize(1);
     assertThat(response.topics().getFirst().name()).isEqualTo("t");
@@ -69,14 +69,14 @@ class ReassignmentHandlersTest {
   /** The Java client counts the partitions before it checks the top-level error. */
   @Test
   void topLevelErrorResponseListsRequestedPartitions() {
-    AlterPartitionReassignmentsResponseData refused =
+    AlterPartitionReassignmentsResponseData rejected =
         connection.send(
             new AlterPartitionReassignmentsHandler(metadata.withoutLeader()),
             1,
             request(List.of(3, 1)));
-    assertThat(refused.errorCode()).isNotZero();
-    assertThat(refused.responses().getFirst().partitions().getFirst().errorCode())
-        .isEqualTo(refused.errorCode());
+    assertThat(rejected.errorCode()).isNotZero();
+    assertThat(rejected.responses().getFirst().partitions().getFirst().errorCode())
+        .isEqualTo(rejected.errorCode());
   }
 
   @Test
@@ -97,11 +97,11 @@ class ReassignmentHandlersTest {
                   new ListPartitionReassignmentsTopics()
                       .setName("unknown")
                       .setPartitionIndexes(List.of(0))))) {
-        OngoingPartitionReassignment underWay =
-            underWay(new ListPartitionReassignmentsRequestData().setTopics(topics));
-        assertThat(underWay.replicas()).containsExactly(3, 1, 2);
-        assertThat(underWay.addingReplicas()).containsExactly(3, 1);
-        assertThat(underWay.removingReplicas()).containsExactly(2);
+        OngoingPartitionReassignment inProgress =
+            inProgress(new ListPartitionReassignmentsRequestData().setTopics(topics));
+        assertThat(inProgress.replicas()).containsExactly(3, 1, 2);
+        assertThat(inProgress.addingReplicas()).containsExactly(3, 1);
+        assertThat(inProgress.removingReplicas()).containsExactly(2);
       }
 
       connection.send(alter, version, request(null));
@@ -142,13 +142,13 @@ class ReassignmentHandlersTest {
   @Test
   void uncommittedChangeTimesOut() {
     metadata.hold();
-    var answer =
+    var response =
         connection.<AlterPartitionReassignmentsResponseData>sendAsync(
             alter, 1, request(List.of(2)).setTimeoutMs(500));
     connection.advance(499);
-    assertThat(answer.toCompletableFuture()).isNotDone();
+    assertThat(response.toCompletableFuture()).isNotDone();
     connection.advance(1);
-    assertThat(answer.toCompletableFuture().join().errorCode())
+    assertThat(response.toCompletableFuture().join().errorCode())
         .isEqualTo(Errors.REQUEST_TIMED_OUT.code());
     metadata.release();
   }

@@ -49,7 +49,7 @@ class TopicAuthorizationTest {
    * Returns a connection with only the given permissions, each written as an operation followed by
    * the name of a topic or the cluster.
    */
-  private static TestConnection allowed(String... rights) {
+  private static TestConnection allowed(String... permissions) {
     return TestConnection.onInsideListener()
         .with(
             new Authorizer() {
@@ -60,7 +60,7 @@ class TopicAuthorizationTest {
                   AclOperation operation,
                   ResourceType type,
                   String name) {
-                return Arrays.asList(rights).contains(operation + " " + name);
+                return Arrays.asList(permissions).contains(operation + " " + name);
               }
 
               @Override
@@ -74,7 +74,7 @@ class TopicAuthorizationTest {
             });
   }
 
-  private static MetadataRequestData asking(MetadataRequestTopic... topics) {
+  private static MetadataRequestData requestFor(MetadataRequestTopic... topics) {
     return new MetadataRequestData()
         .setTopics(List.of(topics))
         .setIncludeTopicAuthorizedOperations(true);
@@ -84,7 +84,7 @@ class TopicAuthorizationTest {
     return new MetadataRequestTopic().setName(name);
   }
 
-  private static MetadataResponseTopic refused(String name, Uuid id) {
+  private static MetadataResponseTopic rejected(String name, Uuid id) {
     return new MetadataResponseTopic()
         .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
         .setName(name)
@@ -93,51 +93,52 @@ class TopicAuthorizationTest {
 
   @Test
   void deniesNamedTopicWhetherOrNotItExists() {
-    MetadataResponseData answer =
+    MetadataResponseData response =
         allowed("DESCRIBE open")
-            .send(metadataHandler, 13, asking(named("open"), named("secret"), named("nothing")));
+            .send(
+                metadataHandler, 13, requestFor(named("open"), named("secret"), named("nothing")));
 
-    assertThat(answer.topics().find("open").topicId()).isEqualTo(open);
-    assertThat(answer.topics().find("secret")).isEqualTo(refused("secret", Uuid.ZERO_UUID));
-    assertThat(answer.topics().find("nothing")).isEqualTo(refused("nothing", Uuid.ZERO_UUID));
+    assertThat(response.topics().find("open").topicId()).isEqualTo(open);
+    assertThat(response.topics().find("secret")).isEqualTo(rejected("secret", Uuid.ZERO_UUID));
+    assertThat(response.topics().find("nothing")).isEqualTo(rejected("nothing", Uuid.ZERO_UUID));
     assertThat(metadata.image().topic("nothing")).isNull();
   }
 
   @Test
   void lookupByIdDoesNotRevealName() {
-    MetadataResponseData answer =
+    MetadataResponseData response =
         allowed()
             .send(
                 metadataHandler,
                 13,
-                asking(new MetadataRequestTopic().setName(null).setTopicId(secret)));
+                requestFor(new MetadataRequestTopic().setName(null).setTopicId(secret)));
 
-    assertThat(answer.topics()).containsExactly(refused(null, secret));
+    assertThat(response.topics()).containsExactly(rejected(null, secret));
   }
 
   @Test
   void autoCreationRequiresCreatePermission() {
-    MetadataRequestData request = asking(named("wanted"));
-    MetadataResponseData refused = allowed("DESCRIBE wanted").send(metadataHandler, 13, request);
-    assertThat(refused.topics().find("wanted").errorCode())
+    MetadataRequestData request = requestFor(named("wanted"));
+    MetadataResponseData rejected = allowed("DESCRIBE wanted").send(metadataHandler, 13, request);
+    assertThat(rejected.topics().find("wanted").errorCode())
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
     assertThat(metadata.image().topic("wanted")).isNull();
 
-    MetadataResponseData made =
+    MetadataResponseData created =
         allowed("DESCRIBE wanted", "CREATE wanted").send(metadataHandler, 13, request);
-    assertThat(made.topics().find("wanted").errorCode()).isZero();
+    assertThat(created.topics().find("wanted").errorCode()).isZero();
 
-    MetadataResponseData madeToo =
+    MetadataResponseData alsoCreated =
         allowed("DESCRIBE other", "CREATE kafka-cluster")
-            .send(metadataHandler, 13, asking(named("other")));
-    assertThat(madeToo.topics().find("other").errorCode()).isZero();
+            .send(metadataHandler, 13, requestFor(named("other")));
+    assertThat(alsoCreated.topics().find("other").errorCode()).isZero();
   }
 
   @Test
   void authorizedOperationsAreThoseThatAreAllowed() {
-    MetadataResponseData answer =
-        allowed("DESCRIBE open", "READ open").send(metadataHandler, 13, asking(named("open")));
-    assertThat(answer.topics().find("open").topicAuthorizedOperations())
+    MetadataResponseData response =
+        allowed("DESCRIBE open", "READ open").send(metadataHandler, 13, requestFor(named("open")));
+    assertThat(response.topics().find("open").topicAuthorizedOperations())
         .isEqualTo(1 << AclOperation.DESCRIBE.code() | 1 << AclOperation.READ.code());
 
     DescribeClusterHandler cluster = new DescribeClusterHandler(metadata, identity);
@@ -163,11 +164,11 @@ class TopicAuthorizationTest {
                     new DeleteTopicState().setName(null).setTopicId(secret),
                     new DeleteTopicState().setName("nothing"),
                     new DeleteTopicState().setName("nothing secret")));
-    DeleteTopicsResponseData answer =
+    DeleteTopicsResponseData response =
         allowed("DESCRIBE open", "DESCRIBE nothing")
             .send(new DeleteTopicsHandler(metadata), 6, request);
 
-    assertThat(answer.responses())
+    assertThat(response.responses())
         .extracting(
             result -> result.name(),
             result -> result.topicId(),
@@ -185,14 +186,14 @@ class TopicAuthorizationTest {
     CreatableTopicCollection topics = new CreatableTopicCollection();
     topics.add(
         new CreatableTopic().setName("new").setNumPartitions(1).setReplicationFactor((short) 1));
-    CreateTopicsResponseData answer =
+    CreateTopicsResponseData response =
         allowed("CREATE new")
             .send(
                 new CreateTopicsHandler(metadata, identity),
                 7,
                 new CreateTopicsRequestData().setTimeoutMs(1_000).setTopics(topics));
 
-    CreatableTopicResult created = answer.topics().find("new");
+    CreatableTopicResult created = response.topics().find("new");
     assertThat(created.errorCode()).isZero();
     assertThat(created.topicConfigErrorCode()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
     assertThat(created.numPartitions()).isEqualTo(-1);

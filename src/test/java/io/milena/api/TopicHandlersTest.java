@@ -82,7 +82,7 @@ class TopicHandlersTest {
     return connection.send(create, version, request);
   }
 
-  private void isRefused(CreatableTopic topic, Errors error, String message) {
+  private void assertRejected(CreatableTopic topic, Errors error, String message) {
     CreateTopicsResponseData response = create(7, creating(topic));
     assertThat(response.topics()).hasSize(1);
     CreatableTopicResult result = response.topics().find(topic.name());
@@ -150,9 +150,9 @@ class TopicHandlersTest {
 
   @Test
   void preservesManualAssignments() {
-    CreatableTopic asked = topic("t", -1, -1);
-    withAssignment(withAssignment(asked, 1, 1, 2), 0, 2, 1);
-    CreatableTopicResult result = create(7, creating(asked)).topics().find("t");
+    CreatableTopic requested = topic("t", -1, -1);
+    withAssignment(withAssignment(requested, 1, 1, 2), 0, 2, 1);
+    CreatableTopicResult result = create(7, creating(requested)).topics().find("t");
 
     assertThat(result.errorCode()).isZero();
     assertThat(result.numPartitions()).isEqualTo(2);
@@ -176,24 +176,25 @@ class TopicHandlersTest {
   })
   void rejectsInvalidTopicsIndividually(
       String name, int partitions, int replicationFactor, Errors error, String message) {
-    isRefused(topic(name, partitions, replicationFactor), error, message);
+    assertRejected(topic(name, partitions, replicationFactor), error, message);
   }
 
   @Test
   void rejectsInvalidAssignmentsAndConfigsIndividually() {
-    isRefused(
+    assertRejected(
         withAssignment(topic("t", -1, 1), 0, 1), Errors.INVALID_REQUEST, "replication factor");
-    isRefused(withAssignment(topic("t", 1, -1), 0, 1), Errors.INVALID_REQUEST, "numPartitions");
-    isRefused(
+    assertRejected(
+        withAssignment(topic("t", 1, -1), 0, 1), Errors.INVALID_REQUEST, "numPartitions");
+    assertRejected(
         withAssignment(topic("t", -1, -1), 1, 1), Errors.INVALID_REPLICA_ASSIGNMENT, "0-based");
-    isRefused(
+    assertRejected(
         withAssignment(topic("t", -1, -1), 0, 1, 1), Errors.INVALID_REPLICA_ASSIGNMENT, "broker 1");
-    isRefused(
+    assertRejected(
         withAssignment(topic("t", -1, -1), 0, 9), Errors.INVALID_REPLICA_ASSIGNMENT, "broker 9");
-    isRefused(withConfig(topic("t", 1, 1), "nope", "1"), Errors.INVALID_CONFIG, "nope");
-    isRefused(
+    assertRejected(withConfig(topic("t", 1, 1), "nope", "1"), Errors.INVALID_CONFIG, "nope");
+    assertRejected(
         withConfig(topic("t", 1, 1), "retention.ms", "x"), Errors.INVALID_CONFIG, "retention.ms");
-    isRefused(
+    assertRejected(
         withConfig(topic("t", 1, 1), "retention.ms", null),
         Errors.INVALID_CONFIG,
         "Null value not supported for topic configs: retention.ms");
@@ -225,15 +226,15 @@ class TopicHandlersTest {
   @Test
   void uncommittedCreationTimesOut() {
     metadata.hold();
-    CompletableFuture<CreateTopicsResponseData> answer =
+    CompletableFuture<CreateTopicsResponseData> response =
         connection
             .<CreateTopicsResponseData>sendAsync(create, 7, creating(topic("t", 1, 1)))
             .toCompletableFuture();
     connection.advance(TIMEOUT_MS - 1);
-    assertThat(answer).isNotDone();
+    assertThat(response).isNotDone();
     connection.advance(1);
 
-    CreatableTopicResult result = answer.join().topics().find("t");
+    CreatableTopicResult result = response.join().topics().find("t");
     assertThat(result.errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
     assertThat(result.errorMessage()).contains("may still be applied");
     metadata.release();

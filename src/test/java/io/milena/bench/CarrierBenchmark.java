@@ -95,15 +95,15 @@ public class CarrierBenchmark {
 
   @Benchmark
   public long onTheCarrier() {
-    CompletableFuture<Long> answer = new CompletableFuture<>();
-    carried.tell(new Ask(1, answer));
-    return answer.join();
+    CompletableFuture<Long> response = new CompletableFuture<>();
+    carried.tell(new Ask(1, response));
+    return response.join();
   }
 
   @Benchmark
   public long onAnotherThread() {
-    CompletableFuture<Long> answer = new CompletableFuture<>();
-    elsewhere.tell(new Ask(1, answer));
-    return answer.join();
+    CompletableFuture<Long> response = new CompletableFuture<>();
+    elsewhere.tell(new Ask(1, response));
+    return response.join();
   }
 }

@@ -43,11 +43,11 @@ public final class LargeClusterMetadata {
     MetadataImage empty = MetadataFixture.withNodes(nodes).image();
     long before = usedBytes();
     List<byte[]> entries = new ArrayList<>();
-    long begun = cpuNanos();
+    long startedAt = cpuNanos();
     MetadataImage image = filled(empty, partitions / PARTITIONS_PER_TOPIC, entries);
     print(
         "creating %,d partitions in %d sets".formatted(partitions, image.replicaSets().size()),
-        millis(begun));
+        millis(startedAt));
     System.out.printf(
         Locale.ROOT,
         "  entries of the log: %.1f MiB%n",
@@ -113,24 +113,24 @@ public final class LargeClusterMetadata {
   }
 
   /** Runs the work several times and reports the fastest run. */
-  private static <T> T measure(String what, Supplier<T> work) {
+  private static <T> T measure(String description, Supplier<T> work) {
     double best = Double.MAX_VALUE;
     T result = work.get();
     for (int run = 1; run < RUNS; run++) {
-      long begun = cpuNanos();
+      long startedAt = cpuNanos();
       result = work.get();
-      best = Math.min(best, millis(begun));
+      best = Math.min(best, millis(startedAt));
     }
-    print(what, best);
+    print(description, best);
     return result;
   }
 
-  private static double millis(long begunNanos) {
-    return (cpuNanos() - begunNanos) / 1e6;
+  private static double millis(long startNanos) {
+    return (cpuNanos() - startNanos) / 1e6;
   }
 
-  private static void print(String what, double millis) {
-    System.out.printf(Locale.ROOT, "%s: %.2f ms%n", what, millis);
+  private static void print(String description, double millis) {
+    System.out.printf(Locale.ROOT, "%s: %.2f ms%n", description, millis);
   }
 
   /** Returns the thread's CPU time, which does not depend on other load on the machine. */

@@ -74,7 +74,7 @@ public class ProduceBenchmark {
   @Param({"1", "6"})
   public int partitions;
 
-  private final ByteBuffer answer = ByteBuffer.allocateDirect(1 << 16);
+  private final ByteBuffer result = ByteBuffer.allocateDirect(1 << 16);
   private BenchmarkLog log;
   private ProduceHandler handler;
   private ByteBuffer frame;
@@ -119,9 +119,9 @@ public class ProduceBenchmark {
         handler.handle(new Context(header), body).toCompletableFuture().resultNow();
     ObjectSerializationCache cache = new ObjectSerializationCache();
     int sizeBytes = response.size(cache, header.apiVersion());
-    answer.clear().putInt(sizeBytes);
-    response.write(new ByteBufferAccessor(answer), cache, header.apiVersion());
-    return answer;
+    result.clear().putInt(sizeBytes);
+    response.write(new ByteBufferAccessor(result), cache, header.apiVersion());
+    return result;
   }
 
   private record Context(RequestHeader header) implements RequestContext {
@@ -242,7 +242,7 @@ public class ProduceBenchmark {
     public void onFollowerPosition(FollowerPosition position) {}
 
     @Override
-    public CompletionStage<Void> onLeaderResponse(LeaderResponse answer) {
+    public CompletionStage<Void> onLeaderResponse(LeaderResponse result) {
       throw new UnsupportedOperationException();
     }
 

@@ -38,11 +38,11 @@ class CliPartsTest {
   }
 
   private static void assertFailure(RuntimeException failure, int exitCode, String text) {
-    CliException told =
+    CliException reported =
         Failures.failed(
             "do it", new ExecutionException(new KafkaException("constructing a client", failure)));
-    assertThat(told.exitCode()).isEqualTo(exitCode);
-    assertThat(told).hasMessageStartingWith("cannot do it: ").hasMessageContaining(text);
+    assertThat(reported.exitCode()).isEqualTo(exitCode);
+    assertThat(reported).hasMessageStartingWith("cannot do it: ").hasMessageContaining(text);
   }
 
   @Test

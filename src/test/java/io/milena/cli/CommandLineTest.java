@@ -99,9 +99,9 @@ class CommandLineTest {
   void printsErrorsAsJsonWithJsonOutput(int exitCode, String arguments) throws IOException {
     assertThat(run(arguments.replace("REFUSING", refusingAddress()).split(" ")))
         .isEqualTo(exitCode);
-    JsonNode told = JsonMapper.builder().build().readTree(err.toString());
-    assertThat(told.get("exitCode").asInt()).isEqualTo(exitCode);
-    assertThat(told.get("error").asText()).isNotBlank().doesNotStartWith("milena: ");
+    JsonNode reported = JsonMapper.builder().build().readTree(err.toString());
+    assertThat(reported.get("exitCode").asInt()).isEqualTo(exitCode);
+    assertThat(reported.get("error").asText()).isNotBlank().doesNotStartWith("milena: ");
   }
 
   @ParameterizedTest
@@ -116,16 +116,16 @@ class CommandLineTest {
   /** A node may be about to start at that address. */
   @Test
   void retriesConnectionUntilExplicitTimeout() throws IOException {
-    long begun = System.nanoTime();
+    long startedAt = System.nanoTime();
     assertThat(run("produce", "t", "--timeout", "0.5", "--bootstrap", refusingAddress()))
         .isEqualTo(ExitCode.UNREACHABLE);
-    assertThat(System.nanoTime() - begun).isGreaterThan(500_000_000);
+    assertThat(System.nanoTime() - startedAt).isGreaterThan(500_000_000);
     assertThat(err.toString()).contains("connection refused");
   }
 
   @ParameterizedTest
   @CsvSource({"HTTP/1.1 400 Bad, it is an HTTP server", "220 mail, not a Kafka listener"})
-  void detectsNonKafkaServer(String greeting, String told) throws Exception {
+  void detectsNonKafkaServer(String greeting, String message) throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       Thread server =
           Thread.ofVirtual()
@@ -139,7 +139,7 @@ class CommandLineTest {
               });
       assertThat(run("consume", "t", "--bootstrap", "127.0.0.1:" + other.getLocalPort()))
           .isEqualTo(ExitCode.UNREACHABLE);
-      assertThat(err.toString()).contains("no broker is reachable at 127.0.0.1:", told);
+      assertThat(err.toString()).contains("no broker is reachable at 127.0.0.1:", message);
       server.join();
     }
   }

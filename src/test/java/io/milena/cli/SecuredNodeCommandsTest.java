@@ -156,9 +156,10 @@ class SecuredNodeCommandsTest {
     assertThat(run(ExitCode.OK, "certs renew" + ofCopy).lines()).hasSize(2);
 
     Instant now = Instant.now();
-    CertificateAuthority company = CertificateAuthority.create("Company", now, Duration.ofDays(9));
-    Identity other = company.issue("broker", Set.of("localhost"), now, Duration.ofDays(9));
-    Identity own = company.issue("broker", Set.of("127.0.0.1"), now, Duration.ofDays(9));
+    CertificateAuthority companyCa =
+        CertificateAuthority.create("Company", now, Duration.ofDays(9));
+    Identity other = companyCa.issue("broker", Set.of("localhost"), now, Duration.ofDays(9));
+    Identity own = companyCa.issue("broker", Set.of("127.0.0.1"), now, Duration.ofDays(9));
     Path authority =
         Files.writeString(directory.resolve("company.pem"), Pem.of(own.chain().subList(1, 2)));
     Path key = Files.writeString(directory.resolve("own.key"), Pem.of(own.key()));

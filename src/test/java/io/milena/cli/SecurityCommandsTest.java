@@ -93,18 +93,18 @@ class SecurityCommandsTest {
 
   @Test
   void commandSuggestedByExplainGrantsPermission() {
-    for (String what :
+    for (String description :
         List.of(
             "--operation Write --topic orders",
             "--operation describe-configs --cluster",
             "--operation READ --group *",
             "--operation CreateTokens --tokens-of dan",
             "--operation Describe --transactional-id it's")) {
-      String question = "acls explain --user cem " + what;
-      String answer = run(ExitCode.OK, question);
-      assertThat(answer).contains(": no, as no rule allows it");
-      run(ExitCode.OK, remedy(answer));
-      assertThat(run(ExitCode.OK, question)).contains(": yes, as this rule allows it");
+      String query = "acls explain --user cem " + description;
+      String response = run(ExitCode.OK, query);
+      assertThat(response).contains(": no, as no rule allows it");
+      run(ExitCode.OK, remedy(response));
+      assertThat(run(ExitCode.OK, query)).contains(": yes, as this rule allows it");
     }
   }
 
@@ -112,13 +112,13 @@ class SecurityCommandsTest {
   void aRuleThatDeniesIsNamedWithTheCommandThatRemovesIt() {
     run(ExitCode.OK, "acls add --user dan --operation All --topic pay --prefix --host 10.0.0.1");
     run(ExitCode.OK, "acls add --user * --operation Write --topic payments --deny");
-    String question = "acls explain --user dan --operation Write --topic payments --host 10.0.0.1";
-    String answer = run(ExitCode.OK, question);
-    assertThat(answer).contains("denies it", "User:* may not Write on topic payments");
-    run(ExitCode.OK, remedy(answer));
-    assertThat(run(ExitCode.OK, question))
+    String query = "acls explain --user dan --operation Write --topic payments --host 10.0.0.1";
+    String response = run(ExitCode.OK, query);
+    assertThat(response).contains("denies it", "User:* may not Write on topic payments");
+    run(ExitCode.OK, remedy(response));
+    assertThat(run(ExitCode.OK, query))
         .contains("User:dan may All on topics that begin with pay from 10.0.0.1");
-    assertThat(run(ExitCode.OK, question.replace("0.1", "0.2"))).contains(": no");
+    assertThat(run(ExitCode.OK, query.replace("0.1", "0.2"))).contains(": no");
     assertThat(run(ExitCode.OK, "acls list --topic payments")).contains("User:dan", "pay...");
     run(ExitCode.NOT_FOUND, "acls remove --user dan --operation All --topic pay");
   }
@@ -141,8 +141,8 @@ class SecurityCommandsTest {
   }
 
   /** Returns the arguments of the command that the output suggests, unquoted as a shell would. */
-  private static String[] remedy(String answer) {
-    String command = answer.substring(answer.indexOf("bin/milena ") + 11).strip();
+  private static String[] remedy(String response) {
+    String command = response.substring(response.indexOf("bin/milena ") + 11).strip();
     return Stream.of(command.split(" ", -1))
         .map(word -> word.replace("'\\''", "\0").replace("'", "").replace('\0', '\''))
         .toArray(String[]::new);

@@ -37,8 +37,8 @@ class ClusterInfoTest {
   void rejectsTruncatedResponse() {
     byte[] bytes = CLUSTER.encode();
     for (int length = 0; length < bytes.length; length++) {
-      ByteBuffer cut = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
-      assertThatThrownBy(() -> ClusterInfo.decode(cut)).isInstanceOf(IOException.class);
+      ByteBuffer truncated = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
+      assertThatThrownBy(() -> ClusterInfo.decode(truncated)).isInstanceOf(IOException.class);
     }
   }
 

@@ -10,7 +10,7 @@ import akka.serialization.jackson.JacksonObjectMapperProvider;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigFactory;
-import io.milena.metadata.actor.MetadataGroup;
+import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.NodeImage;
@@ -28,7 +28,7 @@ class ClusterMessageFormatTest {
   private static ActorTestKit testKit;
   private static SerializationTestKit serialization;
   private static RecordSamples samples;
-  private static ActorRef<MetadataGroup.Command> member;
+  private static ActorRef<MetadataQuorum.Command> member;
 
   @BeforeAll
   static void startSystem() {
@@ -39,7 +39,7 @@ class ClusterMessageFormatTest {
                 .withFallback(ConfigFactory.parseResources("milena-akka.conf"))
                 .withFallback(ConfigFactory.load()));
     serialization = new SerializationTestKit(testKit.system());
-    member = testKit.<MetadataGroup.Command>createTestProbe().ref();
+    member = testKit.<MetadataQuorum.Command>createTestProbe().ref();
     samples = new RecordSamples(Map.of(ActorRef.class, member));
   }
 
@@ -57,7 +57,7 @@ class ClusterMessageFormatTest {
     List<Object> commands = samples.all(MetadataCommand.class);
     assertThat(commands).hasSizeGreaterThanOrEqualTo(11);
     for (Object command : commands) {
-      verify(new MetadataGroup.Forward(member, 5, (MetadataCommand<?>) command, 2));
+      verify(new MetadataQuorum.Forward(member, 5, (MetadataCommand<?>) command, 2));
     }
   }
 
@@ -67,9 +67,10 @@ class ClusterMessageFormatTest {
     assertThat(replies).hasSizeGreaterThanOrEqualTo(7);
     for (Object reply : replies) {
       verify(
-          new MetadataGroup.Answered(5, new MetadataGroup.Decided((MetadataReply) reply), 1 << 20));
+          new MetadataQuorum.ForwardResponse(
+              5, new MetadataQuorum.Decided((MetadataReply) reply), 1 << 20));
     }
-    verify(new MetadataGroup.Answered(5, new MetadataGroup.Unavailable("why"), 0));
+    verify(new MetadataQuorum.ForwardResponse(5, new MetadataQuorum.Unavailable("why"), 0));
   }
 
   @Test
@@ -77,22 +78,22 @@ class ClusterMessageFormatTest {
     List<Object> messages = samples.all(Message.class);
     assertThat(messages).hasSize(Message.class.getPermittedSubclasses().length);
     for (Object message : messages) {
-      verify(new MetadataGroup.Receive(3, (Message) message));
+      verify(new MetadataQuorum.Receive(3, (Message) message));
     }
   }
 
   @Test
   void leaderStatusRoundTrips() {
-    ActorRef<MetadataGroup.LeaderStatus> asker =
-        testKit.<MetadataGroup.LeaderStatus>createTestProbe().ref();
-    verify(new MetadataGroup.GetLeaderStatus(asker, 2));
-    verify(samples.of(MetadataGroup.LeaderStatus.class));
+    ActorRef<MetadataQuorum.LeaderStatus> replyTo =
+        testKit.<MetadataQuorum.LeaderStatus>createTestProbe().ref();
+    verify(new MetadataQuorum.GetLeaderStatus(replyTo, 2));
+    verify(samples.of(MetadataQuorum.LeaderStatus.class));
   }
 
   @Test
   void loadReportRoundTrips() {
-    verify(new LoadBalancer.Told(3, 1L << 40, Map.of(7, 1L << 33, 8, 100L)));
-    verify(new LoadBalancer.Told(3, 9, Map.of()));
+    verify(new LoadBalancer.LoadReport(3, 1L << 40, Map.of(7, 1L << 33, 8, 100L)));
+    verify(new LoadBalancer.LoadReport(3, 9, Map.of()));
   }
 
   /** A node of a newer release may send more fields, and a node of an older release fewer. */
@@ -121,11 +122,11 @@ class ClusterMessageFormatTest {
 
   @Test
   void everyRemoteMessageIsCovered() {
-    assertThat(MetadataGroup.Remote.class.getPermittedSubclasses())
+    assertThat(MetadataQuorum.Remote.class.getPermittedSubclasses())
         .containsExactlyInAnyOrder(
-            MetadataGroup.Receive.class,
-            MetadataGroup.Forward.class,
-            MetadataGroup.Answered.class,
-            MetadataGroup.GetLeaderStatus.class);
+            MetadataQuorum.Receive.class,
+            MetadataQuorum.Forward.class,
+            MetadataQuorum.ForwardResponse.class,
+            MetadataQuorum.GetLeaderStatus.class);
   }
 }

@@ -25,8 +25,8 @@ class LoadInfoTest {
   void rejectsTruncatedResponse() {
     byte[] bytes = LOAD.encode();
     for (int length = 0; length < bytes.length; length++) {
-      ByteBuffer cut = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
-      assertThatThrownBy(() -> LoadInfo.decode(cut)).isInstanceOf(IOException.class);
+      ByteBuffer truncated = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
+      assertThatThrownBy(() -> LoadInfo.decode(truncated)).isInstanceOf(IOException.class);
     }
   }
 

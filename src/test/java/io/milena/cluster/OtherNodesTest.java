@@ -15,12 +15,12 @@ class OtherNodesTest {
   @BeforeEach
   void startThree() {
     for (int node = 1; node <= 3; node++) {
-      metadata.start(life(node, 1));
+      metadata.start(incarnation(node, 1));
     }
     metadata.subscribe(others);
   }
 
-  private static MemberIdentity life(int node, int number) {
+  private static MemberIdentity incarnation(int node, int number) {
     return new MemberIdentity(node, new Uuid(node, number));
   }
 
@@ -36,7 +36,7 @@ class OtherNodesTest {
     metadata.beginShutdown(3);
     assertThat(noneStays).isDone();
 
-    metadata.start(life(2, 2));
+    metadata.start(incarnation(2, 2));
     assertThat(noneStays).as("a restarting node cannot take over either").isDone();
   }
 
@@ -51,7 +51,7 @@ class OtherNodesTest {
   void newIncarnationOfCrashedNodeCountsAsRemaining() {
     metadata.fence(2);
     long before = metadata.nodeEpoch(3);
-    metadata.start(life(3, 2));
+    metadata.start(incarnation(3, 2));
     others.gone(3, before);
     assertThat(whenNoneStays()).isNotDone();
     others.gone(3, metadata.nodeEpoch(3));
@@ -61,7 +61,7 @@ class OtherNodesTest {
   @Test
   void singleNodeHasNoRemainingPeers() {
     SharedMetadata alone = new SharedMetadata();
-    alone.start(life(1, 1));
+    alone.start(incarnation(1, 1));
     assertThat(new OtherNodes(1, alone).whenNoneRemains().toCompletableFuture()).isDone();
   }
 }

@@ -9,8 +9,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.milena.metadata.actor.MetadataGroup;
-import io.milena.metadata.actor.MetadataGroupSettings;
+import io.milena.metadata.actor.MetadataQuorum;
+import io.milena.metadata.actor.MetadataQuorumSettings;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.node.Await;
@@ -74,7 +74,7 @@ class RemotePeersTest {
     MetadataMember member =
         MetadataMember.start(
             system,
-            MetadataGroupSettings.ofSoleVoter(1, Map.of(), 1),
+            MetadataQuorumSettings.ofSoleVoter(1, Map.of(), 1),
             List.of(),
             Duration.ofSeconds(30));
     Await.until(() -> status(member).role() == RaftStatus.RoleName.LEADER, "it leads");
@@ -120,7 +120,7 @@ class RemotePeersTest {
       RemotePeers foreign = peers(system(ofStranger, 2), 1, system);
       Await.until(
           () -> {
-            foreign.send(1, new MetadataGroup.Receive(2, NEWER_LEADER));
+            foreign.send(1, new MetadataQuorum.Receive(2, NEWER_LEADER));
             return status(member).epoch() > 1
                 || List.copyOf(logged.list).stream()
                     .anyMatch(event -> event.getFormattedMessage().contains("Dropping Handshake"));
@@ -146,7 +146,7 @@ class RemotePeersTest {
 
     Await.until(
         () -> {
-          peers.send(1, new MetadataGroup.Receive(2, large));
+          peers.send(1, new MetadataQuorum.Receive(2, large));
           return status(member).epoch() == 7;
         },
         "a chunk of a snapshot");
@@ -157,12 +157,12 @@ class RemotePeersTest {
     ActorSystem<Void> system = system(new Uuid(1, 1), 1);
     MetadataMember member = leader(system);
     ActorSystem<Void> other = system(new Uuid(1, 1), 2);
-    peers(other, 3, system).send(3, new MetadataGroup.Receive(2, NEWER_LEADER));
+    peers(other, 3, system).send(3, new MetadataQuorum.Receive(2, NEWER_LEADER));
 
     Await.until(
         () -> {
           peers(other, 1, system)
-              .send(1, new MetadataGroup.Receive(2, new Message.Heartbeat(5, 0, 0, 0)));
+              .send(1, new MetadataQuorum.Receive(2, new Message.Heartbeat(5, 0, 0, 0)));
           return status(member).epoch() > 1;
         },
         "what is said to it itself arrives");

@@ -16,14 +16,14 @@ import org.junit.jupiter.api.Test;
 class ShutdownIsrCheckTest {
 
   private final SharedMetadata metadata = new SharedMetadata();
-  private final ShutdownIsrCheck standIns = new ShutdownIsrCheck(2, metadata);
+  private final ShutdownIsrCheck isrCheck = new ShutdownIsrCheck(2, metadata);
 
   @BeforeEach
   void startThree() {
     for (int node = 1; node <= 3; node++) {
       metadata.start(new MemberIdentity(node, new Uuid(node, 1)));
     }
-    metadata.subscribe(standIns);
+    metadata.subscribe(isrCheck);
   }
 
   private void restartOne() {
@@ -32,7 +32,7 @@ class ShutdownIsrCheckTest {
   }
 
   private CompletableFuture<Void> whenReady() {
-    return standIns.whenReady().toCompletableFuture();
+    return isrCheck.whenReady().toCompletableFuture();
   }
 
   private void joins(int setId, Integer... isr) {

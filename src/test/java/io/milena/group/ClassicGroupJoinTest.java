@@ -119,14 +119,14 @@ class ClassicGroupJoinTest {
   void notifiesAllMembersOfRebalanceAndLeaderAssigns() {
     List<String> members = it.stable(2);
     String third = joined(it.join("")).memberId();
-    long newcomer = it.join(third);
+    long joiner = it.join(third);
     assertThat(it.heartbeat(members.get(0), 1)).isEqualTo(Errors.REBALANCE_IN_PROGRESS);
     long first = it.join(members.get(0));
     long second = it.join(members.get(1));
 
     assertThat(joined(first).members()).hasSize(3);
     assertThat(joined(second).members()).isEmpty();
-    assertThat(joined(newcomer).generationId()).isEqualTo(2);
+    assertThat(joined(joiner).generationId()).isEqualTo(2);
     assertThat(it.group.state()).isEqualTo(GroupState.COMPLETING_REBALANCE);
 
     long waiting = it.sync(third, 2, Map.of());

@@ -118,12 +118,12 @@ class ClassicGroupMemberTest {
 
   @Test
   void aStaticMemberThatReturnsKeepsItsAssignmentWithoutARebalance() {
-    String former = stableStatic();
+    String previous = stableStatic();
     long again = it.joinStatic("", "a");
     JoinGroupResponseData response = joined(again);
     assertThat(response.errorCode()).isEqualTo(Errors.NONE.code());
     assertThat(response.generationId()).isEqualTo(1);
-    assertThat(response.memberId()).isNotEqualTo(former);
+    assertThat(response.memberId()).isNotEqualTo(previous);
     assertThat(response.leader()).isEqualTo(response.memberId());
     assertThat(response.skipAssignment()).isTrue();
     assertThat(response.members()).hasSize(1);
@@ -131,7 +131,7 @@ class ClassicGroupMemberTest {
 
     long sync = it.sync(response.memberId(), 1, Map.of());
     assertThat(it.response(SyncGroupResponseData.class, sync).assignment()).containsExactly(7);
-    assertThat(it.error(it.sync(former, 1, Map.of()))).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+    assertThat(it.error(it.sync(previous, 1, Map.of()))).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
   }
 
   /**
@@ -156,19 +156,21 @@ class ClassicGroupMemberTest {
 
   @Test
   void rejoiningStaticLeaderIsTreatedAsFollowerBeforeVersion9() {
-    String former = stableStatic();
+    String previous = stableStatic();
     long again = it.join(it.joinData("", "a"), 8);
-    assertThat(joined(again).leader()).isEqualTo(former);
+    assertThat(joined(again).leader()).isEqualTo(previous);
     assertThat(joined(again).skipAssignment()).isFalse();
     assertThat(joined(again).members()).isEmpty();
   }
 
   @Test
   void fencesReplacedStaticMember() {
-    String former = stableStatic();
+    String previous = stableStatic();
     it.joinStatic("", "a");
-    assertThat(it.error(it.join(it.joinData(former, "a"), 9))).isEqualTo(Errors.FENCED_INSTANCE_ID);
-    assertThat(it.error(it.leave(new MemberIdentity().setMemberId(former).setGroupInstanceId("a"))))
+    assertThat(it.error(it.join(it.joinData(previous, "a"), 9)))
+        .isEqualTo(Errors.FENCED_INSTANCE_ID);
+    assertThat(
+            it.error(it.leave(new MemberIdentity().setMemberId(previous).setGroupInstanceId("a"))))
         .isEqualTo(Errors.FENCED_INSTANCE_ID);
   }
 
@@ -183,13 +185,13 @@ class ClassicGroupMemberTest {
 
   @Test
   void revertsStaticRejoinThatCannotBeStored() {
-    String former = stableStatic();
+    String previous = stableStatic();
     it.holdAppends = true;
     long again = it.joinStatic("", "a");
     assertThat(it.hasResponse(again)).isFalse();
     it.completeAppends(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(it.error(again)).isEqualTo(Errors.NOT_COORDINATOR);
-    assertThat(it.heartbeat(former, 1)).isEqualTo(Errors.NONE);
+    assertThat(it.heartbeat(previous, 1)).isEqualTo(Errors.NONE);
   }
 
   @Test

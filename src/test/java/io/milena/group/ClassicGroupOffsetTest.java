@@ -232,8 +232,8 @@ class ClassicGroupOffsetTest {
     assertThat(it.error(deleteOffset())).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
     List<String> members = it.stable(1);
     it.commit(members.get(0), 1, 42);
-    OffsetDeleteResponseData refused = it.response(OffsetDeleteResponseData.class, deleteOffset());
-    assertThat(refused.topics().find("topic").partitions().find(0).errorCode())
+    OffsetDeleteResponseData rejected = it.response(OffsetDeleteResponseData.class, deleteOffset());
+    assertThat(rejected.topics().find("topic").partitions().find(0).errorCode())
         .isEqualTo(Errors.GROUP_SUBSCRIBED_TO_TOPIC.code());
     it.leave(members.get(0));
     assertThat(it.error(deleteOffset())).isEqualTo(Errors.NONE);

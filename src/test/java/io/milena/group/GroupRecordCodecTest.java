@@ -117,8 +117,8 @@ class GroupRecordCodecTest {
   @Test
   void rejectsTruncatedRecord() {
     String whole = VALUES.get("group-metadata-value-v3");
-    ByteBuffer cut = bytes(whole.substring(0, whole.length() / 2 / 2 * 2));
-    assertThatThrownBy(() -> GroupRecordCodec.decode(groupKey(), cut))
+    ByteBuffer truncated = bytes(whole.substring(0, whole.length() / 2 / 2 * 2));
+    assertThatThrownBy(() -> GroupRecordCodec.decode(groupKey(), truncated))
         .isInstanceOf(RuntimeException.class);
   }
 

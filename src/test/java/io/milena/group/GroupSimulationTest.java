@@ -144,7 +144,7 @@ class GroupSimulationTest {
      * are lost.
      */
     void restart() {
-      for (int kept = random.nextInt(appends.size() + 1); kept > 0; kept--) {
+      for (int retained = random.nextInt(appends.size() + 1); retained > 0; retained--) {
         store(appends.poll().records());
       }
       appends.clear();
@@ -253,7 +253,7 @@ class GroupSimulationTest {
     private final class Client {
       private final String instanceId;
       private String memberId = "";
-      private int life;
+      private int incarnation;
       private boolean stable;
       private int generation;
       private List<Integer> assignment = List.of();
@@ -268,7 +268,7 @@ class GroupSimulationTest {
       }
 
       void crash() {
-        life++;
+        incarnation++;
         stable = false;
         after(random.nextInt(30_000), this::start);
       }
@@ -287,29 +287,29 @@ class GroupSimulationTest {
        * Sends a request. The response is ignored if the client has moved to a later step by then.
        */
       private void ask(GroupRequest<?> request, Consumer<Message> receiver) {
-        int step = ++life;
+        int step = ++incarnation;
         send(
             request,
             response -> {
-              if (step == life) {
+              if (step == incarnation) {
                 receiver.accept(response);
               }
             });
         after(
             REQUEST_TIMEOUT_MS,
             () -> {
-              if (step == life) {
+              if (step == incarnation) {
                 join();
               }
             });
       }
 
       private void later(int delayMs, Runnable action) {
-        int step = ++life;
+        int step = ++incarnation;
         after(
             delayMs,
             () -> {
-              if (step == life) {
+              if (step == incarnation) {
                 action.run();
               }
             });

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AclEndpointTest {
 
-  private static final String QUESTION =
+  private static final String QUERY =
       "/acls/explain?user=ana&operation=Write&resource=topic&name=orders";
   private static final String AUTHORIZER =
       "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
@@ -46,13 +46,13 @@ class AclEndpointTest {
   void reportsWhatIsMissing() throws Exception {
     try (TestNode node = start("User:ANONYMOUS;User:root");
         HttpClients http = new HttpClients(node.http())) {
-      JsonNode denied = Responses.JSON.readTree(http.get(QUESTION).body());
+      JsonNode denied = Responses.JSON.readTree(http.get(QUERY).body());
       assertThat(denied.get("allowed").asBoolean()).isFalse();
       assertThat(denied.get("remedy").asText())
           .isEqualTo("bin/milena acls add --user ana --operation Write --topic orders");
-      JsonNode allowed = Responses.JSON.readTree(http.get(QUESTION.replace("ana", "root")).body());
+      JsonNode allowed = Responses.JSON.readTree(http.get(QUERY.replace("ana", "root")).body());
       assertThat(allowed.get("allowed").asBoolean()).isTrue();
-      assertThat(http.get(QUESTION.replace("Write", "Wriet")).statusCode()).isEqualTo(400);
+      assertThat(http.get(QUERY.replace("Write", "Wriet")).statusCode()).isEqualTo(400);
     }
   }
 
@@ -71,11 +71,11 @@ class AclEndpointTest {
       createAcl(admin, "127.0.0.0/24", AclPermissionType.DENY);
       assertThat(http.bytes(read).statusCode()).isEqualTo(403);
 
-      String question = QUESTION.replace("Write", "Read");
-      assertThat(http.get(question + "&host=127.0.0.1").body())
+      String query = QUERY.replace("Write", "Read");
+      assertThat(http.get(query + "&host=127.0.0.1").body())
           .contains("\"allowed\":false", "from 127.0.0.0/24");
-      assertThat(http.get(question + "&host=127.0.1.1").body()).contains("\"allowed\":true");
-      assertThat(http.get(question).body()).contains("specify the host");
+      assertThat(http.get(query + "&host=127.0.1.1").body()).contains("\"allowed\":true");
+      assertThat(http.get(query).body()).contains("specify the host");
       for (String host : List.of("10.0.0.0/33", "::/129", "", "localhost")) {
         assertThatThrownBy(() -> createAcl(admin, host, AclPermissionType.DENY))
             .as(host)
@@ -145,7 +145,7 @@ class AclEndpointTest {
   void hidesAclsFromUnauthorizedUsers() throws Exception {
     try (TestNode node = start("User:root");
         HttpClients http = new HttpClients(node.http())) {
-      assertThat(http.get(QUESTION).statusCode()).isEqualTo(401);
+      assertThat(http.get(QUERY).statusCode()).isEqualTo(401);
     }
   }
 }

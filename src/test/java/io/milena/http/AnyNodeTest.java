@@ -95,21 +95,21 @@ class AnyNodeTest {
     nodes.values().forEach(TestNode::close);
   }
 
-  private static JsonNode json(HttpResponse<String> answer) throws IOException {
-    assertThat(answer.statusCode()).as(answer.body()).isIn(200, 201);
-    return Responses.JSON.readTree(answer.body());
+  private static JsonNode json(HttpResponse<String> response) throws IOException {
+    assertThat(response.statusCode()).as(response.body()).isIn(200, 201);
+    return Responses.JSON.readTree(response.body());
   }
 
   private static long produce(int node, String topic, int partition, String value)
       throws Exception {
     String body = "{\"records\":[{\"value\":\"%s\"}]}".formatted(value);
-    JsonNode answer =
+    JsonNode response =
         json(
             clients
                 .get(node)
                 .send("POST", "/topics/%s/partitions/%d".formatted(topic, partition), JSON, body));
-    JsonNode offset = answer.path("offsets").path(0).path("offset");
-    assertThat(offset.isIntegralNumber()).as(answer.toString()).isTrue();
+    JsonNode offset = response.path("offsets").path(0).path("offset");
+    assertThat(offset.isIntegralNumber()).as(response.toString()).isTrue();
     return offset.asLong();
   }
 
@@ -124,12 +124,12 @@ class AnyNodeTest {
       }
     }
     for (HttpClients each : clients.values()) {
-      List<String> got = new ArrayList<>();
+      List<String> received = new ArrayList<>();
       String stream = "/stream?topics=single&from=earliest&follow=false&value=json";
       for (String line : each.get(stream).body().lines().toList()) {
-        got.add(Responses.JSON.readTree(line).path("value").asText());
+        received.add(Responses.JSON.readTree(line).path("value").asText());
       }
-      assertThat(got).containsExactlyInAnyOrderElementsOf(sent);
+      assertThat(received).containsExactlyInAnyOrderElementsOf(sent);
       assertThat(each.get(stream.replace("earliest", "1")).body().lines()).hasSize(6);
       // Partition 1 ends before the position, so it is not the log that the reader had read.
       assertThat(each.get(stream + "&position=single:0=3,1=9,2=2").body().lines()).hasSize(4);
@@ -177,12 +177,12 @@ class AnyNodeTest {
                   .send("POST", path + "/subscription", v2, "{\"topics\":[\"single\"]}")
                   .statusCode())
           .isEqualTo(204);
-      Set<String> got = new java.util.HashSet<>();
+      Set<String> received = new java.util.HashSet<>();
       HttpClients.until(
           () -> {
             json(client.get(path + "/records?timeout=1000"))
-                .forEach(each -> got.add(each.path("value").asText()));
-            return got.size() == 9;
+                .forEach(each -> received.add(each.path("value").asText()));
+            return received.size() == 9;
           },
           "all records of the three partitions");
       assertThat(client.send("POST", path + "/offsets", v2, "").statusCode()).isEqualTo(200);
@@ -217,15 +217,15 @@ class AnyNodeTest {
         admin.alterConsumerGroupOffsets("late-" + i, committed).all().get(60, TimeUnit.SECONDS);
       }
     }
-    List<String> told = new ArrayList<>();
+    List<String> reported = new ArrayList<>();
     HttpClients.until(
         () -> {
-          told.clear();
-          told.addAll(lags("milena_group_lag_records"));
-          return told.size() >= expected.size();
+          reported.clear();
+          reported.addAll(lags("milena_group_lag_records"));
+          return reported.size() >= expected.size();
         },
         "every lag is told");
-    assertThat(told).containsExactlyInAnyOrderElementsOf(expected);
+    assertThat(reported).containsExactlyInAnyOrderElementsOf(expected);
     assertThat(lags("milena_group_lag_seconds"))
         .hasSize(expected.size())
         .noneMatch(lag -> lag.endsWith(" 0.0"));
@@ -372,9 +372,9 @@ class AnyNodeTest {
     }
     List<String> all = IntStream.range(0, 200).mapToObj(i -> "value-" + i).toList();
     for (int i = 0; i < streams.size(); i++) {
-      List<String> got = streams.get(i);
-      HttpClients.until(() -> got.size() >= 200, "the last record of stream " + i);
-      assertThat(got).as("stream %d", i).isEqualTo(all);
+      List<String> received = streams.get(i);
+      HttpClients.until(() -> received.size() >= 200, "the last record of stream " + i);
+      assertThat(received).as("stream %d", i).isEqualTo(all);
     }
   }
 

@@ -36,19 +36,19 @@ final class ApiDocument {
   static ApiDocument read() {
     try (InputStream in = OpenApi.class.getResourceAsStream("openapi.json")) {
       JsonNode document = Responses.JSON.readTree(in);
-      refuseOtherFields(document.path("components").path("schemas"));
-      refuseOtherFields(document.path("paths"));
+      rejectOtherFields(document.path("components").path("schemas"));
+      rejectOtherFields(document.path("paths"));
       return new ApiDocument(document);
     } catch (IOException failure) {
       throw new IllegalStateException(failure);
     }
   }
 
-  private static void refuseOtherFields(JsonNode node) {
+  private static void rejectOtherFields(JsonNode node) {
     if (node.path("properties").isObject() && node.path("type").asText().equals("object")) {
       ((ObjectNode) node).put("additionalProperties", false);
     }
-    node.forEach(ApiDocument::refuseOtherFields);
+    node.forEach(ApiDocument::rejectOtherFields);
   }
 
   /**
@@ -57,34 +57,36 @@ final class ApiDocument {
    * @param sent the request body, which is validated unless the response is an error; null if there
    *     is none
    */
-  void check(String method, @Nullable String sent, HttpResponse<String> answer) throws IOException {
-    JsonNode operation = operation(method, answer.uri().getRawPath());
+  void check(String method, @Nullable String sent, HttpResponse<String> result) throws IOException {
+    JsonNode operation = operation(method, result.uri().getRawPath());
     if (operation == null) {
-      assertThat(answer.statusCode()).isIn(404, 405);
+      assertThat(result.statusCode()).isIn(404, 405);
       return;
     }
-    String what = method + " " + answer.uri() + ": " + answer.statusCode() + " ";
-    int status = answer.statusCode();
+    String description = method + " " + result.uri() + ": " + result.statusCode() + " ";
+    int status = result.statusCode();
     JsonNode response = operation.path("responses").path(Integer.toString(status));
     if (response.isMissingNode()) {
       response = operation.path("responses").path(status / 100 + "XX");
     }
-    assertThat(response.isMissingNode()).as(what + "is not documented").isFalse();
+    assertThat(response.isMissingNode()).as(description + "is not documented").isFalse();
     JsonNode content = resolved(response).path("content");
-    String type = answer.headers().firstValue("Content-Type").orElse("").split(";")[0].trim();
-    if (answer.body().isEmpty()) {
+    String type = result.headers().firstValue("Content-Type").orElse("").split(";")[0].trim();
+    if (result.body().isEmpty()) {
       // A stream may have no records.
       assertThat(content.isMissingNode() || content.has("text/event-stream"))
-          .as(what + "is empty")
+          .as(description + "is empty")
           .isTrue();
     } else {
-      assertThat(content.has(type)).as(what + type + " is not documented").isTrue();
-      validate(content.path(type).path("schema"), type, answer.body(), what);
+      assertThat(content.has(type)).as(description + type + " is not documented").isTrue();
+      validate(content.path(type).path("schema"), type, result.body(), description);
     }
     if (sent != null && isJson(sent) && status < 300) {
       JsonNode bodies = operation.path("requestBody").path("content");
-      assertThat(bodies.isEmpty()).as(what + "takes a body that is not documented").isFalse();
-      validate(bodies.iterator().next().path("schema"), "json", sent, what + "sent ");
+      assertThat(bodies.isEmpty())
+          .as(description + "takes a body that is not documented")
+          .isFalse();
+      validate(bodies.iterator().next().path("schema"), "json", sent, description + "sent ");
     }
   }
 
@@ -117,7 +119,8 @@ final class ApiDocument {
   }
 
   /** Validates every value in a body, which may be a stream of values. */
-  private void validate(JsonNode schema, String type, String body, String what) throws IOException {
+  private void validate(JsonNode schema, String type, String body, String description)
+      throws IOException {
     if (!type.contains("json")) {
       return;
     }
@@ -125,7 +128,7 @@ final class ApiDocument {
     try (JsonParser values = Responses.JSON.createParser(body)) {
       while (values.nextToken() != null) {
         JsonNode value = values.readValueAsTree();
-        assertThat(compiled.validate(value)).as(what + value).isEmpty();
+        assertThat(compiled.validate(value)).as(description + value).isEmpty();
       }
     }
   }

@@ -76,11 +76,11 @@ class BodiesTest {
     try {
       return bodies.read(exchange).toCompletableFuture().get(60, TimeUnit.SECONDS);
     } catch (ExecutionException failed) {
-      throw failed.getCause() instanceof HttpFailure refused ? refused : failed;
+      throw failed.getCause() instanceof HttpFailure rejected ? rejected : failed;
     }
   }
 
-  private static int refused(ThrowingCallable call) {
+  private static int rejected(ThrowingCallable call) {
     return catchThrowableOfType(HttpFailure.class, call).status();
   }
 
@@ -89,18 +89,18 @@ class BodiesTest {
   void acceptsThoseLargeBodiesThatFit() throws Exception {
     int mebibyte = 1024 * 1024;
     Bodies twelve = new Bodies(16 * mebibyte, LONG);
-    List<Body> begun = new ArrayList<>();
+    List<Body> started = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       try {
-        begun.add(body(twelve, sized(bytes(mebibyte + 1))));
-      } catch (HttpFailure refused) {
-        assertThat(refused.status()).isEqualTo(503);
+        started.add(body(twelve, sized(bytes(mebibyte + 1))));
+      } catch (HttpFailure e) {
+        assertThat(e.status()).isEqualTo(503);
       }
     }
-    for (Body body : begun) {
+    for (Body body : started) {
       body.retain(2 * mebibyte);
     }
-    assertThat(begun).hasSize(2);
+    assertThat(started).hasSize(2);
   }
 
   @Test
@@ -134,8 +134,8 @@ class BodiesTest {
     for (int i = 0; i < 998; i++) {
       records.addRecord(1_000);
     }
-    assertThat(refused(() -> records.addRecord(2_000))).isEqualTo(413);
-    assertThat(refused(() -> read(chunked(Source.single(bytes(2_000)))))).isEqualTo(503);
+    assertThat(rejected(() -> records.addRecord(2_000))).isEqualTo(413);
+    assertThat(rejected(() -> read(chunked(Source.single(bytes(2_000)))))).isEqualTo(503);
     first.responded().complete(null);
     assertThat(read(chunked(Source.single(bytes(500_000))))).isEqualTo(500_000);
   }
@@ -146,7 +146,7 @@ class BodiesTest {
     for (int i = 0; i < Body.RECORDS_MAX; i++) {
       records.addRecord(1);
     }
-    assertThat(refused(() -> records.addRecord(1))).isEqualTo(413);
+    assertThat(rejected(() -> records.addRecord(1))).isEqualTo(413);
   }
 
   @Test
@@ -155,9 +155,9 @@ class BodiesTest {
     Bodies four = new Bodies(4 * mebibyte, LONG);
     Body large = body(four, chunked(Source.single(bytes(mebibyte / 2 * 3))));
     large.retain(mebibyte / 2 * 3);
-    assertThat(refused(() -> large.retain(1))).isEqualTo(413);
+    assertThat(rejected(() -> large.retain(1))).isEqualTo(413);
     Exchange another = chunked(Source.single(bytes(mebibyte)));
-    assertThat(refused(() -> body(four, another))).isEqualTo(503);
+    assertThat(rejected(() -> body(four, another))).isEqualTo(503);
     body(four, chunked(Source.single(bytes(mebibyte / 2)))).retain(mebibyte / 2);
   }
 
@@ -171,16 +171,16 @@ class BodiesTest {
 
   @Test
   void streamedBodyReservesOnlyUnprocessedBytes() {
-    StreamedBody endless = bodies.streamed();
+    StreamedBody streaming = bodies.streamed();
     for (int i = 0; i < 100_000; i++) {
-      endless.received(bytes(101));
-      endless.completed(100, 1_000);
-      endless.done(1_000);
+      streaming.received(bytes(101));
+      streaming.completed(100, 1_000);
+      streaming.done(1_000);
     }
-    endless.received(bytes(900_000));
-    assertThat(refused(() -> endless.received(bytes(200_000)))).isEqualTo(413);
-    assertThat(refused(() -> bodies.streamed().received(bytes(200_000)))).isEqualTo(503);
-    endless.end();
+    streaming.received(bytes(900_000));
+    assertThat(rejected(() -> streaming.received(bytes(200_000)))).isEqualTo(413);
+    assertThat(rejected(() -> bodies.streamed().received(bytes(200_000)))).isEqualTo(503);
+    streaming.end();
     bodies.streamed().received(bytes(BUDGET_BYTES));
   }
 }

@@ -92,9 +92,9 @@ class BrowsingTest {
     node.close();
   }
 
-  private static JsonNode json(HttpResponse<String> answer) throws Exception {
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-    return Responses.JSON.readTree(answer.body());
+  private static JsonNode json(HttpResponse<String> response) throws Exception {
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+    return Responses.JSON.readTree(response.body());
   }
 
   private static JsonNode page(String query) throws Exception {

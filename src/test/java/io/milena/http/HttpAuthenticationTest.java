@@ -89,20 +89,20 @@ class HttpAuthenticationTest {
             "GET /", "GET /health", "GET /health/live", "GET /health/ready", "GET /openapi.json");
     for (String each : node.node().httpEndpoints()) {
       String[] parts = each.split(" ");
-      HttpResponse<String> answer =
+      HttpResponse<String> response =
           send(
               http.request(parts[1].replaceAll("[{}]", ""))
                   .method(parts[0], HttpRequest.BodyPublishers.noBody()));
       if (each.startsWith("GET /console")) {
-        assertThat(answer.statusCode()).as(each).isIn(302, 404);
+        assertThat(response.statusCode()).as(each).isIn(302, 404);
       } else {
-        assertThat(answer.statusCode()).as(each).isEqualTo(open.contains(each) ? 200 : 401);
+        assertThat(response.statusCode()).as(each).isEqualTo(open.contains(each) ? 200 : 401);
       }
     }
-    HttpResponse<String> refused = send(http.request(BROKERS));
-    assertThat(refused.headers().allValues("WWW-Authenticate"))
+    HttpResponse<String> rejected = send(http.request(BROKERS));
+    assertThat(rejected.headers().allValues("WWW-Authenticate"))
         .containsExactly("Basic realm=\"milena\", charset=\"UTF-8\"", "Bearer realm=\"milena\"");
-    assertThat(refused.body()).contains("\"error_code\":40101", "authenticate");
+    assertThat(rejected.body()).contains("\"error_code\":40101", "authenticate");
   }
 
   @Test
@@ -140,11 +140,11 @@ class HttpAuthenticationTest {
     try {
       String token = provider.token("others", 10);
       String password = Base64.getEncoder().encodeToString("ana:hunter2".getBytes());
-      String answers = send("Bearer " + token).body() + send("Basic " + password).body();
+      String responses = send("Bearer " + token).body() + send("Basic " + password).body();
       String logged = lines.list.toString();
       assertThat(logged)
           .contains("127.0.0.1", "'ana' failed to authenticate", "the password is wrong");
-      assertThat(logged + answers).doesNotContain(token, password, "hunter2");
+      assertThat(logged + responses).doesNotContain(token, password, "hunter2");
     } finally {
       logger.detachAppender(lines);
     }
@@ -164,11 +164,11 @@ class HttpAuthenticationTest {
 
   @Test
   void cookieDoesNotAuthenticate() throws Exception {
-    HttpResponse<String> answer = send(HttpClients.as("ana", "sécret", http.request(BROKERS)));
-    assertThat(answer.headers().firstValue("Set-Cookie")).isEmpty();
-    String login = Base64.getEncoder().encodeToString("ana:sécret".getBytes());
+    HttpResponse<String> response = send(HttpClients.as("ana", "sécret", http.request(BROKERS)));
+    assertThat(response.headers().firstValue("Set-Cookie")).isEmpty();
+    String credentials = Base64.getEncoder().encodeToString("ana:sécret".getBytes());
     HttpRequest.Builder request = http.request(BROKERS);
-    request.header("Cookie", "Authorization=Basic " + login + "; session=ana");
+    request.header("Cookie", "Authorization=Basic " + credentials + "; session=ana");
     assertThat(send(request).statusCode()).isEqualTo(401);
   }
 

@@ -53,15 +53,16 @@ public final class HttpClients implements AutoCloseable {
 
   /** Adds password authentication to a request. */
   public static HttpRequest.Builder as(String user, String password, HttpRequest.Builder request) {
-    byte[] login = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
-    return request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+    byte[] credentials = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
+    return request.header(
+        "Authorization", "Basic " + Base64.getEncoder().encodeToString(credentials));
   }
 
   HttpResponse<String> get(String path) throws Exception {
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         client.send(request(path).build(), HttpResponse.BodyHandlers.ofString());
-    DOCUMENT.check("GET", null, answer);
-    return answer;
+    DOCUMENT.check("GET", null, response);
+    return response;
   }
 
   public HttpResponse<byte[]> bytes(HttpRequest.Builder request) throws Exception {
@@ -73,15 +74,15 @@ public final class HttpClients implements AutoCloseable {
   }
 
   HttpResponse<String> send(String method, String path, String type, String body) throws Exception {
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         client.send(
             request(path)
                 .header("Content-Type", type)
                 .method(method, HttpRequest.BodyPublishers.ofString(body))
                 .build(),
             HttpResponse.BodyHandlers.ofString());
-    DOCUMENT.check(method, body, answer);
-    return answer;
+    DOCUMENT.check(method, body, response);
+    return response;
   }
 
   HttpClient client() {
@@ -109,11 +110,11 @@ public final class HttpClients implements AutoCloseable {
   }
 
   /** Waits until a condition holds. */
-  static void until(Callable<Boolean> condition, String what) throws Exception {
+  static void until(Callable<Boolean> condition, String description) throws Exception {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.call()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("not in time: " + what);
+        throw new AssertionError("not in time: " + description);
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }

@@ -269,10 +269,10 @@ class HttpPermissionsTest {
   }
 
   /** Grants the guest exactly these permissions, plus all operations on the topic "free". */
-  private static void allow(List<String> rights) throws Exception {
+  private static void allow(List<String> permissions) throws Exception {
     List<AclBinding> rules = new ArrayList<>();
     rules.add(rule(AclOperation.ALL, ResourceType.TOPIC, "free"));
-    for (String right : rights) {
+    for (String right : permissions) {
       ResourceType type = ResourceType.valueOf(right.split(" ")[1]);
       rules.add(
           rule(
@@ -294,7 +294,7 @@ class HttpPermissionsTest {
         new AccessControlEntry("User:guest", "*", operation, AclPermissionType.ALLOW));
   }
 
-  private static HttpResponse<String> ask(String resource, String query, String body)
+  private static HttpResponse<String> roundTrip(String resource, String query, String body)
       throws Exception {
     String[] parts = resource.split(" ");
     String path =
@@ -343,9 +343,9 @@ class HttpPermissionsTest {
   private static void createInstance() throws Exception {
     allow(List.of("READ GROUP", "READ TOPIC"));
     String instance = "/consumers/{group}/instances/{instance}";
-    ask("DELETE " + instance, null, null);
-    ask("POST /consumers/{group}", null, "{\"name\": \"one\", \"format\": \"binary\"}");
-    ask(
+    roundTrip("DELETE " + instance, null, null);
+    roundTrip("POST /consumers/{group}", null, "{\"name\": \"one\", \"format\": \"binary\"}");
+    roundTrip(
         "POST " + instance + "/assignments",
         null,
         "{\"partitions\": [{\"topic\": \"guarded\", \"partition\": 0}]}");
@@ -365,37 +365,41 @@ class HttpPermissionsTest {
   void deniedGroupIsNotReportedAsMissingCoordinator() throws Exception {
     allow(List.of());
     String group = "GET /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}";
-    assertThat(ask(group, null, null).body())
+    assertThat(roundTrip(group, null, null).body())
         .contains("group watchers: Group authorization failed.");
   }
 
   @ParameterizedTest
   @CsvSource(textBlock = TABLE, delimiter = '|', quoteCharacter = '`')
   void requiresExactlyTheListedPermissions(
-      String resource, String query, String body, String rights) throws Exception {
+      String resource, String query, String body, String permissions) throws Exception {
     List<String> needed =
-        rights.equals("OPEN") || rights.equals("LOGIN") ? List.of() : List.of(rights.split(", "));
+        permissions.equals("OPEN") || permissions.equals("LOGIN")
+            ? List.of()
+            : List.of(permissions.split(", "));
     for (String missing : needed) {
       prepare(resource);
       List<String> others = new ArrayList<>(needed);
       others.remove(missing);
       allow(others.stream().map(each -> each.split(" -> ")[0]).toList());
-      HttpResponse<String> answer = ask(resource, query, body);
+      HttpResponse<String> response = roundTrip(resource, query, body);
       if (missing.endsWith("NOTHING")) {
-        assertThat(answer.statusCode()).isIn(200, 404);
-        assertThat(answer.body()).doesNotContain(missing.contains("TOPIC") ? TOPIC : GROUP);
+        assertThat(response.statusCode()).isIn(200, 404);
+        assertThat(response.body()).doesNotContain(missing.contains("TOPIC") ? TOPIC : GROUP);
       } else {
-        assertThat(answer.statusCode()).as("without %s: %s", missing, answer.body()).isEqualTo(403);
-        assertThat(answer.body()).contains("\"error_code\":40301");
+        assertThat(response.statusCode())
+            .as("without %s: %s", missing, response.body())
+            .isEqualTo(403);
+        assertThat(response.body()).contains("\"error_code\":40301");
       }
     }
     prepare(resource);
     allow(needed.stream().map(each -> each.split(" -> ")[0]).toList());
-    HttpResponse<String> answer = ask(resource, query, body);
-    assertThat(answer.statusCode()).as(answer.body()).isNotIn(401, 403, 500);
+    HttpResponse<String> response = roundTrip(resource, query, body);
+    assertThat(response.statusCode()).as(response.body()).isNotIn(401, 403, 500);
     for (String each : needed) {
       if (each.endsWith("NOTHING")) {
-        assertThat(answer.body()).contains(each.contains("TOPIC") ? TOPIC : GROUP);
+        assertThat(response.body()).contains(each.contains("TOPIC") ? TOPIC : GROUP);
       }
     }
   }
@@ -420,7 +424,7 @@ class HttpPermissionsTest {
   void schemaIdDoesNotRevealItsTopic() throws Exception {
     prepare("GET /schemas/ids/{id}");
     allow(List.of("READ GROUP"));
-    assertThat(ask("GET /schemas/ids/{id}", null, null).body())
+    assertThat(roundTrip("GET /schemas/ids/{id}", null, null).body())
         .contains("40301")
         .doesNotContain(TOPIC);
   }
@@ -430,7 +434,7 @@ class HttpPermissionsTest {
     createTopicAndGroup();
     createInstance();
     String subscription = "/consumers/watchers/instances/one/subscription";
-    assertThat(ask("GET " + subscription, null, null).statusCode()).isEqualTo(200);
+    assertThat(roundTrip("GET " + subscription, null, null).statusCode()).isEqualTo(200);
     assertThat(http.get(subscription).statusCode()).isEqualTo(404);
   }
 
@@ -439,7 +443,8 @@ class HttpPermissionsTest {
     createTopicAndGroup();
     allow(List.of("READ TOPIC"));
     long before = end();
-    assertThat(ask("POST /topics/{topic}", null, "{\"records\": [{\"value\": 1}]}").statusCode())
+    assertThat(
+            roundTrip("POST /topics/{topic}", null, "{\"records\": [{\"value\": 1}]}").statusCode())
         .isEqualTo(403);
     assertThat(end()).isEqualTo(before);
   }

@@ -114,9 +114,9 @@ class HttpPortTest {
 
   private static boolean recoversOneOfTwo(HttpClients client) throws Exception {
     try {
-      HttpResponse<String> answer = client.get("/health/ready");
-      assertThat(answer.statusCode()).isEqualTo(503);
-      return answer.body().equals("starting: 1 of 2 partition logs are open\n");
+      HttpResponse<String> response = client.get("/health/ready");
+      assertThat(response.statusCode()).isEqualTo(503);
+      return response.body().equals("starting: 1 of 2 partition logs are open\n");
     } catch (ConnectException notYet) {
       return false;
     }
@@ -181,9 +181,9 @@ class HttpPortTest {
             "GET /a|b HTTP/1.1\r\nHost: localhost\r\n")) {
       try (Socket socket = http.raw()) {
         HttpClients.write(socket, request + "\r\n");
-        String[] answer = HttpClients.readAll(socket).split("\r\n\r\n", 2);
-        assertThat(answer[0]).contains("Content-Type: application/json");
-        assertThat(Responses.JSON.readTree(answer[1]).path("message").asText()).isNotEmpty();
+        String[] response = HttpClients.readAll(socket).split("\r\n\r\n", 2);
+        assertThat(response[0]).contains("Content-Type: application/json");
+        assertThat(Responses.JSON.readTree(response[1]).path("message").asText()).isNotEmpty();
       }
     }
   }
@@ -195,9 +195,9 @@ class HttpPortTest {
           socket,
           "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(9)
               + "GET /health/ready HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
-      String answers = HttpClients.readAll(socket);
-      assertThat(answers.split("HTTP/1.1 200 OK", -1)).hasSize(11);
-      assertThat(answers).endsWith("ready\n");
+      String responses = HttpClients.readAll(socket);
+      assertThat(responses.split("HTTP/1.1 200 OK", -1)).hasSize(11);
+      assertThat(responses).endsWith("ready\n");
     }
   }
 
@@ -213,9 +213,9 @@ class HttpPortTest {
             socket.shutdownOutput();
             return null;
           });
-      String answers = HttpClients.readAll(socket);
+      String responses = HttpClients.readAll(socket);
       written.get();
-      assertThat(answers.split("HTTP/1.1 200 OK", -1)).hasSize(count + 1);
+      assertThat(responses.split("HTTP/1.1 200 OK", -1)).hasSize(count + 1);
     }
   }
 
@@ -244,12 +244,13 @@ class HttpPortTest {
     "/produce?topic=orders&acks=0, acks, topic"
   })
   void rejectsUnknownParameter(String path, String parameter, String known) throws Exception {
-    HttpResponse<String> answer = http.get(path);
-    assertThat(answer.statusCode()).isEqualTo(400);
-    assertThat(answer.body()).contains("'" + parameter + "'").contains(known);
+    HttpResponse<String> response = http.get(path);
+    assertThat(response.statusCode()).isEqualTo(400);
+    assertThat(response.body()).contains("'" + parameter + "'").contains(known);
   }
 
-  private static WebSocket produceTo(String topic, BlockingQueue<String> answers) throws Exception {
+  private static WebSocket produceTo(String topic, BlockingQueue<String> responses)
+      throws Exception {
     return http.client()
         .newWebSocketBuilder()
         .buildAsync(
@@ -257,14 +258,14 @@ class HttpPortTest {
             new WebSocket.Listener() {
               @Override
               public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
-                answers.add(text.toString());
+                responses.add(text.toString());
                 from.request(1);
                 return null;
               }
 
               @Override
               public CompletionStage<?> onClose(WebSocket from, int code, String reason) {
-                answers.add(code + " " + reason);
+                responses.add(code + " " + reason);
                 return null;
               }
             })
@@ -277,14 +278,14 @@ class HttpPortTest {
     try (var producer = node.producer(Map.of())) {
       producer.send(new ProducerRecord<>("long-lived", "a")).get();
     }
-    BlockingQueue<String> answers = new LinkedBlockingQueue<>();
-    WebSocket socket = produceTo("long-lived", answers);
+    BlockingQueue<String> responses = new LinkedBlockingQueue<>();
+    WebSocket socket = produceTo("long-lived", responses);
     socket.sendText("{\"value\":\"first\"}", true).get(60, TimeUnit.SECONDS);
-    assertThat(answers.poll(60, TimeUnit.SECONDS)).contains("\"offset\":1");
+    assertThat(responses.poll(60, TimeUnit.SECONDS)).contains("\"offset\":1");
     // A request that starts now hits the header timeout, so the WebSocket would have hit it too.
     incompleteHeadersCloseTheConnection();
     socket.sendText("{\"value\":\"second\"}", true).get(60, TimeUnit.SECONDS);
-    assertThat(answers.poll(60, TimeUnit.SECONDS)).contains("\"offset\":2");
+    assertThat(responses.poll(60, TimeUnit.SECONDS)).contains("\"offset\":2");
     socket.abort();
   }
 
@@ -293,16 +294,16 @@ class HttpPortTest {
     try (var producer = node.producer(Map.of())) {
       producer.send(new ProducerRecord<>("sized", "a")).get();
     }
-    BlockingQueue<String> answers = new LinkedBlockingQueue<>();
-    WebSocket socket = produceTo("sized", answers);
+    BlockingQueue<String> responses = new LinkedBlockingQueue<>();
+    WebSocket socket = produceTo("sized", responses);
     ByteBuffer binary = ByteBuffer.wrap("{\"value\":\"ü\"}".getBytes(StandardCharsets.UTF_8));
     socket.sendBinary(binary, true).get(60, TimeUnit.SECONDS);
-    assertThat(answers.poll(60, TimeUnit.SECONDS)).contains("\"offset\":1");
+    assertThat(responses.poll(60, TimeUnit.SECONDS)).contains("\"offset\":1");
     assertThat(http.get("/stream?topics=sized&from=1&follow=false").body())
         .contains("\"value\":\"ü\"");
     // The send may never complete, because the socket is closed first.
     var _ = socket.sendText("{\"value\":\"" + "a".repeat(4 << 20) + "\"}", true);
-    assertThat(answers.poll(60, TimeUnit.SECONDS))
+    assertThat(responses.poll(60, TimeUnit.SECONDS))
         .isEqualTo("1009 a message must not exceed 4 MiB");
   }
 
@@ -311,8 +312,8 @@ class HttpPortTest {
     try (var admin = node.admin()) {
       admin.createTopics(List.of(new NewTopic("messages", 1, (short) 1))).all().get();
     }
-    BlockingQueue<String> answers = new LinkedBlockingQueue<>();
-    WebSocket socket = produceTo("messages", answers);
+    BlockingQueue<String> responses = new LinkedBlockingQueue<>();
+    WebSocket socket = produceTo("messages", responses);
     List<String> good =
         List.of(
             "{\"value\":1e400,\"headers\":{\"h\":\"1\",\"n\":null}}",
@@ -332,13 +333,13 @@ class HttpPortTest {
             "{\"id\":7,\"valueBase64\":\"%\"}");
     for (String message : bad) {
       socket.sendText(message, true).get(60, TimeUnit.SECONDS);
-      assertThat(answers.poll(60, TimeUnit.SECONDS))
+      assertThat(responses.poll(60, TimeUnit.SECONDS))
           .as(message)
           .startsWith("{\"id\":7,\"error_code\":400,");
     }
     for (String message : good) {
       socket.sendText(message, true).get(60, TimeUnit.SECONDS);
-      assertThat(answers.poll(60, TimeUnit.SECONDS)).as(message).contains("\"offset\":");
+      assertThat(responses.poll(60, TimeUnit.SECONDS)).as(message).contains("\"offset\":");
     }
     socket.abort();
     assertThat(http.get("/stream?topics=messages&from=earliest&follow=false").body().lines())
@@ -387,9 +388,9 @@ class HttpPortTest {
       assertThat(from(origin, "POST", "/consumers/pages").statusCode()).as(origin).isEqualTo(200);
     }
     for (String origin : List.of("https://other.example", "null", own + "0")) {
-      HttpResponse<byte[]> refused = from(origin, "POST", "/consumers/pages");
-      assertThat(refused.statusCode()).as(origin).isEqualTo(403);
-      assertThat(new String(refused.body(), StandardCharsets.UTF_8))
+      HttpResponse<byte[]> rejected = from(origin, "POST", "/consumers/pages");
+      assertThat(rejected.statusCode()).as(origin).isEqualTo(403);
+      assertThat(new String(rejected.body(), StandardCharsets.UTF_8))
           .contains("milena.http-port.cors-origins");
       try (Socket socket = http.raw()) {
         HttpClients.write(

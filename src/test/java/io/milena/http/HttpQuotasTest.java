@@ -107,13 +107,13 @@ class HttpQuotasTest {
   private static String heldBy(String quota, HttpRequest request) throws Exception {
     limit(quota, 1000.0);
     String before = waits(quota);
-    CompletableFuture<HttpResponse<String>> answer =
+    CompletableFuture<HttpResponse<String>> response =
         http.client().sendAsync(request, HttpResponse.BodyHandlers.ofString());
     HttpClients.until(() -> !waits(quota).equals(before), "it waits");
-    assertThatThrownBy(() -> answer.get(500, TimeUnit.MILLISECONDS))
+    assertThatThrownBy(() -> response.get(500, TimeUnit.MILLISECONDS))
         .isInstanceOf(java.util.concurrent.TimeoutException.class);
     limit(quota, null);
-    return answer.get().body();
+    return response.get().body();
   }
 
   @ParameterizedTest
@@ -143,11 +143,11 @@ class HttpQuotasTest {
     limit("producer_byte_rate", 1000.0);
     assertThat(produce("sent", LARGE).statusCode()).isEqualTo(200);
 
-    HttpResponse<String> refused = produce("sent", "refused");
+    HttpResponse<String> rejected = produce("sent", "refused");
 
-    assertThat(refused.statusCode()).isEqualTo(429);
-    assertThat(refused.body()).contains("producer_byte_rate");
-    assertThat(refused.headers().firstValueAsLong("Retry-After").orElse(0)).isGreaterThan(100);
+    assertThat(rejected.statusCode()).isEqualTo(429);
+    assertThat(rejected.body()).contains("producer_byte_rate");
+    assertThat(rejected.headers().firstValueAsLong("Retry-After").orElse(0)).isGreaterThan(100);
     limit("producer_byte_rate", null);
     assertThat(produce("sent", "next").body()).contains("\"offset\":1");
   }
@@ -155,11 +155,11 @@ class HttpQuotasTest {
   @Test
   void rejectedStreamDoesNotPassOnItsThrottle() throws Exception {
     limit("consumer_byte_rate", 1000.0);
-    HttpResponse<String> refused = http.get("/log/missing/0/batches");
+    HttpResponse<String> rejected = http.get("/log/missing/0/batches");
     limit("consumer_byte_rate", null);
 
-    assertThat(refused.statusCode()).isEqualTo(404);
-    assertThat(refused.headers().firstValue("Connection")).contains("close");
+    assertThat(rejected.statusCode()).isEqualTo(404);
+    assertThat(rejected.headers().firstValue("Connection")).contains("close");
   }
 
   @Test
@@ -201,13 +201,13 @@ class HttpQuotasTest {
   void servesHealthToAddressOverConnectionQuota() throws Exception {
     limit("connection_creation_rate", 1.0);
     HttpClients.until(
-        () -> askAnew("/topics").contains("connection_creation_rate"), "it is refused");
+        () -> getOnNewConnection("/topics").contains("connection_creation_rate"), "it is refused");
 
-    assertThat(askAnew("/health")).startsWith("HTTP/1.1 200");
+    assertThat(getOnNewConnection("/health")).startsWith("HTTP/1.1 200");
     limit("connection_creation_rate", null);
   }
 
-  private static String askAnew(String path) throws Exception {
+  private static String getOnNewConnection(String path) throws Exception {
     try (Socket socket =
         new Socket(
             "127.0.0.1",

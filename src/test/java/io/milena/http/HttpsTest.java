@@ -86,9 +86,9 @@ class HttpsTest {
   }
 
   private static void produce(String topic, String value) throws Exception {
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         ana.send("POST", "/topics/" + topic, JSON, "{\"records\":[{\"value\":\"" + value + "\"}]}");
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
   }
 
   @Test
@@ -123,9 +123,9 @@ class HttpsTest {
   @Test
   void linksLeadToHttps() throws Exception {
     assertThat(ana.get("/v3/clusters").body()).contains("\"self\":\"" + node.http() + "/v3/");
-    HttpResponse<String> made =
+    HttpResponse<String> created =
         ana.send("POST", "/consumers/links", "application/vnd.kafka.v2+json", "{}");
-    assertThat(made.body()).contains("\"base_uri\":\"" + node.http() + "/");
+    assertThat(created.body()).contains("\"base_uri\":\"" + node.http() + "/");
   }
 
   /** The file exceeds the socket buffers, and the client reads it in small pieces. */
@@ -154,8 +154,8 @@ class HttpsTest {
           socket,
           "GET /log/%s/0/segments/0.log HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
               .formatted(topic));
-      byte[] answer = socket.getInputStream().readAllBytes();
-      byte[] body = Arrays.copyOfRange(answer, answer.length - onDisk.length, answer.length);
+      byte[] response = socket.getInputStream().readAllBytes();
+      byte[] body = Arrays.copyOfRange(response, response.length - onDisk.length, response.length);
       assertThat(onDisk).hasSizeGreaterThan(14_000_000);
       assertThat(Arrays.equals(body, onDisk)).isTrue();
       assertThat(socket.getSession().getProtocol()).isEqualTo(version);
@@ -215,8 +215,8 @@ class HttpsTest {
   void certificateFromAnotherCaDoesNotAuthenticate() throws Exception {
     TestCertificates others =
         new TestCertificates(Files.createDirectory(directory.resolve("others")), "others");
-    try (HttpClients stranger = new HttpClients(node.http(), context(others.keyStore("ana")))) {
-      assertThat(stranger.get("/cluster").statusCode()).isEqualTo(401);
+    try (HttpClients untrusted = new HttpClients(node.http(), context(others.keyStore("ana")))) {
+      assertThat(untrusted.get("/cluster").statusCode()).isEqualTo(401);
     }
   }
 }

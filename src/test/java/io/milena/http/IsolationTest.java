@@ -96,9 +96,9 @@ class IsolationTest {
 
       String v2 = "application/vnd.kafka.v2+json";
       String settingsOfOne = "{\"format\":\"json\",\"auto.offset.reset\":\"earliest\"}";
-      JsonNode made =
+      JsonNode created =
           Responses.JSON.readTree(http.send("POST", "/consumers/g", v2, settingsOfOne).body());
-      String consumer = made.path("base_uri").asText().substring(node.http().length());
+      String consumer = created.path("base_uri").asText().substring(node.http().length());
       http.send(
           "POST",
           consumer + "/assignments",

@@ -56,14 +56,14 @@ class RestV2Test {
     }
   }
 
-  private static JsonNode json(HttpResponse<String> answer) throws Exception {
-    return Responses.JSON.readTree(answer.body());
+  private static JsonNode json(HttpResponse<String> response) throws Exception {
+    return Responses.JSON.readTree(response.body());
   }
 
   private static String consumer(String group, String settings) throws Exception {
-    HttpResponse<String> made = http.send("POST", "/consumers/" + group, V2, settings);
-    assertThat(made.statusCode()).isEqualTo(200);
-    return json(made).path("base_uri").asText().substring(node.http().length());
+    HttpResponse<String> created = http.send("POST", "/consumers/" + group, V2, settings);
+    assertThat(created.statusCode()).isEqualTo(200);
+    return json(created).path("base_uri").asText().substring(node.http().length());
   }
 
   private static int post(String path, String body) throws Exception {
@@ -76,10 +76,10 @@ class RestV2Test {
     List<JsonNode> all = new ArrayList<>();
     HttpClients.until(
         () -> {
-          HttpResponse<byte[]> answer =
+          HttpResponse<byte[]> response =
               http.bytes(http.request(consumer + "/records?timeout=500").header("Accept", format));
-          assertThat(answer.statusCode()).isEqualTo(200);
-          Responses.JSON.readTree(answer.body()).forEach(all::add);
+          assertThat(response.statusCode()).isEqualTo(200);
+          Responses.JSON.readTree(response.body()).forEach(all::add);
           return all.size() >= count;
         },
         count + " records");
@@ -95,21 +95,21 @@ class RestV2Test {
     String v1 = "application/vnd.kafka.v1+json";
     String records = "{\"records\":[{\"value\":\"YQ==\"},{\"key\":\"aw==\",\"value\":\"Yg==\"}]}";
     assertThat(http.send("POST", "/topics/first", v1, records).statusCode()).isEqualTo(200);
-    HttpResponse<String> made =
+    HttpResponse<String> created =
         http.send(
             "POST", "/consumers/v%201", v1, "{\"id\":\"a b\",\"auto.offset.reset\":\"smallest\"}");
-    assertThat(json(made).path("instance_id").asText()).isEqualTo("a b");
-    String consumer = json(made).path("base_uri").asText().substring(node.http().length());
+    assertThat(json(created).path("instance_id").asText()).isEqualTo("a b");
+    String consumer = json(created).path("base_uri").asText().substring(node.http().length());
     List<String> read = new ArrayList<>();
     HttpClients.until(
         () -> {
-          HttpResponse<byte[]> answer =
+          HttpResponse<byte[]> response =
               http.bytes(
                   http.request(consumer + "/topics/first")
                       .header("Accept", "application/vnd.kafka.binary.v1+json"));
-          assertThat(answer.statusCode()).isEqualTo(200);
+          assertThat(response.statusCode()).isEqualTo(200);
           Responses.JSON
-              .readTree(answer.body())
+              .readTree(response.body())
               .forEach(each -> read.add(each.path("value").asText()));
           return read.size() >= 2;
         },
@@ -220,9 +220,9 @@ class RestV2Test {
       assertThat(http.send("POST", "/topics/meant", JSON, other).statusCode()).isEqualTo(422);
     }
     for (String type : List.of("application/json", "text/plain", V2)) {
-      HttpResponse<String> refused = http.send("POST", "/topics/meant", type, record);
-      assertThat(refused.statusCode()).isEqualTo(415);
-      assertThat(refused.body()).contains(JSON).contains(BINARY);
+      HttpResponse<String> rejected = http.send("POST", "/topics/meant", type, record);
+      assertThat(rejected.statusCode()).isEqualTo(415);
+      assertThat(rejected.body()).contains(JSON).contains(BINARY);
     }
     HttpRequest.BodyPublisher body = HttpRequest.BodyPublishers.ofString(record);
     assertThat(http.bytes(http.request("/topics/meant").POST(body)).statusCode()).isEqualTo(415);
@@ -295,10 +295,10 @@ class RestV2Test {
         List.of(
             HttpRequest.BodyPublishers.ofByteArray(tooLarge),
             HttpRequest.BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(tooLarge)))) {
-      HttpResponse<byte[]> refused =
+      HttpResponse<byte[]> rejected =
           http.bytes(http.request("/topics/large").header("Content-Type", JSON).POST(publisher));
-      assertThat(refused.statusCode()).isEqualTo(413);
-      assertThat(new String(refused.body(), StandardCharsets.UTF_8)).contains("16777216");
+      assertThat(rejected.statusCode()).isEqualTo(413);
+      assertThat(new String(rejected.body(), StandardCharsets.UTF_8)).contains("16777216");
     }
   }
 
@@ -306,10 +306,10 @@ class RestV2Test {
   @Test
   void rejectsBodiesWithTooManyRecordsAndKeepsServing() throws Exception {
     create("tiny", 1);
-    List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
+    List<CompletableFuture<HttpResponse<String>>> responses = new ArrayList<>();
     for (int records : List.of(5_000_000, 5_000_000, 800_000, 800_000, 800_000, 800_000)) {
       String body = "{\"records\":[{}" + ",{}".repeat(records - 1) + "]}";
-      answers.add(
+      responses.add(
           http.client()
               .sendAsync(
                   http.request("/topics/tiny")
@@ -318,9 +318,9 @@ class RestV2Test {
                       .build(),
                   HttpResponse.BodyHandlers.ofString()));
     }
-    for (CompletableFuture<HttpResponse<String>> answer : answers) {
-      assertThat(answer.get().statusCode()).isIn(413, 503);
-      assertThat(answer.get().body()).containsAnyOf("in several requests", "send it again");
+    for (CompletableFuture<HttpResponse<String>> response : responses) {
+      assertThat(response.get().statusCode()).isIn(413, 503);
+      assertThat(response.get().body()).containsAnyOf("in several requests", "send it again");
     }
     assertThat(
             http.send("POST", "/topics/tiny", JSON, "{\"records\":[{\"value\":1}]}").statusCode())
@@ -343,9 +343,9 @@ class RestV2Test {
             "{\"records\":[{\"value\":01}]}",
             "syntax error at column ");
     for (Map.Entry<String, String> each : reasons.entrySet()) {
-      HttpResponse<String> refused = http.send("POST", "/topics/words", JSON, each.getKey());
-      assertThat(refused.statusCode()).isEqualTo(400);
-      assertThat(json(refused).path("message").asText())
+      HttpResponse<String> rejected = http.send("POST", "/topics/words", JSON, each.getKey());
+      assertThat(rejected.statusCode()).isEqualTo(400);
+      assertThat(json(rejected).path("message").asText())
           .startsWith("the body is not JSON: " + each.getValue())
           .doesNotContain("Feature", "Source", "Jackson");
     }
@@ -567,10 +567,10 @@ class RestV2Test {
     post(consumer + "/assignments", "{\"partitions\":[{\"topic\":\"mixed\",\"partition\":0}]}");
     // A client that skips the record does not lose the records before it.
     assertThat(records(consumer, JSON, 1).getFirst().path("value").asInt()).isEqualTo(1);
-    HttpResponse<String> refused = http.get(consumer + "/records");
-    assertThat(refused.statusCode()).isEqualTo(500);
-    assertThat(json(refused).path("error_code").asInt()).isEqualTo(50002);
-    String message = json(refused).path("message").asText();
+    HttpResponse<String> rejected = http.get(consumer + "/records");
+    assertThat(rejected.statusCode()).isEqualTo(500);
+    assertThat(json(rejected).path("error_code").asInt()).isEqualTo(50002);
+    String message = json(rejected).path("message").asText();
     assertThat(message).contains("offset 1 of mixed-0", "/positions");
     String wayOn = message.substring(message.indexOf("POST ") + 5, message.indexOf(" to this"));
     assertThat(post(consumer + "/positions", wayOn)).isEqualTo(204);
@@ -635,7 +635,7 @@ class RestV2Test {
     var second = http.client().sendAsync(request, HttpResponse.BodyHandlers.ofString());
     http.send("POST", "/topics/twice", JSON, "{\"records\":[{\"value\":1}]}");
     assertThat(List.of(first.get(), second.get()))
-        .allMatch(answer -> answer.statusCode() == 200)
+        .allMatch(response -> response.statusCode() == 200)
         .extracting(HttpResponse::body)
         .filteredOn(body -> !body.equals("[]"))
         .hasSize(1);
@@ -649,16 +649,16 @@ class RestV2Test {
     post(consumer + "/assignments", "{\"partitions\":[{\"topic\":\"left\",\"partition\":0}]}");
     String request =
         "GET " + consumer + "/records?timeout=60000 HTTP/1.1\r\nHost: localhost\r\n\r\n";
-    long answered = answeredForRecords();
+    long respondedAt = answeredForRecords();
     try (Socket one = http.raw()) {
       HttpClients.write(one, request);
     }
-    HttpClients.until(() -> answeredForRecords() == answered + 1, "it has been given up");
+    HttpClients.until(() -> answeredForRecords() == respondedAt + 1, "it has been given up");
     try (Socket ahead = http.raw()) {
       // This reaches the pipelining limit, so the node stops reading from the connection.
       HttpClients.write(ahead, request.repeat(4));
     }
-    HttpClients.until(() -> answeredForRecords() > answered + 1, "that one, too");
+    HttpClients.until(() -> answeredForRecords() > respondedAt + 1, "that one, too");
     http.send("POST", "/topics/left", JSON, "{\"records\":[{\"value\":1}]}");
     assertThat(records(consumer, JSON, 1).getFirst().path("value").asInt()).isEqualTo(1);
   }

@@ -52,8 +52,8 @@ class RestV3Test {
     node.close();
   }
 
-  private static JsonNode json(HttpResponse<String> answer) throws Exception {
-    return Responses.JSON.readTree(answer.body());
+  private static JsonNode json(HttpResponse<String> response) throws Exception {
+    return Responses.JSON.readTree(response.body());
   }
 
   private static HttpResponse<String> create(String topic, int partitions) throws Exception {
@@ -84,9 +84,9 @@ class RestV3Test {
 
   @Test
   void createsDescribesExpandsAndDeletesTopics() throws Exception {
-    HttpResponse<String> made = create("life", 2);
-    assertThat(made.statusCode()).isEqualTo(201);
-    assertThat(json(made).path("kind").asText()).isEqualTo("KafkaTopic");
+    HttpResponse<String> created = create("life", 2);
+    assertThat(created.statusCode()).isEqualTo(201);
+    assertThat(json(created).path("kind").asText()).isEqualTo("KafkaTopic");
     JsonNode topic = json(http.get(cluster + "/topics/life"));
     assertThat(topic.path("partitions_count").asInt()).isEqualTo(2);
     assertThat(topic.path("replication_factor").asInt()).isEqualTo(1);
@@ -206,10 +206,10 @@ class RestV3Test {
             List.of(
                 "PUT", topics + "/spelt/partitions/0/reassignment", "{'replica':[1]}", "replica;"));
     for (List<String> each : wrong) {
-      HttpResponse<String> refused =
+      HttpResponse<String> rejected =
           http.send(each.getFirst(), each.get(1), JSON, each.get(2).replace('\'', '"'));
-      assertThat(refused.statusCode()).as(each.toString()).isIn(400, 422);
-      assertThat(json(refused).path("message").asText()).contains(each.get(3));
+      assertThat(rejected.statusCode()).as(each.toString()).isIn(400, 422);
+      assertThat(json(rejected).path("message").asText()).contains(each.get(3));
     }
     // The REST Proxy accepts these too.
     HttpRequest.BodyPublisher lenient =
@@ -226,17 +226,17 @@ class RestV3Test {
   @Test
   void linksUseAddressFromReverseProxy() throws Exception {
     String path = "/v3/clusters";
-    List<List<String>> said =
+    List<List<String>> messages =
         List.of(
             List.of("https://events.example:8443", "X-Forwarded-Proto", "https"),
             List.of("https://events.example:8443", "Forwarded", "for=1.2.3.4;proto=https"));
-    for (List<String> each : said) {
-      HttpResponse<byte[]> answer =
+    for (List<String> each : messages) {
+      HttpResponse<byte[]> response =
           http.bytes(
               http.request(path)
                   .header("X-Forwarded-Host", "events.example:8443, inner")
                   .header(each.get(1), each.get(2)));
-      assertThat(Responses.JSON.readTree(answer.body()).path("metadata").path("self").asText())
+      assertThat(Responses.JSON.readTree(response.body()).path("metadata").path("self").asText())
           .isEqualTo(each.getFirst() + path);
     }
     HttpResponse<byte[]> nonsense =
@@ -257,11 +257,11 @@ class RestV3Test {
           "{\"key\":{\"type\":\"STRING\",\"data\":\"k%d\"},\"value\":{\"type\":\"JSON\",\"data\":{\"n\":%d}}}\n"
               .formatted(i % 7, i));
     }
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         http.send("POST", cluster + "/topics/written/records", JSON, body.toString());
-    assertThat(answer.statusCode()).isEqualTo(200);
+    assertThat(response.statusCode()).isEqualTo(200);
     List<JsonNode> receipts = new ArrayList<>();
-    for (String line : answer.body().lines().toList()) {
+    for (String line : response.body().lines().toList()) {
       receipts.add(Responses.JSON.readTree(line));
     }
     assertThat(receipts).hasSize(300);
@@ -315,7 +315,7 @@ class RestV3Test {
   void rejectsInvalidRecordsAndWritesOthers() throws Exception {
     create("refused", 1);
     String records = cluster + "/topics/refused/records";
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         http.send(
             "POST",
             records,
@@ -326,7 +326,7 @@ class RestV3Test {
                 + "{\"headers\":[{\"name\":\"h\",\"value\":\"YQ==\"}],\"timestamp\":\"2026-01-01T00:00:00Z\","
                 + "\"value\":{\"type\":\"BINARY\",\"data\":\"Yg==\"}}");
     List<Integer> codes = new ArrayList<>();
-    for (String line : answer.body().lines().toList()) {
+    for (String line : response.body().lines().toList()) {
       codes.add(Responses.JSON.readTree(line).path("error_code").asInt());
     }
     assertThat(codes).containsExactly(400, 40403, 40401, 200);
@@ -336,11 +336,11 @@ class RestV3Test {
     assertThat(new String(record.headers().lastHeader("h").value(), StandardCharsets.UTF_8))
         .isEqualTo("a");
     assertThat(http.send("POST", records, JSON, "this is no JSON").body()).contains("400");
-    String cut = "{\"value\":{\"data\":1}}{\"value\":";
-    assertThat(postRecords(records, cut).lines())
+    String truncated = "{\"value\":{\"data\":1}}{\"value\":";
+    assertThat(postRecords(records, truncated).lines())
         .satisfiesExactly(
             written -> assertThat(written).contains("\"offset\":1"),
-            refused -> assertThat(refused).contains("is incomplete").doesNotContain("buffer"));
+            rejected -> assertThat(rejected).contains("is incomplete").doesNotContain("buffer"));
   }
 
   @Test
@@ -360,9 +360,9 @@ class RestV3Test {
             "{\"value\":{\"data\":1},\"value\":{\"data\":2}}",
             "{\"value\":{\"data\":1,\"data\":2}}",
             "{\"headers\":[{\"name\":\"h\",\"name\":\"i\"}],\"value\":{\"data\":1}}");
-    String answer = postRecords(records, String.join(" ", wrong));
-    assertThat(answer.lines()).hasSize(wrong.size()).allMatch(each -> each.contains("400"));
-    assertThat(answer)
+    String response = postRecords(records, String.join(" ", wrong));
+    assertThat(response.lines()).hasSize(wrong.size()).allMatch(each -> each.contains("400"));
+    assertThat(response)
         .contains("Unrecognized field: valeu", "duplicate field value", "duplicate field data")
         .contains("data=1 is not a string")
         .contains("data=[1] is not a base64 string");
@@ -389,10 +389,10 @@ class RestV3Test {
 
   /** Posts records without a content type, so the body need not match the OpenAPI document. */
   private static String postRecords(String path, String body) throws Exception {
-    HttpResponse<byte[]> answer =
+    HttpResponse<byte[]> response =
         http.bytes(http.request(path).POST(HttpRequest.BodyPublishers.ofString(body)));
-    assertThat(answer.statusCode()).isIn(200, 207);
-    return new String(answer.body(), StandardCharsets.UTF_8);
+    assertThat(response.statusCode()).isIn(200, 207);
+    return new String(response.body(), StandardCharsets.UTF_8);
   }
 
   @Test
@@ -530,12 +530,12 @@ class RestV3Test {
       Set<String> seen = new TreeSet<>(open);
       while (!open.isEmpty()) {
         String link = open.remove();
-        HttpResponse<String> answer = http.get(link.substring(node.http().length()));
-        assertThat(answer.statusCode())
+        HttpResponse<String> response = http.get(link.substring(node.http().length()));
+        assertThat(response.statusCode())
             .as(link)
             .isEqualTo(link.endsWith("/acls") ? 400 : link.endsWith("0/reassignment") ? 404 : 200);
         for (String field : List.of("related", "self")) {
-          for (JsonNode found : json(answer).findValues(field)) {
+          for (JsonNode found : json(response).findValues(field)) {
             if (isOfThisTest(found.asText()) && seen.add(found.asText())) {
               open.add(found.asText());
             }
@@ -565,7 +565,7 @@ class RestV3Test {
   void aBatchHasAnOutcomeForEachOfItsIds() throws Exception {
     create("batched", 1);
     String batch = cluster + "/topics/batched/records:batch";
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         http.send(
             "POST",
             batch,
@@ -573,17 +573,17 @@ class RestV3Test {
             "{\"entries\":[{\"id\":\"a\",\"value\":{\"type\":\"STRING\",\"data\":\"one\"}},"
                 + "{\"id\":\"b\",\"partition_id\":7,\"value\":{\"type\":\"STRING\",\"data\":\"two\"}},"
                 + "{\"id\":\"c\",\"value\":{\"type\":\"BINARY\",\"data\":\"%%\"}}]}");
-    assertThat(answer.statusCode()).isEqualTo(207);
-    assertThat(json(answer).path("successes").findValuesAsText("id")).containsExactly("a");
-    assertThat(json(answer).path("failures").findValuesAsText("id")).containsExactly("b", "c");
-    assertThat(json(answer).path("failures").findValuesAsText("error_code"))
+    assertThat(response.statusCode()).isEqualTo(207);
+    assertThat(json(response).path("successes").findValuesAsText("id")).containsExactly("a");
+    assertThat(json(response).path("failures").findValuesAsText("id")).containsExactly("b", "c");
+    assertThat(json(response).path("failures").findValuesAsText("error_code"))
         .containsExactly("40403", "400");
     assertThat(read("batched", 1).getFirst().value()).isEqualTo("one");
     for (String wrong :
         List.of("{}", "{\"entries\":[{\"id\":\"a\"},{\"id\":\"a\"}]}", "{\"entries\":[{}]}")) {
-      HttpResponse<String> refused = http.send("POST", batch, JSON, wrong);
-      assertThat(refused.statusCode()).isEqualTo(422);
-      assertThat(json(refused).path("error_code").asInt()).isEqualTo(42208);
+      HttpResponse<String> rejected = http.send("POST", batch, JSON, wrong);
+      assertThat(rejected.statusCode()).isEqualTo(422);
+      assertThat(json(rejected).path("error_code").asInt()).isEqualTo(42208);
     }
   }
 

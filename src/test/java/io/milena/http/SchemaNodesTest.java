@@ -49,11 +49,11 @@ class SchemaNodesTest {
   private Map<Integer, String> register(List<HttpClients> at, int from) throws Exception {
     Map<Integer, String> ids = new HashMap<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      Map<Integer, List<Future<String>>> answers = new HashMap<>();
+      Map<Integer, List<Future<String>>> responses = new HashMap<>();
       for (int i = from; i < from + SCHEMAS; i++) {
         int number = i;
         for (HttpClients each : at) {
-          answers
+          responses
               .computeIfAbsent(i, _ -> new ArrayList<>())
               .add(
                   threads.submit(() ->
@@ -61,9 +61,9 @@ class SchemaNodesTest {
                           .body()));
         }
       }
-      for (Map.Entry<Integer, List<Future<String>>> each : answers.entrySet()) {
-        for (Future<String> answer : each.getValue()) {
-          String id = answer.get();
+      for (Map.Entry<Integer, List<Future<String>>> each : responses.entrySet()) {
+        for (Future<String> response : each.getValue()) {
+          String id = response.get();
           assertThat(id).startsWith("{\"id\":");
           assertThat(ids.computeIfAbsent(each.getKey(), _ -> id)).isEqualTo(id);
         }

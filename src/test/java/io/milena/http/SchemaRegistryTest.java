@@ -75,19 +75,19 @@ class SchemaRegistryTest {
   }
 
   private String send(String method, String path, String body) throws Exception {
-    HttpResponse<String> answer = http.send(method, path, TYPE, body);
-    return answer.statusCode() + " " + answer.body();
+    HttpResponse<String> response = http.send(method, path, TYPE, body);
+    return response.statusCode() + " " + response.body();
   }
 
   private String get(String path) throws Exception {
-    HttpResponse<String> answer = http.get(path);
-    return answer.statusCode() + " " + answer.body();
+    HttpResponse<String> response = http.get(path);
+    return response.statusCode() + " " + response.body();
   }
 
-  private static void assertCode(String answer, int code) throws Exception {
-    String[] parts = answer.split(" ", 2);
+  private static void assertCode(String response, int code) throws Exception {
+    String[] parts = response.split(" ", 2);
     JsonNode error = Responses.JSON.readTree(parts[1]);
-    assertThat(error.path("error_code").asInt()).as(answer).isEqualTo(code);
+    assertThat(error.path("error_code").asInt()).as(response).isEqualTo(code);
     assertThat(Integer.toString(code)).startsWith(parts[0]);
   }
 

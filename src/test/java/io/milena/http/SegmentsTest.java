@@ -102,14 +102,14 @@ class SegmentsTest {
       bytes += segment.path("size_bytes").asLong();
       assertThat(segment.path("base_offset").asLong()).isEqualTo(next);
       next = segment.path("end_offset").asLong();
-      HttpResponse<byte[]> answer = http.bytes(http.request(segment.path("href").asText()));
-      assertThat(answer.statusCode()).isEqualTo(200);
-      assertThat(answer.headers().firstValue("ETag")).contains(segment.path("etag").asText());
+      HttpResponse<byte[]> response = http.bytes(http.request(segment.path("href").asText()));
+      assertThat(response.statusCode()).isEqualTo(200);
+      assertThat(response.headers().firstValue("ETag")).contains(segment.path("etag").asText());
       byte[] expected = file(TOPIC, segment);
-      assertThat(answer.body()).hasSize(segment.path("size_bytes").asInt());
+      assertThat(response.body()).hasSize(segment.path("size_bytes").asInt());
       // Only the active segment's file may be longer on disk.
-      assertThat(Arrays.mismatch(answer.body(), expected))
-          .isIn(-1, Math.min(answer.body().length, expected.length));
+      assertThat(Arrays.mismatch(response.body(), expected))
+          .isIn(-1, Math.min(response.body().length, expected.length));
     }
     assertThat(next).isEqualTo(RECORDS);
     assertThat(metric("milena_http_sent_bytes_total") - sentBefore).isGreaterThan(bytes);
@@ -313,8 +313,8 @@ class SegmentsTest {
     fill("shrinking", 2_000, "8388608");
     JsonNode segment = list("shrinking").path("segments").get(0);
     byte[] expected = file("shrinking", segment);
-    HttpResponse<InputStream> answer = http.open(http.request(segment.path("href").asText()));
-    try (InputStream in = answer.body()) {
+    HttpResponse<InputStream> response = http.open(http.request(segment.path("href").asText()));
+    try (InputStream in = response.body()) {
       byte[] head = in.readNBytes(1_000);
       try (var admin = node.admin()) {
         admin

@@ -82,13 +82,13 @@ class SentRecordsTest {
 
   @Test
   void normalizesMessageKeysToo() throws Exception {
-    List<String> answers =
+    List<String> responses =
         produce(
             "messages",
             "{\"key\":{\"id\": 1}}",
             "{\"key\":{\"id\":1}}",
             "{\"key\":\"caf\\u00e9\"}");
-    assertThat(answers).allMatch(answer -> answer.contains("offset"));
+    assertThat(responses).allMatch(response -> response.contains("offset"));
     assertThat(read("messages").stream().map(each -> each.path("key").asText()))
         .containsExactlyInAnyOrder("{\"id\":1}", "{\"id\":1}", "café");
   }
@@ -103,14 +103,14 @@ class SentRecordsTest {
             "{\"value\":{\"data\":\"cut \\ud83d\",\"type\":\"STRING\"}}",
             "{\"key\":{\"type\":\"JSON\",\"data\":\"\\ude00\"},\"value\":{\"data\":1}}");
     for (String each : wrong) {
-      HttpResponse<String> answer =
+      HttpResponse<String> response =
           http.send("POST", topics + "halves/records", V3, good + each + good);
-      assertThat(answer.body().lines())
+      assertThat(response.body().lines())
           .as(each)
           .satisfiesExactly(
               first -> assertThat(first).contains("\"offset\""),
-              refused ->
-                  assertThat(refused).contains("\"error_code\":400").doesNotContain("offset"),
+              rejected ->
+                  assertThat(rejected).contains("\"error_code\":400").doesNotContain("offset"),
               last -> assertThat(last).contains("\"offset\""));
     }
     assertThat(read("halves")).hasSize(2 * wrong.size());
@@ -124,9 +124,9 @@ class SentRecordsTest {
                 "{\"id\":\"\\ud83d\",\"value\":\"b\"}"))
         .satisfiesExactly(
             written -> assertThat(written).contains("offset"),
-            refused -> assertThat(refused).contains("unpaired surrogate"),
-            refused -> assertThat(refused).contains("unpaired surrogate"),
-            refused -> assertThat(refused).contains("Unrecognized field: t?"),
+            rejected -> assertThat(rejected).contains("unpaired surrogate"),
+            rejected -> assertThat(rejected).contains("unpaired surrogate"),
+            rejected -> assertThat(rejected).contains("Unrecognized field: t?"),
             written -> assertThat(written).contains("offset"));
     String batch =
         "{\"entries\":[{\"id\":\"1\",\"value\":{\"data\":1}},{\"id\":\"2\",\"key\":{\"data\":\"\\ud83d\"}}]}";
@@ -175,7 +175,7 @@ class SentRecordsTest {
                 .lines())
         .satisfiesExactly(
             first -> assertThat(first).contains("\"offset\":7"),
-            refused -> assertThat(refused).contains("\"error_code\":400", "1970"),
+            rejected -> assertThat(rejected).contains("\"error_code\":400", "1970"),
             last -> assertThat(last).contains("\"offset\":8"));
   }
 
@@ -202,9 +202,9 @@ class SentRecordsTest {
     assertThat(http.send("POST", topics + "new4/records:batch", V3, batch).body())
         .contains("\"offset\":0");
     assertThat(produce("new5", "{\"value\":1}").getFirst()).contains("\"offset\":0");
-    HttpResponse<String> refused = http.send("POST", "/topics/no%20name", V2, v2);
-    assertThat(refused.statusCode()).isEqualTo(400);
-    assertThat(refused.body()).contains("'no name'", "ASCII alphanumerics");
+    HttpResponse<String> rejected = http.send("POST", "/topics/no%20name", V2, v2);
+    assertThat(rejected.statusCode()).isEqualTo(400);
+    assertThat(rejected.body()).contains("'no name'", "ASCII alphanumerics");
     assertThat(http.send("POST", "/topics/new6", V2, "{\"records\":[{\"valeu\":1}]}").statusCode())
         .isEqualTo(422);
     assertThat(http.get("/topics/new6").statusCode()).as("made for nothing").isEqualTo(404);
@@ -273,7 +273,7 @@ class SentRecordsTest {
 
   /** Sends messages over a single connection. */
   private static List<String> produce(String topic, String... messages) throws Exception {
-    BlockingQueue<String> answers = new LinkedBlockingQueue<>();
+    BlockingQueue<String> responses = new LinkedBlockingQueue<>();
     WebSocket socket =
         http.client()
             .newWebSocketBuilder()
@@ -283,7 +283,7 @@ class SentRecordsTest {
                   @Override
                   public CompletionStage<?> onText(
                       WebSocket from, CharSequence text, boolean last) {
-                    answers.add(text.toString());
+                    responses.add(text.toString());
                     return WebSocket.Listener.super.onText(from, text, last);
                   }
                 })
@@ -291,7 +291,7 @@ class SentRecordsTest {
     List<String> all = new ArrayList<>();
     for (String message : messages) {
       socket.sendText(message, true).get(60, TimeUnit.SECONDS);
-      all.add(answers.poll(60, TimeUnit.SECONDS));
+      all.add(responses.poll(60, TimeUnit.SECONDS));
     }
     socket.abort();
     return all;

@@ -72,9 +72,9 @@ class StreamsTest {
 
   /** Opens an unbounded stream and returns a reader of its lines. */
   private static BufferedReader open(HttpRequest.Builder request) throws Exception {
-    HttpResponse<java.io.InputStream> answer = http.open(request);
-    assertThat(answer.statusCode()).isEqualTo(200);
-    return new BufferedReader(new InputStreamReader(answer.body(), StandardCharsets.UTF_8));
+    HttpResponse<java.io.InputStream> response = http.open(request);
+    assertThat(response.statusCode()).isEqualTo(200);
+    return new BufferedReader(new InputStreamReader(response.body(), StandardCharsets.UTF_8));
   }
 
   private static List<JsonNode> lines(String body) throws Exception {
@@ -103,9 +103,9 @@ class StreamsTest {
   void everyRecordOfEveryPartitionOnceAndInOrder() throws Exception {
     create("all", 3);
     send("all", 0, 500);
-    HttpResponse<String> answer = http.get("/stream?topics=all&from=earliest&follow=false");
-    assertThat(answer.headers().firstValue("Content-Type")).contains("application/x-ndjson");
-    List<JsonNode> records = lines(answer.body());
+    HttpResponse<String> response = http.get("/stream?topics=all&from=earliest&follow=false");
+    assertThat(response.headers().firstValue("Content-Type")).contains("application/x-ndjson");
+    List<JsonNode> records = lines(response.body());
     assertThat(records).hasSize(500);
     assertThat(values(records)).isEqualTo(expected(0, 500));
     long[] next = new long[3];
@@ -121,14 +121,14 @@ class StreamsTest {
     send("live", 0, 10);
     try (BufferedReader reader = open(http.request("/stream?topics=live&from=end"))) {
       send("live", 10, 30);
-      Set<String> got = new HashSet<>();
-      while (got.size() < 20) {
+      Set<String> received = new HashSet<>();
+      while (received.size() < 20) {
         String line = reader.readLine();
         if (!line.isEmpty()) {
-          got.add(Responses.JSON.readTree(line).path("value").asText());
+          received.add(Responses.JSON.readTree(line).path("value").asText());
         }
       }
-      assertThat(got).isEqualTo(expected(10, 30));
+      assertThat(received).isEqualTo(expected(10, 30));
     }
   }
 
@@ -136,28 +136,28 @@ class StreamsTest {
   void reconnectingReaderResumesAtItsPosition() throws Exception {
     create("resume", 3);
     send("resume", 0, 200);
-    List<String> got = new ArrayList<>();
+    List<String> received = new ArrayList<>();
     String lastId = "";
-    while (got.size() < 200) {
+    while (received.size() < 200) {
       HttpRequest.Builder request =
           http.request("/stream?topics=resume&from=earliest&limit=37&follow=false")
               .header("Accept", "text/event-stream");
       if (!lastId.isEmpty()) {
         request.header("Last-Event-ID", lastId);
       }
-      int before = got.size();
+      int before = received.size();
       try (BufferedReader reader = open(request)) {
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
           if (line.startsWith("id:")) {
             lastId = line.substring(3);
           } else if (line.startsWith("data:")) {
-            got.add(Responses.JSON.readTree(line.substring(5)).path("value").asText());
+            received.add(Responses.JSON.readTree(line.substring(5)).path("value").asText());
           }
         }
       }
-      assertThat(got.size()).isGreaterThan(before);
+      assertThat(received.size()).isGreaterThan(before);
     }
-    assertThat(got).hasSize(200).containsExactlyInAnyOrderElementsOf(expected(0, 200));
+    assertThat(received).hasSize(200).containsExactlyInAnyOrderElementsOf(expected(0, 200));
     assertThat(lastId).matches("resume@....:0=\\d+,1=\\d+,2=\\d+");
   }
 
@@ -188,7 +188,7 @@ class StreamsTest {
       producer.send(new ProducerRecord<>("lined", 2, "k", "before")).get();
     }
     String stream = "/stream?topics=lined&positions=true";
-    List<String> got = new ArrayList<>();
+    List<String> received = new ArrayList<>();
     String position;
     try (BufferedReader reader = open(http.request(stream))) {
       JsonNode first = Responses.JSON.readTree(reader.readLine());
@@ -204,7 +204,7 @@ class StreamsTest {
       assertThat(Responses.JSON.readTree(reader.readLine()).path("position").asText())
           .isEqualTo(position);
       for (int i = 0; i < 5; i++) {
-        position = take(got, reader.readLine());
+        position = take(received, reader.readLine());
       }
     }
     BlockingQueue<String> messages = new LinkedBlockingQueue<>();
@@ -212,14 +212,14 @@ class StreamsTest {
     assertThat(messages.poll(60, TimeUnit.SECONDS))
         .isEqualTo("{\"position\":\"" + position + "\"}");
     for (int i = 0; i < 4; i++) {
-      position = take(got, String.valueOf(messages.poll(60, TimeUnit.SECONDS)));
+      position = take(received, String.valueOf(messages.poll(60, TimeUnit.SECONDS)));
     }
     socket.abort();
     for (String line :
         http.get(stream + "&follow=false&position=" + position).body().lines().skip(1).toList()) {
-      position = take(got, line);
+      position = take(received, line);
     }
-    assertThat(got).hasSize(12).containsExactlyInAnyOrderElementsOf(expected(0, 12));
+    assertThat(received).hasSize(12).containsExactlyInAnyOrderElementsOf(expected(0, 12));
     assertThat(position).matches("lined@....:0=6,1=6,2=10");
     // A client that does not request positions gets only records.
     assertThat(http.get("/stream?topics=lined&from=earliest&follow=false").body().lines())
@@ -346,9 +346,9 @@ class StreamsTest {
         .isEqualTo(expected(4, 10));
     assertThat(http.get(stream + "10").body()).isEmpty();
     // A timestamp passed as an offset by mistake.
-    HttpResponse<String> refused = http.get(stream + "4000000");
-    assertThat(refused.statusCode()).isEqualTo(400);
-    assertThat(refused.body()).contains("timestamp:4000000").contains("1970-01-01T01:06:40Z");
+    HttpResponse<String> rejected = http.get(stream + "4000000");
+    assertThat(rejected.statusCode()).isEqualTo(400);
+    assertThat(rejected.body()).contains("timestamp:4000000").contains("1970-01-01T01:06:40Z");
     assertThat(http.get(stream + "yesterday").statusCode()).isEqualTo(400);
     assertThat(http.get("/stream?topics=nowhere").statusCode()).isEqualTo(404);
     assertThat(http.get("/stream").statusCode()).isEqualTo(400);
@@ -389,9 +389,9 @@ class StreamsTest {
         "*/* | application/x-ndjson",
       })
   void theClientsPreferenceDecides(String accept, String expected) throws Exception {
-    HttpResponse<byte[]> answer =
+    HttpResponse<byte[]> response =
         http.bytes(http.request("/stream?topics=*&follow=false").header("Accept", accept));
-    assertThat(answer.headers().firstValue("Content-Type")).contains(expected);
+    assertThat(response.headers().firstValue("Content-Type")).contains(expected);
   }
 
   private static WebSocket socket(String path, BlockingQueue<String> messages) throws Exception {
@@ -452,12 +452,12 @@ class StreamsTest {
       try (var admin = node.admin()) {
         admin.deleteTopics(List.of("gone")).all().get();
       }
-      String why = "the topics of this stream were deleted: gone";
-      String error = "{\"error_code\":40403,\"message\":\"" + why + "\"}";
+      String reason = "the topics of this stream were deleted: gone";
+      String error = "{\"error_code\":40403,\"message\":\"" + reason + "\"}";
       assertThat(lines.lines().filter(line -> !line.isEmpty())).containsExactly(error);
       assertThat(events.lines().filter(line -> line.length() > 1))
           .containsExactly("event:error", "data:" + error);
-      assertThat(messages.poll(60, TimeUnit.SECONDS)).isEqualTo("4404 " + why);
+      assertThat(messages.poll(60, TimeUnit.SECONDS)).isEqualTo("4404 " + reason);
     }
   }
 

@@ -112,7 +112,7 @@ class TransactionsByHttpTest {
 
   @Test
   void recordsOfSeveralTopicsAndOffsetsAreCommittedTogether() throws Exception {
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         post(
             """
             {"records": [
@@ -121,8 +121,8 @@ class TransactionsByHttpTest {
               {"topic": "a", "partition": 1, "value": "second"}],
              "group": "together", "position": "source:0=16"}
             """);
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-    JsonNode records = Responses.JSON.readTree(answer.body()).path("records");
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+    JsonNode records = Responses.JSON.readTree(response.body()).path("records");
     assertThat(records.findValuesAsText("topic")).containsExactly("a", "d", "a");
     assertThat(records.findValuesAsText("partition")).containsExactly("1", "0", "1");
     assertThat(records.findValuesAsText("offset")).containsExactly("0", "0", "1");
@@ -144,14 +144,15 @@ class TransactionsByHttpTest {
         "404 | {\"topic\": \"none\"}                       | Topic not found: none",
         "400 | {\"topic\": \"__consumer_offsets\"}         | records[1] to topic __consumer_offsets"
       })
-  void oneRejectedRecordPreventsAllWrites(int status, String record, String why) throws Exception {
-    HttpResponse<String> answer =
+  void oneRejectedRecordPreventsAllWrites(int status, String record, String reason)
+      throws Exception {
+    HttpResponse<String> response =
         post(
             "{\"records\": [{\"topic\": \"a\", \"partition\": 0, \"value\": \"lost\"}, %s],"
                     .formatted(record.formatted("x".repeat(2_000)))
                 + "\"group\": \"refused\", \"position\": \"source:0=1\"}");
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
-    assertThat(answer.body()).contains(why);
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+    assertThat(response.body()).contains(reason);
     assertThat(committed("a", 0)).doesNotContain("lost");
     assertThat(groupOffset("refused")).isEqualTo(-1);
   }
@@ -166,17 +167,17 @@ class TransactionsByHttpTest {
         "source@xxxx:0=1 | | no partition source-0",
         "source | | is not a valid position"
       })
-  void rejectedOffsetsPreventAllWrites(String position, String member, String why)
+  void rejectedOffsetsPreventAllWrites(String position, String member, String reason)
       throws Exception {
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         post(
             """
             {"records": [{"topic": "a", "partition": 0, "value": "lost"}],
              "group": "x", "position": "%s"%s}
             """
                 .formatted(position, member == null ? "" : member));
-    assertThat(answer.statusCode()).as(answer.body()).isIn(400, 404);
-    assertThat(answer.body()).contains(why);
+    assertThat(response.statusCode()).as(response.body()).isIn(400, 404);
+    assertThat(response.body()).contains(reason);
     assertThat(committed("a", 0)).doesNotContain("lost");
     assertThat(groupOffset("x")).isEqualTo(-1);
   }
@@ -195,8 +196,8 @@ class TransactionsByHttpTest {
           .append("{\"topic\":\"c\",\"value\":\"%s\"},".formatted(large.getLast()))
           .append("{\"topic\":\"small\",\"value\":\"%s\"}".formatted(small.getLast()));
     }
-    HttpResponse<String> answer = post("{\"records\":[" + records + "]}");
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+    HttpResponse<String> response = post("{\"records\":[" + records + "]}");
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
     assertThat(committed("c", 0)).isEqualTo(large);
     assertThat(committed("small", 0)).isEqualTo(small);
   }

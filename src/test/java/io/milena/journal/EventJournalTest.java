@@ -96,11 +96,11 @@ class EventJournalTest {
         Files.copy(directory.resolve(name), killed.resolve(name));
       }
     }
-    for (int life = 0; life < 2; life++) {
+    for (int incarnation = 0; incarnation < 2; incarnation++) {
       try (var journal = new EventJournal(killed, SEGMENT_BYTES, Disk.REAL)) {
         assertThat(journal.highest("a").join()).isEqualTo(40);
         assertThat(replayed(journal, "a", 1, 99, 99)).hasSize(40);
-        journal.write("b", List.of(event(life + 1))).join();
+        journal.write("b", List.of(event(incarnation + 1))).join();
       }
     }
     try (var journal = open(Disk.REAL)) {
@@ -238,16 +238,16 @@ class EventJournalTest {
     var disk = new ShortDisk();
     try (var journal = open(disk)) {
       disk.isShort = true;
-      var refused = new ArrayList<Long>();
+      var rejected = new ArrayList<Long>();
       for (long i = 1; i <= 60; i++) {
         var write = journal.write("a", List.of(event(i)));
         if (write.handle((_, failure) -> failure != null).join()) {
-          refused.add(i);
+          rejected.add(i);
           disk.isShort = false;
           journal.write("a", List.of(event(i))).join();
         }
       }
-      assertThat(refused).as("where the directory had to be forced").hasSize(1);
+      assertThat(rejected).as("where the directory had to be forced").hasSize(1);
       assertThat(journal.failed()).isNotCompleted();
     }
     try (var journal = open(Disk.REAL)) {

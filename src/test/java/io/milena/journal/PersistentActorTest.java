@@ -21,26 +21,27 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a typed persistent actor with both plugins across restarts of its actor system. */
 class PersistentActorTest {
-  private static final int EVENTS_PER_LIFE = 25;
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final int EVENTS_PER_INCARNATION = 25;
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path directory;
 
   @Test
   void stateIsRecoveredFromSnapshotAndEvents() throws Exception {
     String expected = "";
-    for (int life = 0; life < 3; life++) {
+    for (int incarnation = 0; incarnation < 3; incarnation++) {
       var kit = ActorTestKit.create("journal-test", config());
       try {
         var probe = kit.createTestProbe(String.class);
         ActorRef<Add> actor = kit.spawn(Letters.create("letters"));
         actor.tell(new Add("", probe.ref()));
-        assertThat(probe.receiveMessage(PATIENCE)).isEqualTo(expected);
-        for (int i = 0; i < EVENTS_PER_LIFE; i++) {
-          String letter = String.valueOf((char) ('a' + (life * EVENTS_PER_LIFE + i) % 26));
+        assertThat(probe.receiveMessage(TIMEOUT)).isEqualTo(expected);
+        for (int i = 0; i < EVENTS_PER_INCARNATION; i++) {
+          String letter =
+              String.valueOf((char) ('a' + (incarnation * EVENTS_PER_INCARNATION + i) % 26));
           expected += letter;
           actor.tell(new Add(letter, probe.ref()));
-          assertThat(probe.receiveMessage(PATIENCE)).isEqualTo(expected);
+          assertThat(probe.receiveMessage(TIMEOUT)).isEqualTo(expected);
         }
       } finally {
         kit.shutdownTestKit();

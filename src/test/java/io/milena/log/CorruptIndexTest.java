@@ -67,12 +67,12 @@ class CorruptIndexTest {
     for (int round = 0; round < 60; round++) {
       List<Path> all = indexes();
       Path index = all.get(random.nextInt(all.size()));
-      byte[] sound = Files.readAllBytes(index);
-      byte[] damaged = sound.clone();
-      damaged[random.nextInt(damaged.length)] ^= (byte) (1 << random.nextInt(8));
-      Files.write(index, damaged);
+      byte[] valid = Files.readAllBytes(index);
+      byte[] corrupt = valid.clone();
+      corrupt[random.nextInt(corrupt.length)] ^= (byte) (1 << random.nextInt(8));
+      Files.write(index, corrupt);
       assertEverythingIsFound("round " + round + ", " + index.getFileName());
-      Files.write(index, sound);
+      Files.write(index, valid);
     }
   }
 
@@ -81,24 +81,24 @@ class CorruptIndexTest {
   void rebuildsIndexOfLastSegmentAfterCrash() throws Exception {
     Path index =
         indexes().stream().filter(file -> file.toString().endsWith(".index")).toList().getLast();
-    byte[] sound = Files.readAllBytes(index);
-    byte[] damaged = sound.clone();
-    damaged[Integer.BYTES] = (byte) 0x80; // a negative position
-    Files.write(index, damaged);
+    byte[] valid = Files.readAllBytes(index);
+    byte[] corrupt = valid.clone();
+    corrupt[Integer.BYTES] = (byte) 0x80; // a negative position
+    Files.write(index, corrupt);
     open(new OpenState(endOffset, 0, false)).close();
-    assertThat(Files.readAllBytes(index)).isEqualTo(sound);
+    assertThat(Files.readAllBytes(index)).isEqualTo(valid);
   }
 
-  private void assertEverythingIsFound(String what) throws Exception {
+  private void assertEverythingIsFound(String description) throws Exception {
     PartitionLog log = open();
     for (long offset = endOffset - 1;
         offset >= 0;
         offset -= 7) { // backwards, so no read hint applies
       byte[] found = LogFixtures.bytes(log.view().read(offset, 1, endOffset, true));
-      assertThat(found).as("%s, offset %d", what, offset).isEqualTo(batchOf(offset));
+      assertThat(found).as("%s, offset %d", description, offset).isEqualTo(batchOf(offset));
     }
     assertThat(log.view().offsetForTimestamp(NOW_MS + 100L * 150, endOffset))
-        .as(what)
+        .as(description)
         .hasValueSatisfying(
             found -> assertThat(found.timestampMs()).isGreaterThanOrEqualTo(NOW_MS + 100L * 150))
         .isEqualTo(log.view().offsetForTimestamp(NOW_MS + 100L * 149 + 60, endOffset));

@@ -60,10 +60,10 @@ class LogIdentityTest {
     tear();
     PartitionLog anew = open(Uuid.randomUuid(), OpenState.UNKNOWN);
     assertThat(anew.logEndOffset()).isZero();
-    List<String> aside =
+    List<String> movedAside =
         directories().stream().filter(name -> name.endsWith(LogFiles.STRAY_DIRECTORY)).toList();
-    assertThat(aside).hasSize(1);
-    assertThat(Files.readAllBytes(logFile(root.resolve(aside.getFirst())))).isEqualTo(records);
+    assertThat(movedAside).hasSize(1);
+    assertThat(Files.readAllBytes(logFile(root.resolve(movedAside.getFirst())))).isEqualTo(records);
   }
 
   @Test

@@ -65,14 +65,14 @@ class PartitionLogRecoveryTest {
     Path last = segmentFiles(original).getLast();
     int size = (int) Files.size(last);
     long before = bytesBefore(last);
-    for (int cut = 0; cut <= size; cut += cut < size - 300 ? 13 : 1) {
+    for (int truncateAt = 0; truncateAt <= size; truncateAt += truncateAt < size - 300 ? 13 : 1) {
       Path copy = copy(original, "torn");
-      truncate(copy.resolve(last.getFileName()), cut);
+      truncate(copy.resolve(last.getFileName()), truncateAt);
       PartitionLog.Opened opened = open(copy, 0, false);
       assertThat(opened.report().truncatedBytes())
-          .as("cut at %d", cut)
-          .isEqualTo(before + cut - opened.log().view().sizeBytes());
-      assertHolds(opened.log(), before + cut, "cut at " + cut);
+          .as("cut at %d", truncateAt)
+          .isEqualTo(before + truncateAt - opened.log().view().sizeBytes());
+      assertHolds(opened.log(), before + truncateAt, "cut at " + truncateAt);
       LogFiles.deleteRecursively(copy);
     }
   }
@@ -125,34 +125,34 @@ class PartitionLogRecoveryTest {
     log.flush(end);
     List<Path> files = segmentFiles(original);
     for (int i = 0; i < 150; i++) {
-      Path damaged = files.get(random.nextInt(files.size()));
-      int position = random.nextInt((int) Files.size(damaged));
-      int start = batchStart(damaged, position);
+      Path corrupt = files.get(random.nextInt(files.size()));
+      int position = random.nextInt((int) Files.size(corrupt));
+      int start = batchStart(corrupt, position);
       int inBatch = position - start;
       if (inBatch >= BatchLayout.LEADER_EPOCH && inBatch < BatchLayout.MAGIC) {
         continue; // Kafka's format does not protect the leader epoch.
       }
       boolean isLast =
-          damaged.equals(files.getLast())
-              && start + batches.getLast().length == Files.size(damaged);
+          corrupt.equals(files.getLast())
+              && start + batches.getLast().length == Files.size(corrupt);
       if (isLast && inBatch < BatchLayout.LENGTH) {
         continue; // No later batch exists from which to derive its offset.
       }
-      String context = "seed %d, run %d: byte %d of %s".formatted(seed, i, position, damaged);
+      String context = "seed %d, run %d: byte %d of %s".formatted(seed, i, position, corrupt);
       Path copy = copy(original, "garbled");
-      Path file = copy.resolve(damaged.getFileName());
+      Path file = copy.resolve(corrupt.getFileName());
       byte[] bytes = Files.readAllBytes(file);
       bytes[position] ^= (byte) (1 << random.nextInt(8));
       Files.write(file, bytes);
       boolean unflushed = !isLast && random.nextBoolean();
 
       PartitionLog.Opened opened = open(copy, unflushed ? 0 : end, false);
-      if (!unflushed && !damaged.equals(files.getLast())) {
+      if (!unflushed && !corrupt.equals(files.getLast())) {
         opened.log().close(); // Recovery scans only data that may be unflushed.
         opened = open(copy, 0, false);
       }
       assertThat(opened.log().logEndOffset()).as(context).isEqualTo(end);
-      int lost = (int) (bytesBefore(damaged) + start);
+      int lost = (int) (bytesBefore(corrupt) + start);
       boolean healed = inBatch < BatchLayout.CRC;
       assertHoldsAllBut(opened.log(), healed ? -1 : lost, context);
       assertThat(opened.report().corruptRanges()).as(context).hasSize(healed ? 0 : 1);
@@ -360,9 +360,9 @@ class PartitionLogRecoveryTest {
     PartitionLog checked = open(original, 0, false).log();
     long end = checked.logEndOffset();
     checked.flush(end);
-    long cut = checked.truncateTo(end - 8);
+    long truncateAt = checked.truncateTo(end - 8);
     batches.clear();
-    batches.addAll(LogFixtures.readAll(checked.view(), 0, cut, 700));
+    batches.addAll(LogFixtures.readAll(checked.view(), 0, truncateAt, 700));
     Random random = new Random(3);
     while (checked.logEndOffset() < end + 5) {
       MemoryRecords records = LogFixtures.random(random, NOW_MS);

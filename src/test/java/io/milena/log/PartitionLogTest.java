@@ -117,23 +117,23 @@ class PartitionLogTest {
     }
     List<SegmentFile> segments = log.view().segmentFiles(log.logEndOffset());
     assertThat(segments).hasSizeGreaterThan(2);
-    assertThat(readSound(0)).as("before").isEqualTo(segments.getFirst().bytes().sizeInBytes());
+    assertThat(readValid(0)).as("before").isEqualTo(segments.getFirst().bytes().sizeInBytes());
     int batchBytes = LogFixtures.batch(NOW_MS, 3, 50).sizeInBytes();
     flipBit(log.directory().resolve("00000000000000000000.log"), 2 * batchBytes - 1);
 
     // The batch was valid when first read, so now only a read that starts at it fails.
-    assertThatThrownBy(() -> readSound(3)).isInstanceOf(CorruptSegmentException.class);
+    assertThatThrownBy(() -> readValid(3)).isInstanceOf(CorruptSegmentException.class);
     log.close();
     log = open("leader", Map.of("segment.bytes", "1000"));
-    assertThat(readSound(0)).isEqualTo(batchBytes);
-    assertThatThrownBy(() -> readSound(3))
+    assertThat(readValid(0)).isEqualTo(batchBytes);
+    assertThatThrownBy(() -> readValid(3))
         .isInstanceOf(CorruptSegmentException.class)
         .hasMessageContaining("offset 3");
-    assertThat(readSound(6)).isPositive();
+    assertThat(readValid(6)).isPositive();
     assertThat(log.view().read(3, 1, 6, true).sizeInBytes()).as("for others").isPositive();
   }
 
-  private int readSound(long offset) throws IOException {
+  private int readValid(long offset) throws IOException {
     return log.view()
         .readVerified(offset, 1_000_000, log.logEndOffset(), true, new CheckBudget())
         .sizeInBytes();
@@ -192,8 +192,8 @@ class PartitionLogTest {
       assertThat(log.appendAsLeader(sent(1), 0, AppendOrigin.CLIENT, NOW_MS))
           .isInstanceOfSatisfying(
               AppendOutcome.Rejected.class,
-              refusal ->
-                  assertThat(refusal.error()).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER));
+              rejection ->
+                  assertThat(rejection.error()).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER));
       assertThat(resend(first)).isInstanceOf(AppendOutcome.Appended.class);
       assertThat(log.appendAsLeader(sent(1), 0, AppendOrigin.CLIENT, NOW_MS))
           .isInstanceOf(AppendOutcome.Appended.class);
@@ -416,10 +416,10 @@ class PartitionLogTest {
     }
     log.checkFiles();
     long sealed = log.compactionSources().get(1).baseOffset();
-    Path aside = root.resolve("aside");
-    Files.move(segmentFile(sealed), aside);
+    Path movedAside = root.resolve("aside");
+    Files.move(segmentFile(sealed), movedAside);
     assertThatThrownBy(log::checkFiles).hasMessageContaining(sealed + ".log");
-    Files.move(aside, segmentFile(sealed));
+    Files.move(movedAside, segmentFile(sealed));
     log.checkFiles();
     Files.move(root.resolve("leader"), root.resolve("elsewhere"));
     assertThatThrownBy(log::checkFiles).hasMessageContaining("removed");

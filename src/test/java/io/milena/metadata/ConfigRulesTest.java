@@ -82,9 +82,9 @@ class ConfigRulesTest {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("t", 1, 1));
     var before = group.image().configs();
-    var refused = group.alter(resource, change);
-    assertThat(refused.error()).isEqualTo(Errors.valueOf(error));
-    assertThat(refused.message()).isNotBlank();
+    var rejected = group.alter(resource, change);
+    assertThat(rejected.error()).isEqualTo(Errors.valueOf(error));
+    assertThat(rejected.message()).isNotBlank();
     assertThat(group.image().configs()).isEqualTo(before);
   }
 
@@ -101,9 +101,9 @@ class ConfigRulesTest {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("t", 1, 1));
     group.alter(topicResource("t"), set("max.compaction.lag.ms", "100"));
-    var refused = group.alter(topicResource("t"), set("min.compaction.lag.ms", "200"));
-    assertThat(refused.error()).isEqualTo(Errors.INVALID_CONFIG);
-    assertThat(refused.message()).contains("200").contains("100");
+    var rejected = group.alter(topicResource("t"), set("min.compaction.lag.ms", "200"));
+    assertThat(rejected.error()).isEqualTo(Errors.INVALID_CONFIG);
+    assertThat(rejected.message()).contains("200").contains("100");
   }
 
   @Test

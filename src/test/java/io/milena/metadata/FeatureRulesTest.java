@@ -122,7 +122,7 @@ class FeatureRulesTest {
   void rejectsNodeThatReportsNoSupportedFeatures() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     MetadataCommand.RegisterNode newest = ofRelease(1, 1);
-    MetadataReply.NodeRegistered refused =
+    MetadataReply.NodeRegistered rejected =
         group.submit(
             new MetadataCommand.RegisterNode(
                 1,
@@ -137,8 +137,8 @@ class FeatureRulesTest {
                 null,
                 0,
                 null));
-    assertThat(refused.error()).isEqualTo(Errors.UNSUPPORTED_VERSION);
-    assertThat(refused.message())
+    assertThat(rejected.error()).isEqualTo(Errors.UNSUPPORTED_VERSION);
+    assertThat(rejected.message())
         .contains("node 1", ClusterFeatures.FORMATS, "the same release as the other nodes");
     assertThat(group.image().nodes()).doesNotContainKey(1);
   }

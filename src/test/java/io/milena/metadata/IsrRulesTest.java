@@ -44,7 +44,7 @@ class IsrRulesTest {
     assertThat(group.submit(change)).isEqualTo(new MetadataReply.Done(Errors.NONE, ""));
   }
 
-  private static void assertRefused(
+  private static void assertRejected(
       MetadataFixture group, ChangeInSyncReplicas change, Errors error) {
     MetadataReply.Done reply = group.submit(change);
     assertThat(reply.error()).isEqualTo(error);
@@ -104,7 +104,7 @@ class IsrRulesTest {
     MetadataFixture group = group(1);
     ChangeInSyncReplicas late = change(group, 0, 2);
     assertAccepted(group, change(group, 0, 1));
-    assertRefused(group, late, Errors.INVALID_UPDATE_VERSION);
+    assertRejected(group, late, Errors.INVALID_UPDATE_VERSION);
   }
 
   @Test
@@ -114,7 +114,7 @@ class IsrRulesTest {
     group.submit(
         new MetadataCommand.ClaimLeadership(
             group.setOf("t", 0).id(), 1, epoch(group, 1), group.setOf("t", 0).leaderEpoch()));
-    assertRefused(group, late, Errors.FENCED_LEADER_EPOCH);
+    assertRejected(group, late, Errors.FENCED_LEADER_EPOCH);
     ReplicaSetImage set = group.setOf("t", 0);
     ChangeInSyncReplicas byAnother =
         new ChangeInSyncReplicas(
@@ -124,19 +124,19 @@ class IsrRulesTest {
             set.leaderEpoch(),
             set.partitionEpoch(),
             List.of(new InSyncReplica(1, epoch(group, 1))));
-    assertRefused(group, byAnother, Errors.NOT_LEADER_OR_FOLLOWER);
+    assertRejected(group, byAnother, Errors.NOT_LEADER_OR_FOLLOWER);
   }
 
   @Test
   void rejectsLeaderWithStaleNodeEpoch() {
     MetadataFixture group = group(1);
     ChangeInSyncReplicas now = change(group, 0, 1);
-    assertRefused(
+    assertRejected(
         group,
         new ChangeInSyncReplicas(
             now.setId(), 0, now.nodeEpoch() - 1, 0, now.partitionEpoch(), now.isr()),
         Errors.STALE_BROKER_EPOCH);
-    assertRefused(
+    assertRejected(
         group,
         new ChangeInSyncReplicas(77, 0, now.nodeEpoch(), 0, now.partitionEpoch(), now.isr()),
         Errors.RESOURCE_NOT_FOUND);
@@ -145,12 +145,12 @@ class IsrRulesTest {
   @Test
   void rejectsReplicaWithStaleNodeEpoch() {
     MetadataFixture group = group(1);
-    long lifeThatJoined = epoch(group, 2);
+    long joinedIncarnation = epoch(group, 2);
     group.fence(2);
-    assertRefused(group, change(group, 0, 1, 2), Errors.INELIGIBLE_REPLICA);
+    assertRejected(group, change(group, 0, 1, 2), Errors.INELIGIBLE_REPLICA);
     group.start(2, Optional.empty());
     ChangeInSyncReplicas now = change(group, 0, 1);
-    assertRefused(
+    assertRejected(
         group,
         new ChangeInSyncReplicas(
             now.setId(),
@@ -161,7 +161,7 @@ class IsrRulesTest {
             List.of(
                 new InSyncReplica(0, epoch(group, 0)),
                 new InSyncReplica(1, epoch(group, 1)),
-                new InSyncReplica(2, lifeThatJoined))),
+                new InSyncReplica(2, joinedIncarnation))),
         Errors.INELIGIBLE_REPLICA);
     assertAccepted(group, change(group, 0, 1, 2));
   }
@@ -170,10 +170,10 @@ class IsrRulesTest {
   void rejectsIsrWithoutLeaderOrWithNonReplica() {
     MetadataFixture group = group(1);
     group.start(3, Optional.empty());
-    assertRefused(group, change(group, 1, 2), Errors.INVALID_REQUEST);
-    assertRefused(group, change(group), Errors.INVALID_REQUEST);
-    assertRefused(group, change(group, 0, 3), Errors.INVALID_REQUEST);
-    assertRefused(group, change(group, 0, 1, 1), Errors.INVALID_REQUEST);
+    assertRejected(group, change(group, 1, 2), Errors.INVALID_REQUEST);
+    assertRejected(group, change(group), Errors.INVALID_REQUEST);
+    assertRejected(group, change(group, 0, 3), Errors.INVALID_REQUEST);
+    assertRejected(group, change(group, 0, 1, 1), Errors.INVALID_REQUEST);
   }
 
   @Test
@@ -200,12 +200,12 @@ class IsrRulesTest {
     ChangeInSyncReplicas withoutTheNewTopic = change(group, 0, 1, 2);
     group.create(MetadataFixture.topic("u", Map.of(0, List.of(0, 1, 2))));
     assertThat(group.setOf("u", 0).id()).isEqualTo(group.setOf("t", 0).id());
-    assertRefused(group, withoutTheNewTopic, Errors.INVALID_UPDATE_VERSION);
+    assertRejected(group, withoutTheNewTopic, Errors.INVALID_UPDATE_VERSION);
     ChangeInSyncReplicas withoutTheNewPartition = change(group, 0, 1, 2);
     group.submit(
         new MetadataCommand.CreatePartitions(
             List.of(new MorePartitions("t", 2, List.of(List.of(0, 1, 2)))), false));
-    assertRefused(group, withoutTheNewPartition, Errors.INVALID_UPDATE_VERSION);
+    assertRejected(group, withoutTheNewPartition, Errors.INVALID_UPDATE_VERSION);
     assertAccepted(group, change(group, 0, 1, 2));
     int partitionEpoch = group.setOf("t", 0).partitionEpoch();
     group.create(MetadataFixture.topic("v", Map.of(0, List.of(0, 1, 2))));

@@ -34,7 +34,7 @@ class LeadershipRulesTest {
     return group.image().nodes().get(node).nodeEpoch();
   }
 
-  private static void assertRefused(MetadataFixture group, LeadershipDecided reply, Errors error) {
+  private static void assertRejected(MetadataFixture group, LeadershipDecided reply, Errors error) {
     assertThat(reply.error()).isEqualTo(error);
     assertThat(reply.message()).isNotEmpty();
     assertThat(group.lastRecords()).isEmpty();
@@ -66,17 +66,17 @@ class LeadershipRulesTest {
     MetadataFixture group = threeReplicas();
     claim(group, 1, 0);
     LeadershipDecided late = claim(group, 2, 0);
-    assertRefused(group, late, Errors.FENCED_LEADER_EPOCH);
+    assertRejected(group, late, Errors.FENCED_LEADER_EPOCH);
     assertThat(late.leader()).isEqualTo(1);
     assertThat(late.leaderEpoch()).isEqualTo(1);
-    assertRefused(group, claim(group, 2, 2), Errors.UNKNOWN_LEADER_EPOCH);
+    assertRejected(group, claim(group, 2, 2), Errors.UNKNOWN_LEADER_EPOCH);
   }
 
   @Test
   void rejectsClaimFromFencedNode() {
     MetadataFixture group = threeReplicas();
     group.fence(1);
-    assertRefused(group, claim(group, 1, 0), Errors.BROKER_NOT_AVAILABLE);
+    assertRejected(group, claim(group, 1, 0), Errors.BROKER_NOT_AVAILABLE);
   }
 
   @Test
@@ -85,14 +85,14 @@ class LeadershipRulesTest {
     group.fence(1);
     group.unfence(1);
     assertThat(group.setOf("t", 0).isr()).doesNotContain(1);
-    assertRefused(group, claim(group, 1, 0), Errors.INELIGIBLE_REPLICA);
+    assertRejected(group, claim(group, 1, 0), Errors.INELIGIBLE_REPLICA);
   }
 
   @Test
   void rejectsClaimFromNodeOutsideSet() {
     MetadataFixture group = MetadataFixture.withNodes(2);
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0))));
-    assertRefused(group, claim(group, 1, 0), Errors.INELIGIBLE_REPLICA);
+    assertRejected(group, claim(group, 1, 0), Errors.INELIGIBLE_REPLICA);
   }
 
   @Test
@@ -100,16 +100,16 @@ class LeadershipRulesTest {
     MetadataFixture group = threeReplicas();
     int set = group.setOf("t", 0).id();
     long epoch = nodeEpoch(group, 1);
-    assertRefused(
+    assertRejected(
         group,
         group.submit(new MetadataCommand.ClaimLeadership(set, 1, epoch - 1, 0)),
         Errors.STALE_BROKER_EPOCH);
-    assertRefused(
+    assertRejected(
         group,
         group.submit(new MetadataCommand.ClaimLeadership(set, 9, 0, 0)),
         Errors.BROKER_ID_NOT_REGISTERED);
     LeadershipDecided noSet = group.submit(new MetadataCommand.ClaimLeadership(77, 1, epoch, 0));
-    assertRefused(group, noSet, Errors.RESOURCE_NOT_FOUND);
+    assertRejected(group, noSet, Errors.RESOURCE_NOT_FOUND);
     assertThat(noSet.leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
   }
 
@@ -120,7 +120,7 @@ class LeadershipRulesTest {
     group.fence(1);
     group.unfence(1);
     assertThat(group.setOf("t", 0).elr()).containsExactly(1);
-    assertRefused(group, claim(group, 1, 0), Errors.INELIGIBLE_REPLICA);
+    assertRejected(group, claim(group, 1, 0), Errors.INELIGIBLE_REPLICA);
   }
 
   @Test
@@ -146,7 +146,7 @@ class LeadershipRulesTest {
     group.fence(2);
     group.fence(1);
     group.unfence(1);
-    assertRefused(group, resign(group, 0, 0), Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE);
+    assertRejected(group, resign(group, 0, 0), Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE);
     assertThat(group.setOf("t", 0).leader()).isEqualTo(0);
   }
 
@@ -155,7 +155,7 @@ class LeadershipRulesTest {
     MetadataFixture group = threeReplicas();
     claim(group, 1, 0);
     claim(group, 0, 1);
-    assertRefused(group, resign(group, 0, 0), Errors.FENCED_LEADER_EPOCH);
+    assertRejected(group, resign(group, 0, 0), Errors.FENCED_LEADER_EPOCH);
     assertThat(group.setOf("t", 0).leader()).isEqualTo(0);
   }
 
@@ -163,7 +163,7 @@ class LeadershipRulesTest {
   void previousIncarnationCannotResign() {
     MetadataFixture group = threeReplicas();
     int set = group.setOf("t", 0).id();
-    assertRefused(
+    assertRejected(
         group,
         group.submit(new MetadataCommand.ResignLeadership(set, 0, nodeEpoch(group, 0) - 1, 0)),
         Errors.STALE_BROKER_EPOCH);

@@ -179,9 +179,9 @@ public final class MetadataInvariants {
     }
   }
 
-  private static void require(boolean holds, String what) {
+  private static void require(boolean holds, String description) {
     if (!holds) {
-      throw new IllegalStateException("metadata invariant violated: " + what);
+      throw new IllegalStateException("metadata invariant violated: " + description);
     }
   }
 }

@@ -462,9 +462,9 @@ class NodeRulesTest {
   void durabilityDoesNotApplyRetroactively() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.fence(1);
-    var refused = group.alter(nodeResource(""), set("log.durability", "fsync"));
-    assertThat(refused.error()).isEqualTo(Errors.INVALID_CONFIG);
-    assertThat(refused.message()).startsWith("Node 1 is down");
+    var rejected = group.alter(nodeResource(""), set("log.durability", "fsync"));
+    assertThat(rejected.error()).isEqualTo(Errors.INVALID_CONFIG);
+    assertThat(rejected.message()).startsWith("Node 1 is down");
     assertThat(group.alter(topicResource("t"), set("durability", "fsync")).error())
         .isEqualTo(Errors.INVALID_CONFIG);
     group.registerAfterCrash(1);

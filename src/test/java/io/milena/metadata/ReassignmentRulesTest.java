@@ -43,7 +43,7 @@ class ReassignmentRulesTest {
     assertThat(results).isNotEmpty().allMatch(result -> result.error() == Errors.NONE);
   }
 
-  private static void assertRefused(
+  private static void assertRejected(
       MetadataFixture group, Errors error, String reason, Reassignment reassignment) {
     ItemResult<TopicPartition> result = alter(group, reassignment).getFirst();
     assertThat(result.error()).isEqualTo(error);
@@ -210,7 +210,7 @@ class ReassignmentRulesTest {
     group.fence(1);
     group.fence(2);
     assertThat(group.setOf("t", 0).isr()).containsExactlyInAnyOrder(3, 4);
-    assertRefused(
+    assertRejected(
         group,
         Errors.INVALID_REPLICA_ASSIGNMENT,
         "would require an unclean leader election",
@@ -220,20 +220,20 @@ class ReassignmentRulesTest {
   @Test
   void rejectsInvalidTargets() {
     MetadataFixture group = sixNodes();
-    assertRefused(group, Errors.INVALID_REPLICA_ASSIGNMENT, "no such broker", to(0, 1, 9));
-    assertRefused(group, Errors.INVALID_REPLICA_ASSIGNMENT, "more than once", to(0, 1, 1));
-    assertRefused(group, Errors.INVALID_REPLICA_ASSIGNMENT, "empty replica list", to(0));
-    assertRefused(group, Errors.UNKNOWN_TOPIC_OR_PARTITION, "t-8", to(8, 1));
-    assertRefused(group, Errors.NO_REASSIGNMENT_IN_PROGRESS, "", cancel(0));
+    assertRejected(group, Errors.INVALID_REPLICA_ASSIGNMENT, "no such broker", to(0, 1, 9));
+    assertRejected(group, Errors.INVALID_REPLICA_ASSIGNMENT, "more than once", to(0, 1, 1));
+    assertRejected(group, Errors.INVALID_REPLICA_ASSIGNMENT, "empty replica list", to(0));
+    assertRejected(group, Errors.UNKNOWN_TOPIC_OR_PARTITION, "t-8", to(8, 1));
+    assertRejected(group, Errors.NO_REASSIGNMENT_IN_PROGRESS, "", cancel(0));
   }
 
   @Test
   void rejectsReplicationFactorChangeUnlessAllowed() {
     MetadataFixture group = sixNodes();
-    ItemResult<TopicPartition> refused =
+    ItemResult<TopicPartition> rejected =
         group.submit(new AlterReassignments(List.of(to(0, 1, 2)), false)).results().getFirst();
-    assertThat(refused.error()).isEqualTo(Errors.INVALID_REPLICATION_FACTOR);
-    assertThat(refused.message()).contains("from 3 to 2");
+    assertThat(rejected.error()).isEqualTo(Errors.INVALID_REPLICATION_FACTOR);
+    assertThat(rejected.message()).contains("from 3 to 2");
     assertDone(group.submit(new AlterReassignments(List.of(to(0, 1, 2, 3)), false)).results());
   }
 

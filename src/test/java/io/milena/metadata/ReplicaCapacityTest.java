@@ -26,7 +26,7 @@ class ReplicaCapacityTest {
 
   private static final long SMALL_HEAP = 26 << 20;
   private static final long LARGE_HEAP = 512 << 20;
-  private static final int ROOM = (int) ReplicaCapacity.capacityOf(SMALL_HEAP);
+  private static final int CAPACITY = (int) ReplicaCapacity.capacityOf(SMALL_HEAP);
 
   private static MetadataFixture nodesWithHeaps(long... heaps) {
     MetadataFixture group = new MetadataFixture();
@@ -45,13 +45,13 @@ class ReplicaCapacityTest {
   @Test
   void rejectsPartitionsBeyondCapacityWithRemedy() {
     MetadataFixture group = nodesWithHeaps(SMALL_HEAP);
-    assertThat(group.create(topic("most", ROOM - 1, 1)).error()).isEqualTo(Errors.NONE);
+    assertThat(group.create(topic("most", CAPACITY - 1, 1)).error()).isEqualTo(Errors.NONE);
 
-    MetadataReply.TopicCreated refused = group.create(topic("two", 2, 1));
-    assertThat(refused.error()).isEqualTo(Errors.POLICY_VIOLATION);
-    assertThat(refused.message())
-        .contains("Node 0 has no capacity for 2 more", "can hold " + ROOM, "MILENA_HEAP=64m");
-    MorePartitions two = new MorePartitions("most", ROOM + 1, List.of());
+    MetadataReply.TopicCreated rejected = group.create(topic("two", 2, 1));
+    assertThat(rejected.error()).isEqualTo(Errors.POLICY_VIOLATION);
+    assertThat(rejected.message())
+        .contains("Node 0 has no capacity for 2 more", "can hold " + CAPACITY, "MILENA_HEAP=64m");
+    MorePartitions two = new MorePartitions("most", CAPACITY + 1, List.of());
     assertThat(
             group
                 .submit(new MetadataCommand.CreatePartitions(List.of(two), false))
@@ -70,7 +70,7 @@ class ReplicaCapacityTest {
   @Test
   void createsInternalTopicsRegardlessOfCapacity() {
     MetadataFixture group = nodesWithHeaps(SMALL_HEAP);
-    group.create(topic("all", ROOM, 1));
+    group.create(topic("all", CAPACITY, 1));
     NewTopic own = new NewTopic("__consumer_offsets", 50, 1, Map.of(), Map.of(), true);
     assertThat(group.create(own).error()).isEqualTo(Errors.NONE);
   }
@@ -78,9 +78,9 @@ class ReplicaCapacityTest {
   @Test
   void skipsFullNodesIfOthersHaveCapacity() {
     MetadataFixture group = nodesWithHeaps(LARGE_HEAP, SMALL_HEAP, LARGE_HEAP);
-    assertThat(group.create(topic("spread", 3 * ROOM + 3, 1)).error()).isEqualTo(Errors.NONE);
+    assertThat(group.create(topic("spread", 3 * CAPACITY + 3, 1)).error()).isEqualTo(Errors.NONE);
     assertThat(group.setOf("spread", 1).replicas()).containsExactly(2);
-    assertThat(group.create(topic("everywhere", ROOM, 3)).error()).isEqualTo(Errors.NONE);
+    assertThat(group.create(topic("everywhere", CAPACITY, 3)).error()).isEqualTo(Errors.NONE);
     assertThat(group.create(topic("again", 1, 3)).message()).contains("Node 1 has no capacity");
   }
 
@@ -89,7 +89,7 @@ class ReplicaCapacityTest {
     MetadataFixture group = nodesWithHeaps(LARGE_HEAP, SMALL_HEAP);
     group.create(topic("there", Map.of(0, List.of(0))));
     Map<Integer, List<Integer>> full = new java.util.HashMap<>();
-    for (int partition = 0; partition < ROOM; partition++) {
+    for (int partition = 0; partition < CAPACITY; partition++) {
       full.put(partition, List.of(1));
     }
     group.create(topic("full", full));

@@ -159,7 +159,7 @@ class SecurityRulesTest {
     assertThat(quota(ana, "producer_byte_rate", 1 << 20)).isEqualTo(Errors.NONE);
     assertThat(quota(ana, "request_percentage", 12.5)).isEqualTo(Errors.NONE);
     assertThat(quota(address, "connection_creation_rate", 5)).isEqualTo(Errors.NONE);
-    for (Errors refused :
+    for (Errors rejected :
         List.of(
             quota(ana, "producer_byte_rate", 0.5),
             quota(ana, "producer_byte_rate", 0),
@@ -172,7 +172,7 @@ class SecurityRulesTest {
             quota(Map.of("user", Optional.of("")), "request_percentage", 5),
             quota(Map.of("group", Optional.of("g")), "request_percentage", 5),
             quota(Map.of(), "request_percentage", 5))) {
-      assertThat(refused).isEqualTo(Errors.INVALID_REQUEST);
+      assertThat(rejected).isEqualTo(Errors.INVALID_REQUEST);
     }
     assertThat(group.image().security().quotas())
         .containsOnlyKeys(new QuotaEntity(ana), new QuotaEntity(address));

@@ -98,10 +98,10 @@ class TopicRulesTest {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(topic("there", 1, 1));
     group.create(topic("with.dot", 1, 1));
-    MetadataReply.TopicCreated refused = group.create(topic);
-    assertThat(refused.error()).isEqualTo(error);
-    assertThat(refused.message()).contains(part);
-    assertThat(refused.topicId()).isEmpty();
+    MetadataReply.TopicCreated rejected = group.create(topic);
+    assertThat(rejected.error()).isEqualTo(error);
+    assertThat(rejected.message()).contains(part);
+    assertThat(rejected.topicId()).isEmpty();
     assertThat(group.lastRecords()).isEmpty();
   }
 
@@ -223,12 +223,12 @@ class TopicRulesTest {
     MetadataFixture group = MetadataFixture.withNodes(4);
     group.create(topic("t", 12, 2));
     group.fence(0);
-    List<Integer> heirs =
+    List<Integer> successors =
         group.image().replicaSets().values().stream()
             .filter(set -> set.replicas().getFirst() == 0)
             .map(ReplicaSetImage::leader)
             .toList();
-    assertThat(heirs).containsExactlyInAnyOrder(1, 2, 3);
+    assertThat(successors).containsExactlyInAnyOrder(1, 2, 3);
   }
 
   @Test
@@ -292,9 +292,9 @@ class TopicRulesTest {
   void rejectedPartitionsReportReason(MorePartitions topic, Errors error, String part) {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(topic("t", 2, 2));
-    var refused = more(group, topic);
-    assertThat(refused.error()).isEqualTo(error);
-    assertThat(refused.message()).contains(part);
+    var rejected = more(group, topic);
+    assertThat(rejected.error()).isEqualTo(error);
+    assertThat(rejected.message()).contains(part);
     assertThat(group.lastRecords()).isEmpty();
   }
 

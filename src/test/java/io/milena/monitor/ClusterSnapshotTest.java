@@ -3,7 +3,7 @@ package io.milena.monitor;
 import static io.milena.monitor.Reports.group;
 import static io.milena.monitor.Reports.orders;
 import static io.milena.monitor.Reports.report;
-import static io.milena.monitor.Reports.survey;
+import static io.milena.monitor.Reports.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
@@ -18,26 +18,26 @@ class ClusterSnapshotTest {
 
   @Test
   void ratesAreInitiallyUnknownAndThenCoverRecentSeconds() {
-    ClusterSnapshot survey = survey(null, 0, orders(0, 500, 500));
-    assertThat(survey.recordsIn(List.of(orders(0, 500, 500)))).isNull();
+    ClusterSnapshot snapshot = snapshot(null, 0, orders(0, 500, 500));
+    assertThat(snapshot.recordsIn(List.of(orders(0, 500, 500)))).isNull();
     NodeReport.Partition later = orders(0, 520, 520);
-    survey = survey(survey, 2_000, later);
-    assertThat(survey.recordsIn(List.of(later))).isEqualTo(10);
-    assertThat(survey.bytes(List.copyOf(survey.uses()), true)).isEqualTo(1_000);
-    assertThat(survey.bytes(List.copyOf(survey.uses()), false)).isZero();
-    assertThat(survey.load(1)).isEqualTo(new Load(0.5, 10, 1_000, 0, 4));
+    snapshot = snapshot(snapshot, 2_000, later);
+    assertThat(snapshot.recordsIn(List.of(later))).isEqualTo(10);
+    assertThat(snapshot.bytes(List.copyOf(snapshot.uses()), true)).isEqualTo(1_000);
+    assertThat(snapshot.bytes(List.copyOf(snapshot.uses()), false)).isZero();
+    assertThat(snapshot.load(1)).isEqualTo(new Load(0.5, 10, 1_000, 0, 4));
     for (long atMs = 3_000; atMs <= 10_000; atMs += 1_000) {
-      survey = survey(survey, atMs, later);
+      snapshot = snapshot(snapshot, atMs, later);
     }
-    assertThat(survey.recordsIn(List.of(later))).isZero();
+    assertThat(snapshot.recordsIn(List.of(later))).isZero();
   }
 
   @Test
   void requestsStallReasonsOnlyForStalledOffsets() {
-    ClusterSnapshot first = survey(null, 0, orders(0, 5, 5));
-    assertThat(survey(first, 1_000, orders(0, 5, 5)).suspectsStalls()).isFalse();
-    assertThat(survey(first, 1_000, orders(0, 7, 9)).suspectsStalls()).isFalse();
-    assertThat(survey(first, 1_000, orders(0, 5, 9)).suspectsStalls()).isTrue();
+    ClusterSnapshot first = snapshot(null, 0, orders(0, 5, 5));
+    assertThat(snapshot(first, 1_000, orders(0, 5, 5)).suspectsStalls()).isFalse();
+    assertThat(snapshot(first, 1_000, orders(0, 7, 9)).suspectsStalls()).isFalse();
+    assertThat(snapshot(first, 1_000, orders(0, 5, 9)).suspectsStalls()).isTrue();
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.milena.monitor;
 
 import static io.milena.monitor.Reports.group;
 import static io.milena.monitor.Reports.orders;
-import static io.milena.monitor.Reports.survey;
+import static io.milena.monitor.Reports.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.group.GroupState;
@@ -14,18 +14,18 @@ import org.junit.jupiter.api.Test;
 
 class GroupDiagnosisTest {
 
-  private StalledGroupTracker standstills = StalledGroupTracker.NONE;
+  private StalledGroupTracker stalledGroups = StalledGroupTracker.NONE;
   private NodeReport.Partition led = orders(0, 1_214, 1_214);
   private long oldestMs = 0;
 
   private String at(long atMs, GroupStatus group) {
-    ClusterSnapshot survey = survey(null, atMs, led, group);
-    standstills = standstills.next(survey);
+    ClusterSnapshot snapshot = snapshot(null, atMs, led, group);
+    stalledGroups = stalledGroups.next(snapshot);
     return new GroupDiagnosis(
-            survey,
-            standstills,
-            places ->
-                places.stream()
+            snapshot,
+            stalledGroups,
+            positions ->
+                positions.stream()
                     .collect(Collectors.toMap(place -> place, _ -> new Backlog(1, oldestMs))))
         .of(group, _ -> true)
         .map(found ->
@@ -122,8 +122,8 @@ class GroupDiagnosisTest {
   @Test
   void lagIsUnknownWhileTheLeaderDoesNotReport() {
     GroupStatus group = group(GroupState.STABLE, 1, 10, 0);
-    ClusterSnapshot silent =
-        survey(null, 0, new NodeReport.Partition("other", 0, 0, 0, 0, 0, 0), group);
-    assertThat(silent.lag(group, Reports.ORDERS, Map.of())).isNull();
+    ClusterSnapshot idle =
+        snapshot(null, 0, new NodeReport.Partition("other", 0, 0, 0, 0, 0, 0), group);
+    assertThat(idle.lag(group, Reports.ORDERS, Map.of())).isNull();
   }
 }

@@ -41,7 +41,7 @@ final class Reports {
         true);
   }
 
-  static ClusterSnapshot survey(
+  static ClusterSnapshot snapshot(
       ClusterSnapshot previous, long atMs, NodeReport.Partition led, GroupStatus... groups) {
     return new ClusterSnapshot(
         atMs, MetadataImage.EMPTY, Map.of(1, report(atMs, led, groups)), previous);

@@ -91,11 +91,11 @@ class ApiVersionsTest {
 
   @Test
   void onlyWhatIsServedIsAdvertisedAndNothingAboveTheStableVersions() throws Exception {
-    ApiVersionsResponseData answer = ask(4, request());
-    assertThat(answer.errorCode()).isEqualTo(Errors.NONE.code());
-    assertThat(answer.apiKeys()).hasSize(handlers.size());
+    ApiVersionsResponseData response = roundTrip(4, request());
+    assertThat(response.errorCode()).isEqualTo(Errors.NONE.code());
+    assertThat(response.apiKeys()).hasSize(handlers.size());
     for (ApiHandler handler : handlers) {
-      ApiVersion advertised = answer.apiKeys().find(handler.api().id);
+      ApiVersion advertised = response.apiKeys().find(handler.api().id);
       assertThat(advertised.maxVersion()).isEqualTo(handler.maxVersion());
       assertThat(advertised.maxVersion()).isLessThanOrEqualTo(handler.api().latestVersion(false));
       // KAFKA-18659: Produce is advertised from 0.
@@ -107,23 +107,23 @@ class ApiVersionsTest {
   @Test
   void supportsEveryVersion() throws Exception {
     for (int version = 0; version <= 5; version++) {
-      assertThat(ask(version, request()).apiKeys()).hasSize(handlers.size());
+      assertThat(roundTrip(version, request()).apiKeys()).hasSize(handlers.size());
     }
   }
 
   @Test
   void featuresFromZeroAreLeftOutForClientsThatCannotReadThem() throws Exception {
-    assertThat(ask(3, request()).supportedFeatures())
+    assertThat(roundTrip(3, request()).supportedFeatures())
         .extracting(feature -> feature.name())
         .containsExactly("other.version");
-    ApiVersionsResponseData answer = ask(4, request());
-    assertThat(answer.supportedFeatures())
+    ApiVersionsResponseData response = roundTrip(4, request());
+    assertThat(response.supportedFeatures())
         .extracting(feature -> feature.name())
         .containsExactly("group.version", "other.version");
-    assertThat(answer.finalizedFeatures())
+    assertThat(response.finalizedFeatures())
         .extracting(feature -> feature.name())
         .containsExactly("group.version");
-    assertThat(answer.finalizedFeaturesEpoch()).isEqualTo(3);
+    assertThat(response.finalizedFeaturesEpoch()).isEqualTo(3);
   }
 
   @Test
@@ -132,10 +132,10 @@ class ApiVersionsTest {
       byte[] frame = WireClient.frame(ApiKeys.API_VERSIONS, 5, 1, request());
       frame[7] = 99;
       client.send(frame);
-      ApiVersionsResponseData answer =
+      ApiVersionsResponseData response =
           client.receive(ApiKeys.API_VERSIONS, 0, 1, new ApiVersionsResponseData());
-      assertThat(answer.errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
-      assertThat(answer.apiKeys())
+      assertThat(response.errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
+      assertThat(response.apiKeys())
           .containsExactly(
               new ApiVersion()
                   .setApiKey(ApiKeys.API_VERSIONS.id)
@@ -150,25 +150,25 @@ class ApiVersionsTest {
 
   @Test
   void rejectsInvalidClientSoftwareName() throws Exception {
-    assertThat(ask(3, request().setClientSoftwareName("has space")).errorCode())
+    assertThat(roundTrip(3, request().setClientSoftwareName("has space")).errorCode())
         .isEqualTo(Errors.INVALID_REQUEST.code());
-    assertThat(ask(3, request().setClientSoftwareVersion("-1")).errorCode())
+    assertThat(roundTrip(3, request().setClientSoftwareVersion("-1")).errorCode())
         .isEqualTo(Errors.INVALID_REQUEST.code());
   }
 
   @Test
   void clientThatExpectsAnotherNodeMustRebootstrap() throws Exception {
-    assertThat(ask(5, request().setClusterId(CLUSTER_ID).setNodeId(NODE_ID)).errorCode())
+    assertThat(roundTrip(5, request().setClusterId(CLUSTER_ID).setNodeId(NODE_ID)).errorCode())
         .isEqualTo(Errors.NONE.code());
-    assertThat(ask(5, request().setClusterId("other").setNodeId(NODE_ID)).errorCode())
+    assertThat(roundTrip(5, request().setClusterId("other").setNodeId(NODE_ID)).errorCode())
         .isEqualTo(Errors.REBOOTSTRAP_REQUIRED.code());
-    assertThat(ask(5, request().setClusterId(CLUSTER_ID).setNodeId(8)).errorCode())
+    assertThat(roundTrip(5, request().setClusterId(CLUSTER_ID).setNodeId(8)).errorCode())
         .isEqualTo(Errors.REBOOTSTRAP_REQUIRED.code());
-    assertThat(ask(5, request().setClusterId(CLUSTER_ID)).errorCode())
+    assertThat(roundTrip(5, request().setClusterId(CLUSTER_ID)).errorCode())
         .isEqualTo(Errors.INVALID_REQUEST.code());
   }
 
-  private ApiVersionsResponseData ask(int version, ApiVersionsRequestData request)
+  private ApiVersionsResponseData roundTrip(int version, ApiVersionsRequestData request)
       throws Exception {
     try (WireClient client = new WireClient(port)) {
       client.send(WireClient.frame(ApiKeys.API_VERSIONS, version, 11, request));

@@ -30,9 +30,9 @@ class BackpressureTest {
   void aPeerThatDoesNotReadIsNotReadFrom() throws Exception {
     int count = 400;
     AtomicInteger served = new AtomicInteger();
-    MetadataResponseData answer = new MetadataResponseData().setClusterId("x".repeat(20_000));
+    MetadataResponseData response = new MetadataResponseData().setClusterId("x".repeat(20_000));
     for (int i = 0; i < 2_000; i++) {
-      answer
+      response
           .topics()
           .add(
               new MetadataResponseData.MetadataResponseTopic()
@@ -43,7 +43,7 @@ class BackpressureTest {
             ApiKeys.METADATA,
             (_, _) -> {
               served.incrementAndGet();
-              return answer;
+              return response;
             });
     try (WireServer server = WireServer.start(metadata, HEARTBEAT);
         WireClient slow = new WireClient(server.port(), 4096);
@@ -59,7 +59,7 @@ class BackpressureTest {
       assertThat(served.get()).isLessThan(count / 2);
       for (int i = 0; i < count; i++) {
         assertThat(slow.receive(ApiKeys.METADATA, 9, i, new MetadataResponseData()))
-            .isEqualTo(answer);
+            .isEqualTo(response);
       }
     }
   }
@@ -146,14 +146,14 @@ class BackpressureTest {
   @Test
   void closesIdleConnectionButNotOneAwaitingResponse() throws Exception {
     ManualClock clock = new ManualClock();
-    CompletableFuture<ApiMessage> answer = new CompletableFuture<>();
+    CompletableFuture<ApiMessage> response = new CompletableFuture<>();
     CompletableFuture<Void> started = new CompletableFuture<>();
     ScriptedHandler waiting =
         ScriptedHandler.of(
             ApiKeys.METADATA,
             (_, _) -> {
               started.complete(null);
-              return answer;
+              return response;
             });
     try (WireServer server = WireServer.start(WireServer.config(), clock, HEARTBEAT, waiting);
         WireClient idle = server.connect();
@@ -170,21 +170,21 @@ class BackpressureTest {
       clock.advanceMs(NetworkConfig.IDLE_MAX_MS_DEFAULT + 1);
       wake(server);
       assertThat(idle.isClosedByServer()).isTrue();
-      answer.complete(new MetadataResponseData());
+      response.complete(new MetadataResponseData());
       busy.receive(ApiKeys.METADATA, 9, 1, new MetadataResponseData());
     }
   }
 
   @Test
   void shutdownCompletesInFlightRequestsAndClosesConnections() throws Exception {
-    CompletableFuture<ApiMessage> answer = new CompletableFuture<>();
+    CompletableFuture<ApiMessage> response = new CompletableFuture<>();
     CompletableFuture<Void> started = new CompletableFuture<>();
     ScriptedHandler waiting =
         ScriptedHandler.of(
             ApiKeys.METADATA,
             (_, _) -> {
               started.complete(null);
-              return answer;
+              return response;
             });
     try (WireServer server = WireServer.start(waiting, HEARTBEAT);
         WireClient idle = server.connect();
@@ -195,7 +195,7 @@ class BackpressureTest {
       CompletableFuture<?> stopped = server.server.stop(WireServer.DEADLINE_MS);
       assertThat(idle.isClosedByServer()).isTrue();
       assertThat(stopped).isNotDone();
-      answer.complete(new MetadataResponseData());
+      response.complete(new MetadataResponseData());
       busy.receive(ApiKeys.METADATA, 9, 1, new MetadataResponseData());
       assertThat(busy.isClosedByServer()).isTrue();
       stopped.get(WireServer.DEADLINE_MS, TimeUnit.MILLISECONDS);

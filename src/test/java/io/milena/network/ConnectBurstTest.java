@@ -51,11 +51,11 @@ class ConnectBurstTest {
                 clock,
                 HEARTBEAT);
         WireClient known = server.connect()) {
-      ask(known);
-      List<SocketChannel> silent = new ArrayList<>();
+      roundTrip(known);
+      List<SocketChannel> unresponsive = new ArrayList<>();
       try {
         for (int i = 0; i < 2 * max; i++) {
-          silent.add(
+          unresponsive.add(
               SocketChannel.open(
                   new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port())));
         }
@@ -68,20 +68,20 @@ class ConnectBurstTest {
                   }
                 });
         try (WireClient late = server.connect()) {
-          ask(late);
+          roundTrip(late);
         } finally {
           passing.interrupt();
         }
-        ask(known);
+        roundTrip(known);
       } finally {
-        for (SocketChannel each : silent) {
+        for (SocketChannel each : unresponsive) {
           each.close();
         }
       }
     }
   }
 
-  private static void ask(WireClient client) throws IOException {
+  private static void roundTrip(WireClient client) throws IOException {
     client.send(WireClient.frame(ApiKeys.HEARTBEAT, 4, 1, new HeartbeatRequestData()));
     client.receive(ApiKeys.HEARTBEAT, 4, 1, new HeartbeatResponseData());
   }

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 /** Tests error responses for requests for which Kafka's own classes cannot build one. */
 class ErrorResponseTest {
 
-  private static final short REFUSED = Errors.CLUSTER_AUTHORIZATION_FAILED.code();
+  private static final short DENIED = Errors.CLUSTER_AUTHORIZATION_FAILED.code();
 
-  private static ApiMessage refusal(ApiKeys api, int version, ApiMessage request) {
+  private static ApiMessage rejection(ApiKeys api, int version, ApiMessage request) {
     ApiMessage response =
         Dispatcher.errorResponse(
             new RequestHeader(api, (short) version, "test", 1),
@@ -45,10 +45,10 @@ class ErrorResponseTest {
   @Test
   void rejectsRequestWithNullUserList() {
     var request = new DescribeUserScramCredentialsRequestData().setUsers(null);
-    assertThat(refusal(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, request))
+    assertThat(rejection(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, request))
         .isEqualTo(
             new DescribeUserScramCredentialsResponseData()
-                .setErrorCode(REFUSED)
+                .setErrorCode(DENIED)
                 .setErrorMessage("no"));
   }
 
@@ -57,8 +57,8 @@ class ErrorResponseTest {
     for (int version = 1; version <= ApiKeys.DESCRIBE_ACLS.latestVersion(); version++) {
       var response =
           (DescribeAclsResponseData)
-              refusal(ApiKeys.DESCRIBE_ACLS, version, new DescribeAclsRequestData());
-      assertThat(response.errorCode()).isEqualTo(REFUSED);
+              rejection(ApiKeys.DESCRIBE_ACLS, version, new DescribeAclsRequestData());
+      assertThat(response.errorCode()).isEqualTo(DENIED);
     }
   }
 
@@ -66,18 +66,18 @@ class ErrorResponseTest {
   void duplicateTaggedFieldDoesNotAffectErrorResponse() {
     var join =
         (JoinGroupResponseData)
-            refusal(ApiKeys.JOIN_GROUP, 9, withFieldTwice(new JoinGroupRequestData()));
-    assertThat(join.errorCode()).isEqualTo(REFUSED);
+            rejection(ApiKeys.JOIN_GROUP, 9, withFieldTwice(new JoinGroupRequestData()));
+    assertThat(join.errorCode()).isEqualTo(DENIED);
     var topic =
         new OffsetCommitRequestTopic()
             .setName("t")
             .setPartitions(List.of(new OffsetCommitRequestPartition()));
     var commit =
         (OffsetCommitResponseData)
-            refusal(
+            rejection(
                 ApiKeys.OFFSET_COMMIT,
                 9,
                 withFieldTwice(new OffsetCommitRequestData().setTopics(List.of(topic))));
-    assertThat(commit.topics().getFirst().partitions().getFirst().errorCode()).isEqualTo(REFUSED);
+    assertThat(commit.topics().getFirst().partitions().getFirst().errorCode()).isEqualTo(DENIED);
   }
 }

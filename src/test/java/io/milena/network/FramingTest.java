@@ -45,9 +45,10 @@ class FramingTest {
         WireClient client = server.connect()) {
       for (int split = 1; split < both.length; split++) {
         long before = server.metrics().bytesIn();
-        int cut = split;
+        int truncateAt = split;
         client.send(both, 0, split);
-        WireServer.await("first part read", () -> server.metrics().bytesIn() == before + cut);
+        WireServer.await(
+            "first part read", () -> server.metrics().bytesIn() == before + truncateAt);
         client.send(both, split, both.length);
         assertThat(Produces.receiveOffset(client, 1)).isEqualTo(hash(first));
         assertThat(Produces.receiveOffset(client, 2)).isEqualTo(hash(second));
@@ -165,7 +166,7 @@ class FramingTest {
     Path file = dir.resolve("records");
     Files.write(file, stored);
     try (FileRecords records = FileRecords.open(file.toFile(), false)) {
-      FetchResponseData answer = new FetchResponseData();
+      FetchResponseData response = new FetchResponseData();
       for (int topic = 0; topic < 3; topic++) {
         var partitions =
             java.util.List.of(
@@ -176,14 +177,15 @@ class FramingTest {
                     .setPartitionIndex(1)
                     .setRecords(
                         MemoryRecords.readableRecords(ByteBuffer.wrap(stored, 7, 500).slice())));
-        answer
+        response
             .responses()
             .add(
                 new FetchResponseData.FetchableTopicResponse()
                     .setTopic("topic-" + topic)
                     .setPartitions(partitions));
       }
-      try (WireServer server = start(ScriptedHandler.responding(ApiKeys.FETCH, (_, _) -> answer));
+      try (WireServer server =
+              start(ScriptedHandler.responding(ApiKeys.FETCH, (_, _) -> response));
           WireClient client = server.connect()) {
         for (int i = 0; i < 3; i++) {
           client.send(WireClient.frame(ApiKeys.FETCH, 12, i, new FetchRequestData()));
@@ -202,20 +204,21 @@ class FramingTest {
 
   @Test
   void sendsResponseLargerThanWriteBuffer() throws Exception {
-    MetadataResponseData answer = new MetadataResponseData().setClusterId("x".repeat(20_000));
+    MetadataResponseData response = new MetadataResponseData().setClusterId("x".repeat(20_000));
     for (int i = 0; i < 20_000; i++) {
-      answer
+      response
           .topics()
           .add(new MetadataResponseData.MetadataResponseTopic().setName("topic-number-" + i));
     }
-    try (WireServer server = start(ScriptedHandler.responding(ApiKeys.METADATA, (_, _) -> answer));
+    try (WireServer server =
+            start(ScriptedHandler.responding(ApiKeys.METADATA, (_, _) -> response));
         WireClient client = server.connect()) {
       for (int i = 0; i < 10; i++) {
         client.send(WireClient.frame(ApiKeys.METADATA, 9, i, new MetadataRequestData()));
       }
       for (int i = 0; i < 10; i++) {
         assertThat(client.receive(ApiKeys.METADATA, 9, i, new MetadataResponseData()))
-            .isEqualTo(answer);
+            .isEqualTo(response);
       }
     }
   }

@@ -29,8 +29,8 @@ class NativeTlsHandshakeTest extends TlsHandshakeTest {
       for (int i = 0; i < rounds; i++) {
         server.connect().close();
         new WireClient(server.port()).close();
-        try (WireClient damaged = new WireClient(server.port())) {
-          damaged.send(new byte[] {0x16, 3, 1, 0, 5, 1, 1, 1, 1, 1});
+        try (WireClient corrupt = new WireClient(server.port())) {
+          corrupt.send(new byte[] {0x16, 3, 1, 0, 5, 1, 1, 1, 1, 1});
         }
       }
       WireServer.await("closed", () -> server.metrics().connectionsClosed() == 3 * rounds + 1);

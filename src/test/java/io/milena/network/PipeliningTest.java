@@ -32,10 +32,10 @@ class PipeliningTest {
           ApiKeys.PRODUCE,
           (context, request) -> {
             int id = context.header().correlationId();
-            CompletableFuture<ApiMessage> answer = new CompletableFuture<>();
+            CompletableFuture<ApiMessage> response = new CompletableFuture<>();
             requests.put(id, (ProduceRequestData) request);
-            produces.put(id, answer);
-            return answer;
+            produces.put(id, response);
+            return response;
           });
 
   private final ScriptedHandler heartbeat =
@@ -180,7 +180,7 @@ class PipeliningTest {
 
   @Test
   void produceWithAcksZeroHasNoResponseAndClosesConnectionOnFailure() throws Exception {
-    ScriptedHandler silent =
+    ScriptedHandler unresponsive =
         ScriptedHandler.of(
             ApiKeys.PRODUCE,
             (context, _) -> {
@@ -189,7 +189,7 @@ class PipeliningTest {
               }
               return CompletableFuture.completedFuture(null);
             });
-    try (WireServer server = WireServer.start(silent, heartbeat);
+    try (WireServer server = WireServer.start(unresponsive, heartbeat);
         WireClient client = server.connect()) {
       byte[] records = Produces.records(10, 1);
       client.send(WireClient.frame(ApiKeys.PRODUCE, 9, 1, Produces.request(records, 0)));
@@ -204,13 +204,13 @@ class PipeliningTest {
 
   @Test
   void disconnectNotifiesPendingRequestAndReleasesMemory() throws Exception {
-    CompletableFuture<Void> told = new CompletableFuture<>();
+    CompletableFuture<Void> notified = new CompletableFuture<>();
     CompletableFuture<ApiMessage> late = new CompletableFuture<>();
     ScriptedHandler waiting =
         ScriptedHandler.of(
             ApiKeys.PRODUCE,
             (context, _) -> {
-              context.onClose(() -> told.complete(null));
+              context.onClose(() -> notified.complete(null));
               return late;
             });
     try (WireServer server = WireServer.start(waiting)) {
@@ -218,7 +218,7 @@ class PipeliningTest {
         client.send(Produces.frame(1, Produces.records(1_000, 1)));
         WireServer.await("started", () -> server.metrics().bufferBytesUsed() > 0);
       }
-      assertThat(told).succeedsWithin(java.time.Duration.ofMillis(WireServer.DEADLINE_MS));
+      assertThat(notified).succeedsWithin(java.time.Duration.ofMillis(WireServer.DEADLINE_MS));
       late.complete(Produces.response(1));
       WireServer.await("memory back", () -> server.metrics().bufferBytesUsed() == 0);
     }
@@ -231,16 +231,16 @@ class PipeliningTest {
         ScriptedHandler.of(
             ApiKeys.HEARTBEAT,
             (context, _) -> {
-              CompletableFuture<ApiMessage> answer = new CompletableFuture<>();
+              CompletableFuture<ApiMessage> response = new CompletableFuture<>();
               var never = context.schedule(5, () -> onLoop.add(null));
               context.schedule(
                   10,
                   () -> {
                     onLoop.add(NetworkLoop.currentLoop() != null);
-                    answer.complete(new HeartbeatResponseData());
+                    response.complete(new HeartbeatResponseData());
                   });
               never.cancel();
-              return answer;
+              return response;
             });
     try (WireServer server = WireServer.start(delayed);
         WireClient client = server.connect()) {

@@ -85,7 +85,7 @@ class PrivateApiTest {
     try (WireServer server = start((_, body) -> echo(body))) {
       for (int size : new int[] {0, 1, 1_000, 300_000}) {
         byte[] body = Produces.records(size, size);
-        assertThat(ask(server.port(), (short) 2, body)).isEqualTo(body);
+        assertThat(roundTrip(server.port(), (short) 2, body)).isEqualTo(body);
       }
     }
   }
@@ -97,13 +97,13 @@ class PrivateApiTest {
         WireServer.start(WireServer.config(), Clock.system(), List.of(), List.of(api))) {
       InetSocketAddress node = address(server.port());
       byte[] body = {1, 2, 3};
-      for (PrivateClient stranger :
+      for (PrivateClient untrusted :
           List.of(
               PrivateClient.ANONYMOUS,
               PrivateClient.ofNode(
                   PeerSecurity.NONE, new ClusterSecret("guessed", Uuid.ZERO_UUID)))) {
         assertThatThrownBy(
-                () -> stranger.call(node, KEY, (short) 1, ByteBuffer.wrap(body), TIMEOUT_MS))
+                () -> untrusted.call(node, KEY, (short) 1, ByteBuffer.wrap(body), TIMEOUT_MS))
             .hasMessageContaining("closed the connection without responding");
       }
       assertThat(
@@ -118,12 +118,12 @@ class PrivateApiTest {
     NodeAuthentication.Client client =
         new NodeAuthentication.Client(
             new KafkaPrincipal("User", "ana"), InetAddress.getByName("192.0.2.7"), new byte[0]);
-    BlockingQueue<String> asked = new LinkedBlockingQueue<>();
+    BlockingQueue<String> requests = new LinkedBlockingQueue<>();
     ScriptedHandler heartbeat =
         ScriptedHandler.responding(
             ApiKeys.HEARTBEAT,
             (context, _) -> {
-              asked.add(
+              requests.add(
                   context.principal()
                       + " "
                       + context.clientAddress().getAddress().getHostAddress());
@@ -138,7 +138,7 @@ class PrivateApiTest {
         connection.receive(ApiKeys.HEARTBEAT, 4, 12, new HeartbeatResponseData());
       }
     }
-    assertThat(asked).containsExactly("User:ana 192.0.2.7", "User:ANONYMOUS 127.0.0.1");
+    assertThat(requests).containsExactly("User:ana 192.0.2.7", "User:ANONYMOUS 127.0.0.1");
   }
 
   @Test
@@ -146,9 +146,9 @@ class PrivateApiTest {
     LinkedBlockingQueue<CompletableFuture<PrivateResponse>> waiting = new LinkedBlockingQueue<>();
     Behaviour later =
         (_, _) -> {
-          CompletableFuture<PrivateResponse> answer = new CompletableFuture<>();
-          waiting.add(answer);
-          return answer;
+          CompletableFuture<PrivateResponse> response = new CompletableFuture<>();
+          waiting.add(response);
+          return response;
         };
     try (WireServer server = start(later);
         WireClient client = server.connect()) {
@@ -156,10 +156,10 @@ class PrivateApiTest {
       client.send(WireClient.frame(ApiKeys.HEARTBEAT, 4, 12, new HeartbeatRequestData()));
       client.send(frame(KEY, 1, 13, new byte[0]));
       next(waiting).complete(PrivateResponse.of(new byte[] {1}));
-      assertAnswer(client.receive(), 11, new byte[] {1});
+      assertResponse(client.receive(), 11, new byte[] {1});
       client.receive(ApiKeys.HEARTBEAT, 4, 12, new HeartbeatResponseData());
       next(waiting).complete(PrivateResponse.of(new byte[] {2}));
-      assertAnswer(client.receive(), 13, new byte[] {2});
+      assertResponse(client.receive(), 13, new byte[] {2});
     }
   }
 
@@ -217,7 +217,7 @@ class PrivateApiTest {
         WireClient client = server.connect()) {
       client.send(WireClient.frame(ApiKeys.HEARTBEAT, 4, 1, new HeartbeatRequestData()));
       for (int i = 0; i < 10; i++) {
-        assertThat(ask(server.port(), (short) 1, new byte[] {7})).containsExactly(7);
+        assertThat(roundTrip(server.port(), (short) 1, new byte[] {7})).containsExactly(7);
       }
       isServing.set(true);
       server.server.start();
@@ -234,13 +234,13 @@ class PrivateApiTest {
       Behaviour regions =
           (_, _) -> CompletableFuture.completedFuture(new WithRegion(records, content.length));
       try (WireServer server = start(regions)) {
-        ByteBuffer answer = ByteBuffer.wrap(ask(server.port(), (short) 1, new byte[0]));
-        assertThat(answer.getInt()).isEqualTo(42);
+        ByteBuffer response = ByteBuffer.wrap(roundTrip(server.port(), (short) 1, new byte[0]));
+        assertThat(response.getInt()).isEqualTo(42);
         byte[] sent = new byte[content.length];
-        answer.get(sent);
+        response.get(sent);
         assertThat(sent).isEqualTo(content);
-        assertThat(answer.getLong()).isEqualTo(43);
-        assertThat(answer.hasRemaining()).isFalse();
+        assertThat(response.getLong()).isEqualTo(43);
+        assertThat(response.hasRemaining()).isFalse();
       }
     }
   }
@@ -302,11 +302,11 @@ class PrivateApiTest {
         WireClient client = server.connect()) {
       for (int version : new int[] {0, 3}) {
         client.send(frame(KEY, version, 11, new byte[] {5}));
-        assertAnswer(client.receive(), ~11, new byte[] {0, 1, 0, 2});
+        assertResponse(client.receive(), ~11, new byte[] {0, 1, 0, 2});
       }
       for (int version : new int[] {1, 2}) {
         client.send(frame(KEY, version, 12, new byte[] {5}));
-        assertAnswer(client.receive(), 12, new byte[] {5});
+        assertResponse(client.receive(), 12, new byte[] {5});
       }
     }
   }
@@ -340,17 +340,17 @@ class PrivateApiTest {
   @Test
   void pendingRequestIsNotifiedOfDisconnect() throws Exception {
     AtomicBoolean ended = new AtomicBoolean();
-    CompletableFuture<Boolean> asked = new CompletableFuture<>();
+    CompletableFuture<Boolean> pending = new CompletableFuture<>();
     Behaviour never =
         (context, _) -> {
           context.onClose(() -> ended.set(true));
-          asked.complete(true);
+          pending.complete(true);
           return new CompletableFuture<>();
         };
     try (WireServer server = start(never)) {
       try (WireClient client = server.connect()) {
         client.send(frame(KEY, 1, 1, new byte[0]));
-        assertThat(asked.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isTrue();
+        assertThat(pending.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isTrue();
       }
       WireServer.await("end heard of", ended::get);
     }
@@ -363,7 +363,7 @@ class PrivateApiTest {
               PrivateClient.ANONYMOUS.call(address(server.port()), KEY, (short) 1, empty(), 200))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("did not respond within 200 ms");
-      assertThatThrownBy(() -> ask(server.port(), (short) 9, new byte[0]))
+      assertThatThrownBy(() -> roundTrip(server.port(), (short) 9, new byte[0]))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("supports API 7 versions 1 to 2, but the request has version 9");
     }
@@ -371,7 +371,7 @@ class PrivateApiTest {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       free = taken.getLocalPort();
     }
-    assertThatThrownBy(() -> ask(free, (short) 1, new byte[0]))
+    assertThatThrownBy(() -> roundTrip(free, (short) 1, new byte[0]))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("127.0.0.1:" + free)
         .hasMessageContaining("refused");
@@ -402,12 +402,12 @@ class PrivateApiTest {
     return CompletableFuture.completedFuture(PrivateResponse.of(bytes));
   }
 
-  private static byte[] ask(int port, short version, byte[] body) throws IOException {
-    ByteBuffer answer =
+  private static byte[] roundTrip(int port, short version, byte[] body) throws IOException {
+    ByteBuffer response =
         PrivateClient.ANONYMOUS.call(
             address(port), KEY, version, ByteBuffer.wrap(body), TIMEOUT_MS);
-    byte[] bytes = new byte[answer.remaining()];
-    answer.get(bytes);
+    byte[] bytes = new byte[response.remaining()];
+    response.get(bytes);
     return bytes;
   }
 
@@ -435,10 +435,10 @@ class PrivateApiTest {
     return element;
   }
 
-  private static void assertAnswer(ByteBuffer answer, int correlationId, byte[] body) {
-    assertThat(answer.getInt()).isEqualTo(correlationId);
-    byte[] bytes = new byte[answer.remaining()];
-    answer.get(bytes);
+  private static void assertResponse(ByteBuffer response, int correlationId, byte[] body) {
+    assertThat(response.getInt()).isEqualTo(correlationId);
+    byte[] bytes = new byte[response.remaining()];
+    response.get(bytes);
     assertThat(bytes).isEqualTo(body);
   }
 }

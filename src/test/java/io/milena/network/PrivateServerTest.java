@@ -23,7 +23,7 @@ class PrivateServerTest {
         () -> new byte[] {1, 2});
   }
 
-  private static ByteBuffer ask(InetSocketAddress address, short key, int version)
+  private static ByteBuffer roundTrip(InetSocketAddress address, short key, int version)
       throws IOException {
     return PrivateClient.ANONYMOUS.call(
         address, key, (short) version, ByteBuffer.allocate(0), TIMEOUT_MS);
@@ -33,18 +33,18 @@ class PrivateServerTest {
   void servesItsApiClosesOtherConnectionsAndReleasesItsAddress() throws IOException {
     PrivateServer server = start(0);
     InetSocketAddress address = server.address();
-    try (Socket silent = new Socket()) {
-      silent.connect(address);
-      assertThat(ask(address, PrivateApiKeys.PEER_DISCOVERY, 3))
+    try (Socket idle = new Socket()) {
+      idle.connect(address);
+      assertThat(roundTrip(address, PrivateApiKeys.PEER_DISCOVERY, 3))
           .isEqualTo(ByteBuffer.wrap(new byte[] {1, 2}));
-      assertThatThrownBy(() -> ask(address, PrivateApiKeys.PEER_DISCOVERY, 4))
+      assertThatThrownBy(() -> roundTrip(address, PrivateApiKeys.PEER_DISCOVERY, 4))
           .isInstanceOf(IOException.class);
-      assertThatThrownBy(() -> ask(address, PrivateApiKeys.CLUSTER_INFO, 3))
+      assertThatThrownBy(() -> roundTrip(address, PrivateApiKeys.CLUSTER_INFO, 3))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("closed the connection");
       server.close();
       start(address.getPort()).close();
-      assertThat(silent.getInputStream().read()).as("the end of a silent connection").isEqualTo(-1);
+      assertThat(idle.getInputStream().read()).as("the end of a silent connection").isEqualTo(-1);
     }
   }
 }

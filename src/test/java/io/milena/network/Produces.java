@@ -53,15 +53,15 @@ public final class Produces {
   }
 
   public static ProduceResponseData response(long baseOffset) {
-    ProduceResponseData answer = new ProduceResponseData();
-    answer
+    ProduceResponseData response = new ProduceResponseData();
+    response
         .responses()
         .add(
             new TopicProduceResponse()
                 .setName("topic")
                 .setPartitionResponses(
                     List.of(new PartitionProduceResponse().setIndex(0).setBaseOffset(baseOffset))));
-    return answer;
+    return response;
   }
 
   public static long receiveOffset(WireClient client, int correlationId)

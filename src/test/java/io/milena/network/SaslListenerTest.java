@@ -147,9 +147,9 @@ class SaslListenerTest {
 
   private static void agree(WireClient client, int version) throws IOException {
     client.send(handshake(version));
-    SaslHandshakeResponseData answer =
+    SaslHandshakeResponseData response =
         client.receive(ApiKeys.SASL_HANDSHAKE, version, 1, new SaslHandshakeResponseData());
-    assertThat(answer.errorCode()).isZero();
+    assertThat(response.errorCode()).isZero();
   }
 
   private static void isServed(WireClient client) throws IOException {
@@ -161,9 +161,9 @@ class SaslListenerTest {
     try (WireClient client = server.connect()) {
       agree(client, 1);
       client.send(authenticate(ANA));
-      SaslAuthenticateResponseData answer =
+      SaslAuthenticateResponseData response =
           client.receive(ApiKeys.SASL_AUTHENTICATE, 2, 2, new SaslAuthenticateResponseData());
-      assertThat(answer.errorCode()).isZero();
+      assertThat(response.errorCode()).isZero();
       isServed(client);
     }
   }
@@ -195,9 +195,9 @@ class SaslListenerTest {
     try (WireClient client = server.connect()) {
       agree(client, 1);
       client.send(authenticate("\0ana\0wrong".getBytes(UTF_8)));
-      SaslAuthenticateResponseData answer =
+      SaslAuthenticateResponseData response =
           client.receive(ApiKeys.SASL_AUTHENTICATE, 2, 2, new SaslAuthenticateResponseData());
-      assertThat(answer.errorCode()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
+      assertThat(response.errorCode()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
       assertThat(client.isClosedByServer()).isTrue();
     }
     assertThat(warnings.messages())
@@ -258,28 +258,30 @@ class SaslListenerTest {
   void servesNodesAfterAuthentication() throws Exception {
     InetSocketAddress address =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
-    assertThat(ask(newcomer("username=\"ana\" password=\"secret\""), address).remaining()).isOne();
+    assertThat(roundTrip(joiningNode("username=\"ana\" password=\"secret\""), address).remaining())
+        .isOne();
     assertThat(
-            ask(PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret()), address)
+            roundTrip(PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret()), address)
                 .remaining())
         .as("a node of the cluster")
         .isOne();
 
-    assertThatThrownBy(() -> ask(PrivateClient.ANONYMOUS, address)).hasMessageContaining("closed");
-    assertThatThrownBy(() -> ask(newcomer(""), address))
+    assertThatThrownBy(() -> roundTrip(PrivateClient.ANONYMOUS, address))
+        .hasMessageContaining("closed");
+    assertThatThrownBy(() -> roundTrip(joiningNode(""), address))
         .hasMessageContaining("listener.name.sasl.plain.sasl.jaas.config");
-    assertThatThrownBy(() -> ask(newcomer("username=\"ana\" password=\"x\""), address))
+    assertThatThrownBy(() -> roundTrip(joiningNode("username=\"ana\" password=\"x\""), address))
         .hasMessageContaining("authentication failed for 'ana'")
         .hasMessageContaining("Invalid username or password");
     assertThat(served).hasValue(2);
   }
 
-  private static PrivateClient newcomer(String jaas) {
+  private static PrivateClient joiningNode(String jaas) {
     return PrivateClient.ofNonMember(
         PeerSecurity.NONE, SaslConfig.ofJoiningNode("SASL", settings(jaas), ServerPlugins.on("")));
   }
 
-  private static ByteBuffer ask(PrivateClient client, InetSocketAddress address)
+  private static ByteBuffer roundTrip(PrivateClient client, InetSocketAddress address)
       throws IOException {
     return client.call(address, PRIVATE_KEY, (short) 0, ByteBuffer.allocate(0), 20_000);
   }

@@ -25,10 +25,10 @@ record ScriptedHandler(
 
   /** Returns a handler that responds immediately. */
   static ScriptedHandler responding(
-      ApiKeys api, BiFunction<RequestContext, ApiMessage, ApiMessage> answer) {
+      ApiKeys api, BiFunction<RequestContext, ApiMessage, ApiMessage> responder) {
     return of(
         api,
-        (context, request) -> CompletableFuture.completedFuture(answer.apply(context, request)));
+        (context, request) -> CompletableFuture.completedFuture(responder.apply(context, request)));
   }
 
   @Override

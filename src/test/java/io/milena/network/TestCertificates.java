@@ -25,7 +25,7 @@ import java.util.Set;
 public final class TestCertificates {
   public static final String PASSWORD = "of-a-test";
 
-  private static final Duration LIFE = Duration.ofDays(1);
+  private static final Duration VALIDITY = Duration.ofDays(1);
 
   private final Path directory;
   private final CertificateAuthority authority;
@@ -37,7 +37,7 @@ public final class TestCertificates {
    */
   public TestCertificates(Path directory, String name) throws Exception {
     this.directory = directory;
-    this.authority = CertificateAuthority.create(name, Instant.now(), LIFE);
+    this.authority = CertificateAuthority.create(name, Instant.now(), VALIDITY);
     KeyStore trusted = emptyStore();
     trusted.setCertificateEntry("authority", authority.certificate());
     write(trusted, trustStore());
@@ -73,7 +73,7 @@ public final class TestCertificates {
    * path.
    */
   public Path keyStore(String subject) throws Exception {
-    return keyStore(subject, Instant.now().plus(LIFE));
+    return keyStore(subject, Instant.now().plus(VALIDITY));
   }
 
   public Path keyStore(String subject, Instant expires) throws Exception {
@@ -88,7 +88,7 @@ public final class TestCertificates {
 
   /** Returns settings with a key, its new certificate and the CA certificate as PEM text. */
   public Map<String, String> pem(String subject) {
-    Identity issued = issue(subject, Instant.now().plus(LIFE));
+    Identity issued = issue(subject, Instant.now().plus(VALIDITY));
     return Map.of(
         "ssl.keystore.type", "PEM",
         "ssl.keystore.key", Pem.of(issued.key()),
@@ -98,7 +98,8 @@ public final class TestCertificates {
   }
 
   private Identity issue(String subject, Instant expires) {
-    return authority.issue(subject, Set.of("localhost", "127.0.0.1"), expires.minus(LIFE), LIFE);
+    return authority.issue(
+        subject, Set.of("localhost", "127.0.0.1"), expires.minus(VALIDITY), VALIDITY);
   }
 
   private static KeyStore emptyStore() throws GeneralSecurityException, IOException {

@@ -172,13 +172,13 @@ class ThrottleTest {
     for (int i = 0; i < 10 + 15; i++) {
       clients.add(connect());
     }
-    try (WireClient refused = connect();
+    try (WireClient rejected = connect();
         WireClient node = connect()) {
       node.send(new NodeAuthentication(null).frame(WireServer.GUARD.secret()).array());
       heartbeat(node, 1);
       clock.advanceMs(1_000);
       letItWork();
-      assertThat(refused.isClosedByServer()).isTrue();
+      assertThat(rejected.isClosedByServer()).isTrue();
       heartbeat(node, 2);
       clock.advanceMs(14_000);
       letItWork();
@@ -195,19 +195,19 @@ class ThrottleTest {
   void setsThrottleTimeInSameResponsesAsKafka() {
     for (ApiKeys api : ApiKeys.values()) {
       for (short version : api.allVersions()) {
-        ApiMessage answer = api.messageType.newResponse();
-        AbstractResponse kafkas = reread(api, version, answer);
+        ApiMessage response = api.messageType.newResponse();
+        AbstractResponse kafkas = reread(api, version, response);
         kafkas.maybeSetThrottleTimeMs(7);
-        ThrottleTime.set(answer, 7);
-        assertThat(reread(api, version, answer).throttleTimeMs())
+        ThrottleTime.set(response, 7);
+        assertThat(reread(api, version, response).throttleTimeMs())
             .as("%s v%d", api, version)
             .isGreaterThanOrEqualTo(reread(api, version, kafkas.data()).throttleTimeMs());
       }
     }
   }
 
-  private static AbstractResponse reread(ApiKeys api, short version, ApiMessage answer) {
+  private static AbstractResponse reread(ApiKeys api, short version, ApiMessage response) {
     return AbstractResponse.parseResponse(
-        api, MessageUtil.toByteBufferAccessor(answer, version), version);
+        api, MessageUtil.toByteBufferAccessor(response, version), version);
   }
 }

@@ -22,7 +22,7 @@ import javax.net.ssl.SSLException;
 public final class TlsFuzzer {
 
   private static final String HOST = "127.0.0.1";
-  private static final int PATIENCE_MS = 45_000;
+  private static final int TIMEOUT_MS = 45_000;
 
   private final TlsContext tls;
   private final long seed;
@@ -56,32 +56,32 @@ public final class TlsFuzzer {
 
   private static Socket connect(int port) throws IOException {
     Socket socket = new Socket(HOST, port);
-    socket.setSoTimeout(PATIENCE_MS);
+    socket.setSoTimeout(TIMEOUT_MS);
     socket.setTcpNoDelay(true);
     return socket;
   }
 
   private String exchange(Socket socket, byte[] whole) throws IOException {
-    byte[] damaged =
+    byte[] corrupt =
         Arrays.copyOf(
             whole, random.nextInt(4) == 0 ? 1 + random.nextInt(2 * whole.length) : whole.length);
     for (int i = random.nextInt(4); i > 0; i--) {
       // Prefer positions near the start, where the types and lengths are.
-      damaged[random.nextInt(1 + random.nextInt(damaged.length))] = (byte) random.nextInt();
+      corrupt[random.nextInt(1 + random.nextInt(corrupt.length))] = (byte) random.nextInt();
     }
-    ByteArrayOutputStream said = new ByteArrayOutputStream();
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
     try {
-      socket.getOutputStream().write(damaged);
+      socket.getOutputStream().write(corrupt);
       socket.shutdownOutput();
-      socket.getInputStream().transferTo(said);
+      socket.getInputStream().transferTo(output);
     } catch (SocketTimeoutException open) {
       throw new AssertionError(
           "seed %d: %s stays open after %s"
-              .formatted(seed, socket, HexFormat.of().formatHex(damaged)),
+              .formatted(seed, socket, HexFormat.of().formatHex(corrupt)),
           open);
     } catch (SocketException | SSLException reset) {
       // Treat this as a closed connection.
     }
-    return said.toString(ISO_8859_1);
+    return output.toString(ISO_8859_1);
   }
 }

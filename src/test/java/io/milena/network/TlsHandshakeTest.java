@@ -45,13 +45,13 @@ class TlsHandshakeTest {
           new HeartbeatRequestData().setGroupId("group").setMemberId("member"));
 
   private static TestCertificates authority;
-  private static TestCertificates stranger;
+  private static TestCertificates untrusted;
 
   @BeforeAll
   static void issue(@TempDir Path directory, @TempDir Path elsewhere) throws Exception {
     authority = new TestCertificates(directory, "authority");
     // The CA needs the same name, or its clients would not even present their certificates.
-    stranger = new TestCertificates(elsewhere, "authority");
+    untrusted = new TestCertificates(elsewhere, "authority");
   }
 
   /** Returns the name of the listener's TLS provider. */
@@ -115,7 +115,7 @@ class TlsHandshakeTest {
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
   void rejectsMissingOrUntrustedCertificateIfRequired(String version) throws Exception {
-    Map<String, String> strange = new HashMap<>(stranger.of("eve"));
+    Map<String, String> strange = new HashMap<>(untrusted.of("eve"));
     strange.putAll(authority.trusting());
     try (WireServer server =
             start(
@@ -143,7 +143,7 @@ class TlsHandshakeTest {
   void logsClientThatDoesNotTrustTheNode() throws Exception {
     try (WireServer server = start(Map.of(), Clock.system(), List.of());
         LoggedWarnings warnings = new LoggedWarnings()) {
-      assertThatThrownBy(() -> exchange(server, trusting(stranger.trusting())))
+      assertThatThrownBy(() -> exchange(server, trusting(untrusted.trusting())))
           .hasMessageContaining("ssl.truststore");
       WireServer.await("the failure is logged", () -> !warnings.messages().isEmpty());
       assertThat(warnings.messages().getFirst())
@@ -159,17 +159,17 @@ class TlsHandshakeTest {
         plain.send(HEARTBEAT);
         assertThat(plain.isClosedByServer()).as("closed without a response").isTrue();
       }
-      assertRefused(server, "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-      assertRefused(server, Produces.records(1_000, 7));
-      assertRefused(server, new byte[] {0x16, 3, 1, 0, 5, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1});
-      assertRefused(server, new byte[] {0x16, 3, 1, -1, -1, 1, 0, 0, 0});
+      assertRejected(server, "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+      assertRejected(server, Produces.records(1_000, 7));
+      assertRejected(server, new byte[] {0x16, 3, 1, 0, 5, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1});
+      assertRejected(server, new byte[] {0x16, 3, 1, -1, -1, 1, 0, 0, 0});
       assertThat(warnings.messages()).hasSize(5);
       assertThat(warnings.messages().get(0)).contains("security.protocol=SSL");
       assertThat(warnings.messages().get(1)).contains("HTTP request");
     }
   }
 
-  private static void assertRefused(WireServer server, byte[] bytes) throws IOException {
+  private static void assertRejected(WireServer server, byte[] bytes) throws IOException {
     try (WireClient client = new WireClient(server.port())) {
       client.send(bytes);
       assertEnded(client);
@@ -190,18 +190,18 @@ class TlsHandshakeTest {
     ManualClock clock = new ManualClock();
     try (WireServer server = start(Map.of(), clock, WireServer.recording());
         LoggedWarnings warnings = new LoggedWarnings();
-        WireClient silent = new WireClient(server.port());
-        WireClient begun = new WireClient(server.port())) {
+        WireClient idle = new WireClient(server.port());
+        WireClient started = new WireClient(server.port())) {
       new WireClient(server.port()).close();
       WireServer.await("closed", () -> server.metrics().connectionsClosed() == 1);
       assertThat(warnings.messages()).isEmpty();
-      begun.send(new byte[] {0x16, 3, 1, 0, 100, 1});
+      started.send(new byte[] {0x16, 3, 1, 0, 100, 1});
       WireServer.await("accepted", () -> server.metrics().connectionsAccepted() == 3);
       exchange(server, trusting(authority.trusting()));
       clock.advanceMs(Connection.HANDSHAKE_MS_MAX + 1);
       server.server.loops().forEach(loop -> loop.execute(() -> {}));
-      assertEnded(silent);
-      assertEnded(begun);
+      assertEnded(idle);
+      assertEnded(started);
       assertThat(warnings.messages())
           .hasSize(2)
           .allSatisfy(line -> assertThat(line).contains("no complete TLS handshake"));
@@ -257,15 +257,15 @@ class TlsHandshakeTest {
       try (SSLSocket socket = open(server, "TLSv1.3")) {
         for (int i = 0; i < 3; i++) {
           socket.startHandshake();
-          assertAnswered(socket);
+          assertResponded(socket);
         }
       }
       try (SSLSocket socket = open(server, "TLSv1.2")) {
-        assertAnswered(socket);
+        assertResponded(socket);
         assertThatThrownBy(
                 () -> {
                   socket.startHandshake();
-                  assertAnswered(socket);
+                  assertResponded(socket);
                 })
             .isInstanceOf(IOException.class);
       }
@@ -281,7 +281,7 @@ class TlsHandshakeTest {
     return (SSLSocket) trusting(settings).secure(connected, address, 10_000);
   }
 
-  private static void assertAnswered(Socket socket) throws IOException {
+  private static void assertResponded(Socket socket) throws IOException {
     socket.getOutputStream().write(HEARTBEAT);
     byte[] size = socket.getInputStream().readNBytes(4);
     assertThat(size).hasSize(4);

@@ -86,34 +86,34 @@ public final class WireClient implements Closeable {
 
   /** Returns the next response without its size field, starting at the correlation id. */
   public ByteBuffer receive() throws IOException {
-    byte[] answer = new byte[in.readInt()];
-    in.readFully(answer);
-    return ByteBuffer.wrap(answer);
+    byte[] response = new byte[in.readInt()];
+    in.readFully(response);
+    return ByteBuffer.wrap(response);
   }
 
   /** Returns the body of the next response, whose header must have the given correlation id. */
   public <T extends ApiMessage> T receive(ApiKeys api, int version, int correlationId, T body)
       throws IOException {
-    ByteBuffer answer = receive();
-    int received = answer.getInt();
+    ByteBuffer response = receive();
+    int received = response.getInt();
     if (received != correlationId) {
       throw new AssertionError("answer to " + received + " instead of " + correlationId);
     }
     if (api.responseHeaderVersion((short) version) >= 1) {
-      answer.get();
+      response.get();
     }
-    body.read(new ByteBufferAccessor(answer), (short) version);
-    if (answer.hasRemaining()) {
-      throw new AssertionError(answer.remaining() + " bytes follow the answer");
+    body.read(new ByteBufferAccessor(response), (short) version);
+    if (response.hasRemaining()) {
+      throw new AssertionError(response.remaining() + " bytes follow the answer");
     }
     return body;
   }
 
   /** Sends a request and returns the response body. */
-  public <T extends ApiMessage> T call(ApiKeys api, int version, ApiMessage request, T answer)
+  public <T extends ApiMessage> T call(ApiKeys api, int version, ApiMessage request, T response)
       throws IOException {
     send(frame(api, version, ++requests, request));
-    return receive(api, version, requests, answer);
+    return receive(api, version, requests, response);
   }
 
   public void closeOutput() throws IOException {

@@ -90,8 +90,8 @@ final class WireLoad {
   }
 
   private static FetchResponseData fetched(FileRecords records) {
-    FetchResponseData answer = new FetchResponseData();
-    answer
+    FetchResponseData response = new FetchResponseData();
+    response
         .responses()
         .add(
             new FetchResponseData.FetchableTopicResponse()
@@ -101,7 +101,7 @@ final class WireLoad {
                         new FetchResponseData.PartitionData()
                             .setPartitionIndex(0)
                             .setRecords(records))));
-    return answer;
+    return response;
   }
 
   private static void run(

@@ -129,10 +129,10 @@ public final class WireServer implements AutoCloseable {
   }
 
   /** Polls until the condition holds; fails at the deadline. */
-  static void await(String what, BooleanSupplier condition) {
+  static void await(String description, BooleanSupplier condition) {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DEADLINE_MS);
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime() - deadline).as(what).isNegative();
+      assertThat(System.nanoTime() - deadline).as(description).isNegative();
       LockSupport.parkNanos(1_000_000);
       Thread.yield();
     }

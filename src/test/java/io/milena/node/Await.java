@@ -15,19 +15,19 @@ public final class Await {
   /**
    * Waits until a condition holds.
    *
-   * @param what a description of the condition, for the failure message
+   * @param description a description of the condition, for the failure message
    */
-  public static void until(Callable<Boolean> condition, String what) throws Exception {
-    until(condition, what, TIMEOUT_NANOS);
+  public static void until(Callable<Boolean> condition, String description) throws Exception {
+    until(condition, description, TIMEOUT_NANOS);
   }
 
   /** Waits until a condition holds, with a custom timeout. */
-  public static void until(Callable<Boolean> condition, String what, long timeoutNanos)
+  public static void until(Callable<Boolean> condition, String description, long timeoutNanos)
       throws Exception {
     long deadline = System.nanoTime() + timeoutNanos;
     while (!condition.call()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("not in time: " + what);
+        throw new AssertionError("not in time: " + description);
       }
       LockSupport.parkNanos(POLL_NANOS);
     }

@@ -28,7 +28,7 @@ class BootstrapSimulationTest {
   private static final int CALM_STEPS = 2_000;
 
   private enum Phase {
-    LOOKING,
+    SEARCHING,
     FOUNDING,
     JOINING,
     STARTING,
@@ -36,7 +36,7 @@ class BootstrapSimulationTest {
   }
 
   /** A node's address and its disk, which outlive its processes. */
-  private static final class Place {
+  private static final class Machine {
     final List<Integer> names;
 
     /** The cluster that the data directory belongs to, or 0 if the directory is new. */
@@ -44,7 +44,7 @@ class BootstrapSimulationTest {
 
     @Nullable Process process;
 
-    Place(List<Integer> names) {
+    Machine(List<Integer> names) {
       this.names = names;
     }
   }
@@ -52,10 +52,10 @@ class BootstrapSimulationTest {
   private static final class Process {
     Phase phase;
     BootstrapCandidate self;
-    final List<Optional<BootstrapCandidate>> answers = new ArrayList<>();
+    final List<Optional<BootstrapCandidate>> responses = new ArrayList<>();
 
     /** A response in flight, which is delivered even if its sender has crashed. */
-    @Nullable Optional<BootstrapCandidate> underWay;
+    @Nullable Optional<BootstrapCandidate> inProgress;
 
     int toJoin;
 
@@ -67,7 +67,7 @@ class BootstrapSimulationTest {
 
   private static final class Simulation {
     final Random random;
-    final List<Place> places = new ArrayList<>();
+    final List<Machine> machines = new ArrayList<>();
     boolean isFaulty = true;
     int clusters;
 
@@ -84,45 +84,45 @@ class BootstrapSimulationTest {
                     .boxed()
                     .toList());
         Collections.shuffle(names, random);
-        places.add(new Place(names));
+        machines.add(new Machine(names));
       }
       if (random.nextInt(4) == 0) { // a node that the others do not know about
-        places.add(new Place(IntStream.range(0, count).boxed().toList()));
+        machines.add(new Machine(IntStream.range(0, count).boxed().toList()));
       }
       if (random.nextInt(4) == 0) { // all nodes except one have lost their disks
         int survivor = random.nextInt(count);
-        places.get(survivor).cluster = ++clusters;
+        machines.get(survivor).cluster = ++clusters;
         if (count > 2) { // and one of them does not have the survivor in its join list
-          places.get((survivor + 1) % count).names.remove((Integer) survivor);
+          machines.get((survivor + 1) % count).names.remove((Integer) survivor);
         }
       }
     }
 
     void step() {
-      Place place = places.get(random.nextInt(places.size()));
-      Process process = place.process;
+      Machine host = machines.get(random.nextInt(machines.size()));
+      Process process = host.process;
       if (process == null) {
         if (!isFaulty || random.nextInt(4) == 0) {
           BootstrapCandidate self =
               new BootstrapCandidate(new Uuid(0, 1 + random.nextInt(1 << 30)), Set.of());
-          place.process = new Process(place.cluster == 0 ? Phase.LOOKING : Phase.STARTING, self);
+          host.process = new Process(host.cluster == 0 ? Phase.SEARCHING : Phase.STARTING, self);
         }
       } else if (isFaulty && random.nextInt(40) == 0) {
-        place.process = null;
+        host.process = null;
       } else {
-        go(place, process);
+        go(host, process);
       }
     }
 
-    private void go(Place place, Process process) {
+    private void go(Machine host, Process process) {
       switch (process.phase) {
-        case LOOKING -> look(place, process);
+        case SEARCHING -> check(host, process);
         case FOUNDING -> {
-          place.cluster = ++clusters;
+          host.cluster = ++clusters;
           process.phase = Phase.STARTING;
         }
         case JOINING -> {
-          place.cluster = process.toJoin;
+          host.cluster = process.toJoin;
           process.phase = Phase.STARTING;
         }
         case STARTING -> process.phase = Phase.SERVING;
@@ -130,42 +130,42 @@ class BootstrapSimulationTest {
       }
     }
 
-    private void look(Place place, Process process) {
-      if (process.underWay != null) {
-        process.answers.add(process.underWay);
-        process.underWay = null;
-      } else if (process.answers.size() < place.names.size()) {
-        ask(places.get(place.names.get(process.answers.size())), process);
+    private void check(Machine host, Process process) {
+      if (process.inProgress != null) {
+        process.responses.add(process.inProgress);
+        process.inProgress = null;
+      } else if (process.responses.size() < host.names.size()) {
+        ask(machines.get(host.names.get(process.responses.size())), process);
       } else {
-        BootstrapCandidate now = process.self.after(process.answers);
+        BootstrapCandidate now = process.self.after(process.responses);
         if (!now.equals(
             process.self)) { // other nodes may see the new state before this one continues
           process.self = now;
           return;
         }
-        if (now.bootstraps(process.answers)) {
+        if (now.bootstraps(process.responses)) {
           process.phase = Phase.FOUNDING;
         }
-        process.answers.clear();
+        process.responses.clear();
       }
     }
 
-    private void ask(Place asked, Process by) {
-      Process other = asked.process;
+    private void ask(Machine target, Process by) {
+      Process other = target.process;
       boolean isLost = isFaulty && random.nextInt(20) == 0;
       if (other == null || isLost) {
-        by.underWay = Optional.empty();
+        by.inProgress = Optional.empty();
       } else if (other.phase == Phase.SERVING) {
-        by.toJoin = asked.cluster;
+        by.toJoin = target.cluster;
         by.phase = Phase.JOINING;
       } else {
-        by.underWay = other.phase == Phase.STARTING ? Optional.empty() : Optional.of(other.self);
+        by.inProgress = other.phase == Phase.STARTING ? Optional.empty() : Optional.of(other.self);
       }
     }
 
     boolean isWhole() {
-      return places.stream()
-          .allMatch(place -> place.process != null && place.process.phase == Phase.SERVING);
+      return machines.stream()
+          .allMatch(host -> host.process != null && host.process.phase == Phase.SERVING);
     }
   }
 

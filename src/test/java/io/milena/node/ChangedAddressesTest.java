@@ -141,11 +141,11 @@ class ChangedAddressesTest {
     }
   }
 
-  private static void assertAreAt(List<String> addresses, TestNode asked) throws Exception {
+  private static void assertAreAt(List<String> addresses, TestNode target) throws Exception {
     Await.until(
         () -> {
           TreeSet<String> live = new TreeSet<>();
-          try (Admin admin = asked.admin()) {
+          try (Admin admin = target.admin()) {
             admin.describeCluster().nodes().get(30, TimeUnit.SECONDS).stream()
                 .map(node -> node.host() + ":" + node.port())
                 .forEach(live::add);

@@ -155,7 +155,7 @@ class EveryVersionTest {
     node.close();
   }
 
-  private static <R extends ApiMessage> R ask(
+  private static <R extends ApiMessage> R roundTrip(
       ApiKeys api, int version, ApiMessage request, R response) throws Exception {
     int id = ++correlationId;
     client.send(WireClient.frame(api, version, id, request));
@@ -163,8 +163,8 @@ class EveryVersionTest {
   }
 
   private static Map<ApiKeys, String> advertised() throws Exception {
-    ApiVersionsResponseData answer =
-        ask(
+    ApiVersionsResponseData response =
+        roundTrip(
             ApiKeys.API_VERSIONS,
             3,
             new ApiVersionsRequestData()
@@ -172,7 +172,7 @@ class EveryVersionTest {
                 .setClientSoftwareVersion("1"),
             new ApiVersionsResponseData());
     Map<ApiKeys, String> table = new TreeMap<>();
-    answer
+    response
         .apiKeys()
         .forEach(range ->
             table.put(
@@ -219,9 +219,9 @@ class EveryVersionTest {
       }
       String[] bounds = range.getValue().split("-");
       for (int v = Integer.parseInt(bounds[0]); v <= Integer.parseInt(bounds[1]); v++) {
-        ApiMessage answer =
-            ask(api, v, api.messageType.newRequest(), api.messageType.newResponse());
-        assertThat(answer).as("%s %d", api, v).isNotNull();
+        ApiMessage response =
+            roundTrip(api, v, api.messageType.newRequest(), api.messageType.newResponse());
+        assertThat(response).as("%s %d", api, v).isNotNull();
       }
     }
   }
@@ -247,7 +247,7 @@ class EveryVersionTest {
     }
     TopicProduceDataCollection topics = new TopicProduceDataCollection();
     topics.add(topicData);
-    return ask(
+    return roundTrip(
             ApiKeys.PRODUCE,
             version,
             new ProduceRequestData().setAcks((short) -1).setTimeoutMs(5_000).setTopicData(topics),
@@ -263,11 +263,11 @@ class EveryVersionTest {
   void produceAndFetchBehaveTheSameInEveryVersion() throws Exception {
     Uuid id = createTopic(TOPIC);
     for (int version = 3; version <= 13; version++) {
-      PartitionProduceResponse answer = produce(version, TOPIC, id, 3);
-      assertThat(answer.errorCode()).as("Produce %d", version).isZero();
-      assertThat(answer.baseOffset()).as("Produce %d", version).isEqualTo((version - 3) * 3L);
-      assertThat(answer.logAppendTimeMs()).as("Produce %d", version).isEqualTo(-1);
-      assertThat(answer.logStartOffset()).isEqualTo(version >= 5 ? 0 : -1);
+      PartitionProduceResponse response = produce(version, TOPIC, id, 3);
+      assertThat(response.errorCode()).as("Produce %d", version).isZero();
+      assertThat(response.baseOffset()).as("Produce %d", version).isEqualTo((version - 3) * 3L);
+      assertThat(response.logAppendTimeMs()).as("Produce %d", version).isEqualTo(-1);
+      assertThat(response.logStartOffset()).isEqualTo(version >= 5 ? 0 : -1);
     }
     for (int version = 4; version <= 18; version++) {
       FetchTopic topic =
@@ -283,8 +283,8 @@ class EveryVersionTest {
       } else {
         topic.setTopic(TOPIC);
       }
-      FetchResponseData answer =
-          ask(
+      FetchResponseData response =
+          roundTrip(
               ApiKeys.FETCH,
               version,
               new FetchRequestData()
@@ -293,7 +293,7 @@ class EveryVersionTest {
                   .setMaxBytes(1 << 20)
                   .setTopics(List.of(topic)),
               new FetchResponseData());
-      var partition = answer.responses().getFirst().partitions().getFirst();
+      var partition = response.responses().getFirst().partitions().getFirst();
       assertThat(partition.errorCode()).as("Fetch %d", version).isZero();
       assertThat(partition.highWatermark()).as("Fetch %d", version).isEqualTo(33);
       List<Long> offsets = new ArrayList<>();
@@ -307,7 +307,7 @@ class EveryVersionTest {
 
   private static ListOffsetsPartitionResponse listOffset(int version, String topic, long timestamp)
       throws Exception {
-    return ask(
+    return roundTrip(
             ApiKeys.LIST_OFFSETS,
             version,
             new ListOffsetsRequestData()
@@ -363,7 +363,7 @@ class EveryVersionTest {
 
   private static DeleteRecordsPartitionResult deleteRecords(int version, long offset)
       throws Exception {
-    return ask(
+    return roundTrip(
             ApiKeys.DELETE_RECORDS,
             version,
             new DeleteRecordsRequestData()
@@ -408,7 +408,7 @@ class EveryVersionTest {
             .setTopic("epochs")
             .setPartitions(
                 List.of(new OffsetForLeaderPartition().setPartition(0).setLeaderEpoch(epoch))));
-    return ask(
+    return roundTrip(
             ApiKeys.OFFSET_FOR_LEADER_EPOCH,
             version,
             new OffsetForLeaderEpochRequestData().setTopics(topics),

@@ -81,7 +81,8 @@ class FetchTest {
     node.close();
   }
 
-  private static FetchResponseData ask(int version, FetchRequestData request) throws Exception {
+  private static FetchResponseData roundTrip(int version, FetchRequestData request)
+      throws Exception {
     int id = ++correlationId;
     client.send(WireClient.frame(ApiKeys.FETCH, version, id, request));
     return client.receive(ApiKeys.FETCH, version, id, new FetchResponseData());
@@ -98,9 +99,9 @@ class FetchTest {
     return List.of(new FetchTopic().setTopic(TOPIC).setPartitions(List.of(partitions)));
   }
 
-  private static List<PartitionData> partitions(FetchResponseData answer) {
-    assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.NONE);
-    return answer.responses().stream().flatMap(topic -> topic.partitions().stream()).toList();
+  private static List<PartitionData> partitions(FetchResponseData response) {
+    assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.NONE);
+    return response.responses().stream().flatMap(topic -> topic.partitions().stream()).toList();
   }
 
   private static int batches(PartitionData partition) {
@@ -118,16 +119,16 @@ class FetchTest {
    */
   @Test
   void emptyFetchCompletesImmediately() throws Exception {
-    assertThat(partitions(ask(VERSION, request))).isEmpty();
+    assertThat(partitions(roundTrip(VERSION, request))).isEmpty();
   }
 
   @Test
   void onlyFirstBatchMayExceedMaxBytes() throws Exception {
     request.setMaxBytes(1).setTopics(topic(partition(0, 0), partition(1, 0)));
-    List<PartitionData> answer = partitions(ask(VERSION, request));
-    assertThat(answer).hasSize(2);
-    assertThat(batches(answer.get(0))).isOne();
-    assertThat(answer.get(1).records().sizeInBytes()).isZero();
+    List<PartitionData> response = partitions(roundTrip(VERSION, request));
+    assertThat(response).hasSize(2);
+    assertThat(batches(response.get(0))).isOne();
+    assertThat(response.get(1).records().sizeInBytes()).isZero();
   }
 
   @Test
@@ -136,7 +137,7 @@ class FetchTest {
         .setMinBytes(100 * BATCHES * BATCH_BYTES_MIN)
         .setMaxBytes(BATCHES * BATCH_BYTES_MIN)
         .setTopics(topic(partition(0, 0)));
-    assertThat(batches(partitions(ask(VERSION, request)).getFirst())).isPositive();
+    assertThat(batches(partitions(roundTrip(VERSION, request)).getFirst())).isPositive();
   }
 
   @Test
@@ -144,7 +145,9 @@ class FetchTest {
     request
         .setMinBytes((BATCHES + 1) * BATCH_BYTES_MIN)
         .setTopics(topic(partition(0, 0), partition(1, 0)));
-    assertThat(partitions(ask(VERSION, request))).hasSize(2).allMatch(it -> batches(it) == BATCHES);
+    assertThat(partitions(roundTrip(VERSION, request)))
+        .hasSize(2)
+        .allMatch(it -> batches(it) == BATCHES);
   }
 
   /** The diverging epoch (KIP-595) takes precedence over OFFSET_OUT_OF_RANGE. */
@@ -152,11 +155,11 @@ class FetchTest {
   void returnsDivergingEpochForOffsetPastEndOfEpoch() throws Exception {
     FetchPartition ahead = partition(0, BATCHES + 10);
     request.setTopics(topic(ahead));
-    PartitionData refused = partitions(ask(VERSION, request)).getFirst();
-    assertThat(Errors.forCode(refused.errorCode())).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+    PartitionData rejected = partitions(roundTrip(VERSION, request)).getFirst();
+    assertThat(Errors.forCode(rejected.errorCode())).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
     int epoch = leaderEpoch();
     ahead.setLastFetchedEpoch(epoch);
-    PartitionData diverging = partitions(ask(VERSION, request)).getFirst();
+    PartitionData diverging = partitions(roundTrip(VERSION, request)).getFirst();
     assertThat(Errors.forCode(diverging.errorCode())).isEqualTo(Errors.NONE);
     assertThat(diverging.divergingEpoch().epoch()).isEqualTo(epoch);
     assertThat(diverging.divergingEpoch().endOffset()).isEqualTo(BATCHES);
@@ -164,33 +167,35 @@ class FetchTest {
 
   private int leaderEpoch() throws Exception {
     FetchRequestData first = request.duplicate().setTopics(topic(partition(0, 0)));
-    var records = (MemoryRecords) partitions(ask(VERSION, first)).getFirst().records();
+    var records = (MemoryRecords) partitions(roundTrip(VERSION, first)).getFirst().records();
     return records.batches().iterator().next().partitionLeaderEpoch();
   }
 
   @Test
   void incrementalFetchReturnsOnlyChangedPartitions() throws Exception {
     request.setTopics(topic(partition(0, 0), partition(1, BATCHES), partition(2, BATCHES)));
-    FetchResponseData first = ask(VERSION, request.setSessionEpoch(INITIAL_EPOCH));
+    FetchResponseData first = roundTrip(VERSION, request.setSessionEpoch(INITIAL_EPOCH));
     assertThat(partitions(first)).as("the first response has all partitions").hasSize(3);
     assertThat(first.sessionId()).isPositive();
 
     request.setSessionId(first.sessionId()).setSessionEpoch(1).setTopics(List.of());
-    assertThat(partitions(ask(VERSION, request)))
+    assertThat(partitions(roundTrip(VERSION, request)))
         .as("a partition whose fetch offset did not advance is returned again")
         .extracting(PartitionData::partitionIndex)
         .containsExactly(0);
 
     request.setSessionEpoch(2).setTopics(topic(partition(0, BATCHES), partition(1, BATCHES - 1)));
-    assertThat(partitions(ask(VERSION, request)))
+    assertThat(partitions(roundTrip(VERSION, request)))
         .extracting(PartitionData::partitionIndex)
         .containsExactly(1);
 
     request.setTopics(List.of());
-    assertThat(Errors.forCode(ask(VERSION, request).errorCode()))
+    assertThat(Errors.forCode(roundTrip(VERSION, request).errorCode()))
         .as("the same epoch again")
         .isEqualTo(Errors.INVALID_FETCH_SESSION_EPOCH);
-    assertThat(Errors.forCode(ask(VERSION_WITH_TOPIC_IDS, request.setSessionEpoch(3)).errorCode()))
+    assertThat(
+            Errors.forCode(
+                roundTrip(VERSION_WITH_TOPIC_IDS, request.setSessionEpoch(3)).errorCode()))
         .isEqualTo(Errors.FETCH_SESSION_TOPIC_ID_ERROR);
   }
 
@@ -199,18 +204,19 @@ class FetchTest {
   void aSessionEndsWithItsLastPartition() throws Exception {
     request.setTopics(
         List.of(new FetchTopic().setTopicId(topicId).setPartitions(List.of(partition(0, 0)))));
-    FetchResponseData first = ask(VERSION_WITH_TOPIC_IDS, request.setSessionEpoch(INITIAL_EPOCH));
+    FetchResponseData first =
+        roundTrip(VERSION_WITH_TOPIC_IDS, request.setSessionEpoch(INITIAL_EPOCH));
     request
         .setSessionId(first.sessionId())
         .setSessionEpoch(1)
         .setTopics(List.of())
         .setForgottenTopicsData(
             List.of(new ForgottenTopic().setTopicId(topicId).setPartitions(List.of(0))));
-    FetchResponseData last = ask(VERSION_WITH_TOPIC_IDS, request);
+    FetchResponseData last = roundTrip(VERSION_WITH_TOPIC_IDS, request);
     assertThat(partitions(last)).isEmpty();
     assertThat(last.sessionId()).isZero();
     request.setSessionEpoch(2).setForgottenTopicsData(List.of());
-    assertThat(Errors.forCode(ask(VERSION_WITH_TOPIC_IDS, request).errorCode()))
+    assertThat(Errors.forCode(roundTrip(VERSION_WITH_TOPIC_IDS, request).errorCode()))
         .isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
   }
 }

@@ -166,9 +166,9 @@ class FollowersTest {
     // Another node may have reported the new leader, and node 1 may learn of it slightly later.
     Await.until(
         () -> {
-          var answer = fetchFromNode1(topicId).responses().getFirst().partitions().getFirst();
-          return answer.errorCode() == Errors.FENCED_LEADER_EPOCH.code()
-              && answer.currentLeader().leaderId() == leader.id();
+          var response = fetchFromNode1(topicId).responses().getFirst().partitions().getFirst();
+          return response.errorCode() == Errors.FENCED_LEADER_EPOCH.code()
+              && response.currentLeader().leaderId() == leader.id();
         },
         "node 1 sends consumers to node 2");
     FetchResponseData fetched = fetchFromNode1(topicId);
@@ -180,10 +180,10 @@ class FollowersTest {
         .containsExactly(leader);
 
     ProduceResponseData produced = produceToNode1(partition.topic());
-    var refused = produced.responses().iterator().next().partitionResponses().getFirst();
-    assertThat(Errors.forCode(refused.errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(refused.currentLeader().leaderId()).isEqualTo(leader.id());
-    assertThat(refused.currentLeader().leaderEpoch()).isEqualTo(epoch);
+    var rejected = produced.responses().iterator().next().partitionResponses().getFirst();
+    assertThat(Errors.forCode(rejected.errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(rejected.currentLeader().leaderId()).isEqualTo(leader.id());
+    assertThat(rejected.currentLeader().leaderEpoch()).isEqualTo(epoch);
     assertThat(produced.nodeEndpoints())
         .extracting(each -> new Node(each.nodeId(), each.host(), each.port(), each.rack()))
         .containsExactly(leader);
@@ -197,7 +197,7 @@ class FollowersTest {
             .setCurrentLeaderEpoch(FIRST_LEADER_EPOCH)
             .setPartitionMaxBytes(1 << 20);
     FetchTopic topic = new FetchTopic().setTopicId(topicId).setPartitions(List.of(partition));
-    return askNode1(
+    return queryNode1(
         ApiKeys.FETCH,
         FIRST_FETCH_WITH_HINTS,
         new FetchRequestData().setTopics(List.of(topic)),
@@ -212,14 +212,14 @@ class FollowersTest {
         new TopicProduceData()
             .setName(topic)
             .setPartitionData(List.of(new PartitionProduceData().setIndex(0).setRecords(records))));
-    return askNode1(
+    return queryNode1(
         ApiKeys.PRODUCE,
         FIRST_PRODUCE_WITH_HINTS,
         new ProduceRequestData().setAcks((short) -1).setTimeoutMs(5_000).setTopicData(topics),
         new ProduceResponseData());
   }
 
-  private static <T extends ApiMessage> T askNode1(
+  private static <T extends ApiMessage> T queryNode1(
       ApiKeys api, int version, ApiMessage request, T response) throws IOException {
     int port = URI.create("kafka://" + NODES.get(1).bootstrap()).getPort();
     try (WireClient client = new WireClient(port)) {

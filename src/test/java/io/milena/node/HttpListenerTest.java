@@ -32,7 +32,7 @@ class HttpListenerTest {
             "Node.example:80"));
   }
 
-  private static String ask(int port, String host) throws IOException {
+  private static String roundTrip(int port, String host) throws IOException {
     try (Socket socket = new Socket("127.0.0.1", port)) {
       socket
           .getOutputStream()
@@ -65,16 +65,16 @@ class HttpListenerTest {
       for (String host :
           List.of(
               "localhost:1", "app.LOCALHOST", "10.0.0.1", "[::1]", "[::1]:80", "node.example")) {
-        assertThat(ask(port, host)).as(host).startsWith("HTTP/1.1 200");
+        assertThat(roundTrip(port, host)).as(host).startsWith("HTTP/1.1 200");
       }
       assertThat(servingThreads()).isEqualTo(before + 1);
       for (String host :
           List.of("evil.example", "127.0.0.1.evil.example", "localhost.evil", "notlocalhost")) {
-        assertThat(ask(port, host + ":" + port))
+        assertThat(roundTrip(port, host + ":" + port))
             .startsWith("HTTP/1.1 403")
             .contains("milena.http-port.hosts=" + host);
       }
-      assertThat(ask(port, "{odd}.evil.example")).startsWith("HTTP/1.1 40");
+      assertThat(roundTrip(port, "{odd}.evil.example")).startsWith("HTTP/1.1 40");
     }
   }
 }

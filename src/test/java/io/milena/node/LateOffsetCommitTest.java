@@ -39,13 +39,13 @@ class LateOffsetCommitTest {
 
   /** Sends FindCoordinator, which creates the coordinator on first use. */
   private void findCoordinator(byte type, String key) throws IOException {
-    FindCoordinatorResponseData answer =
+    FindCoordinatorResponseData response =
         client.call(
             ApiKeys.FIND_COORDINATOR,
             OLD,
             new FindCoordinatorRequestData().setKeyType(type).setKey(key),
             new FindCoordinatorResponseData());
-    assertThat(answer.errorCode()).isZero();
+    assertThat(response.errorCode()).isZero();
   }
 
   private Errors commitOffset(int version, InitProducerIdResponseData producer, long offset)
@@ -54,7 +54,7 @@ class LateOffsetCommitTest {
     topic
         .partitions()
         .add(new TxnOffsetCommitRequestPartition().setPartitionIndex(0).setCommittedOffset(offset));
-    TxnOffsetCommitResponseData answer =
+    TxnOffsetCommitResponseData response =
         client.call(
             ApiKeys.TXN_OFFSET_COMMIT,
             version,
@@ -65,7 +65,7 @@ class LateOffsetCommitTest {
                 .setProducerEpoch(producer.producerEpoch())
                 .setTopics(List.of(topic)),
             new TxnOffsetCommitResponseData());
-    return Errors.forCode(answer.topics().getFirst().partitions().getFirst().errorCode());
+    return Errors.forCode(response.topics().getFirst().partitions().getFirst().errorCode());
   }
 
   @Test

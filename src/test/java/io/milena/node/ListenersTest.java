@@ -155,35 +155,35 @@ class ListenersTest {
   /** Returns the advertised addresses and asserts that all APIs that return addresses agree. */
   private static Set<String> advertisedAddresses(String bootstrap) throws Exception {
     try (WireClient client = new WireClient(URI.create("kafka://" + bootstrap).getPort())) {
-      Set<String> told = new TreeSet<>();
-      ask(client, ApiKeys.METADATA, new MetadataRequestData(), new MetadataResponseData())
+      Set<String> reported = new TreeSet<>();
+      roundTrip(client, ApiKeys.METADATA, new MetadataRequestData(), new MetadataResponseData())
           .brokers()
-          .forEach(node -> told.add(node.host() + ":" + node.port()));
+          .forEach(node -> reported.add(node.host() + ":" + node.port()));
       Set<String> described = new TreeSet<>();
-      ask(
+      roundTrip(
               client,
               ApiKeys.DESCRIBE_CLUSTER,
               new DescribeClusterRequestData(),
               new DescribeClusterResponseData())
           .brokers()
           .forEach(node -> described.add(node.host() + ":" + node.port()));
-      assertThat(described).isEqualTo(told);
+      assertThat(described).isEqualTo(reported);
       FindCoordinatorResponseData.Coordinator coordinator =
-          ask(
+          roundTrip(
                   client,
                   ApiKeys.FIND_COORDINATOR,
                   new FindCoordinatorRequestData().setCoordinatorKeys(List.of("group")),
                   new FindCoordinatorResponseData())
               .coordinators()
               .getFirst();
-      assertThat(told).contains(coordinator.host() + ":" + coordinator.port());
+      assertThat(reported).contains(coordinator.host() + ":" + coordinator.port());
       var sentElsewhere = produceElsewhere(client).nodeEndpoints().iterator().next();
       assertThat(sentElsewhere.nodeId()).isEqualTo(2);
-      assertThat(told).contains(sentElsewhere.host() + ":" + sentElsewhere.port());
+      assertThat(reported).contains(sentElsewhere.host() + ":" + sentElsewhere.port());
       var readElsewhere = fetchFromElsewhere(client).nodeEndpoints().iterator().next();
       assertThat(readElsewhere.nodeId()).isEqualTo(2);
-      assertThat(told).contains(readElsewhere.host() + ":" + readElsewhere.port());
-      return told;
+      assertThat(reported).contains(readElsewhere.host() + ":" + readElsewhere.port());
+      return reported;
     }
   }
 
@@ -199,7 +199,7 @@ class ListenersTest {
                         .setRecords(
                             MemoryRecords.withRecords(
                                 Compression.NONE, new SimpleRecord(new byte[1]))))));
-    return ask(
+    return roundTrip(
         client,
         ApiKeys.PRODUCE,
         new ProduceRequestData().setAcks((short) 1).setTimeoutMs(5_000).setTopicData(topics),
@@ -207,7 +207,7 @@ class ListenersTest {
   }
 
   private static FetchResponseData fetchFromElsewhere(WireClient client) throws Exception {
-    return ask(
+    return roundTrip(
         client,
         ApiKeys.FETCH,
         new FetchRequestData()
@@ -222,7 +222,7 @@ class ListenersTest {
         new FetchResponseData());
   }
 
-  private static <R extends ApiMessage> R ask(
+  private static <R extends ApiMessage> R roundTrip(
       WireClient client, ApiKeys api, ApiMessage request, R response) throws Exception {
     short version = api.latestVersion(false);
     client.send(WireClient.frame(api, version, 1, request));

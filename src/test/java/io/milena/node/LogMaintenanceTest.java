@@ -67,10 +67,10 @@ class LogMaintenanceTest {
     }
   }
 
-  private static long offset(TestNode node, String topic, OffsetSpec which) throws Exception {
+  private static long offset(TestNode node, String topic, OffsetSpec spec) throws Exception {
     TopicPartition partition = new TopicPartition(topic, 0);
     try (Admin admin = node.admin()) {
-      return admin.listOffsets(Map.of(partition, which)).partitionResult(partition).get().offset();
+      return admin.listOffsets(Map.of(partition, spec)).partitionResult(partition).get().offset();
     }
   }
 
@@ -311,7 +311,7 @@ class LogMaintenanceTest {
           while (consumer.position(partition) < end) {
             consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
           }
-        } catch (KafkaException stillDamaged) {
+        } catch (KafkaException stillCorrupt) {
           assertThat(values).isEmpty();
         }
       }

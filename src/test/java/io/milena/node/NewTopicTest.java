@@ -65,7 +65,7 @@ class NewTopicTest {
           String topic = api.name() + i;
           Uuid id = create(client, topic);
           short version = api.latestVersion(false);
-          assertThat(ask(client, api, version, request(api, topic, id)).toString())
+          assertThat(roundTrip(client, api, version, request(api, topic, id)).toString())
               .as("%s of %s", api, topic)
               .contains("errorCode=0")
               .doesNotContainPattern("errorCode=[^0]");
@@ -74,7 +74,7 @@ class NewTopicTest {
     }
   }
 
-  private ApiMessage ask(WireClient client, ApiKeys api, int version, ApiMessage request)
+  private ApiMessage roundTrip(WireClient client, ApiKeys api, int version, ApiMessage request)
       throws Exception {
     int id = ++correlationId;
     client.send(WireClient.frame(api, version, id, request));
@@ -87,7 +87,8 @@ class NewTopicTest {
         new CreatableTopic().setName(topic).setNumPartitions(1).setReplicationFactor((short) 1));
     CreateTopicsResponseData created =
         (CreateTopicsResponseData)
-            ask(client, ApiKeys.CREATE_TOPICS, 7, new CreateTopicsRequestData().setTopics(topics));
+            roundTrip(
+                client, ApiKeys.CREATE_TOPICS, 7, new CreateTopicsRequestData().setTopics(topics));
     return created.topics().find(topic).topicId();
   }
 

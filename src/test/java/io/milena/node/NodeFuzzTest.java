@@ -136,10 +136,12 @@ class NodeFuzzTest {
 
   /** Asserts that the well-behaved connection is still served. */
   private void otherIsServed(int round) throws Exception {
-    PartitionProduceResponse answer =
+    PartitionProduceResponse response =
         send(other, "other", batch(Compression.NONE, 1, (int) otherNextOffset));
-    assertThat(answer.errorCode()).as("round %d, seed %d", round, seed).isZero();
-    assertThat(answer.baseOffset()).as("round %d, seed %d", round, seed).isEqualTo(otherNextOffset);
+    assertThat(response.errorCode()).as("round %d, seed %d", round, seed).isZero();
+    assertThat(response.baseOffset())
+        .as("round %d, seed %d", round, seed)
+        .isEqualTo(otherNextOffset);
     otherNextOffset++;
   }
 
@@ -169,8 +171,8 @@ class NodeFuzzTest {
         .isEqualTo(values);
   }
 
-  private static Compression compression(int which) {
-    return switch (which) {
+  private static Compression compression(int index) {
+    return switch (index) {
       case 0 -> Compression.gzip().build();
       case 1 -> Compression.snappy().build();
       case 2 -> Compression.lz4().build();
@@ -202,7 +204,7 @@ class NodeFuzzTest {
    */
   @Test
   void acceptedMutatedUncompressedBatchesAreReadable() throws Exception {
-    Map<Errors, Integer> answers = new EnumMap<>(Errors.class);
+    Map<Errors, Integer> responses = new EnumMap<>(Errors.class);
     WireClient client = new WireClient(port);
     for (int round = 0; round < BATCH_ROUNDS; round++) {
       boolean compressed = random.nextInt(4) == 0;
@@ -221,12 +223,12 @@ class NodeFuzzTest {
       }
       String topic = compressed ? "unreadable" : "fuzz";
       try {
-        Errors answer =
+        Errors error =
             Errors.forCode(send(client, topic, MemoryRecords.readableRecords(bytes)).errorCode());
-        assertThat(answer)
+        assertThat(error)
             .as("round %d, seed %d", round, seed)
             .isNotEqualTo(Errors.UNKNOWN_SERVER_ERROR);
-        answers.merge(answer, 1, Integer::sum);
+        responses.merge(error, 1, Integer::sum);
       } catch (EOFException | SocketException closed) {
         client.close();
         client = new WireClient(port);
@@ -236,7 +238,7 @@ class NodeFuzzTest {
       }
     }
     client.close();
-    assertThat(answers).as("seed %d", seed).containsKeys(Errors.NONE, Errors.CORRUPT_MESSAGE);
+    assertThat(responses).as("seed %d", seed).containsKeys(Errors.NONE, Errors.CORRUPT_MESSAGE);
     assertThat(readAll("fuzz")).as("seed %d", seed).isNotEmpty();
     everythingOfOtherIsThere();
   }
@@ -253,7 +255,7 @@ class NodeFuzzTest {
       int version =
           filled ? latest : api.oldestVersion() + random.nextInt(latest - api.oldestVersion() + 1);
       try (WireClient client = new WireClient(port)) {
-        client.send(damaged(WireClient.frame(api, version, round, request)));
+        client.send(corrupted(WireClient.frame(api, version, round, request)));
         client.closeOutput();
         while (!client.isClosedByServer()) {
           // Discard the response bytes.
@@ -270,13 +272,13 @@ class NodeFuzzTest {
   }
 
   /** Corrupts a frame, leaving its size and the first header fields intact. */
-  private byte[] damaged(byte[] frame) {
-    int firstDamaged = Integer.BYTES + 8; // size; API, version and correlation id
-    if (frame.length <= firstDamaged) {
+  private byte[] corrupted(byte[] frame) {
+    int firstCorrupt = Integer.BYTES + 8; // size; API, version and correlation id
+    if (frame.length <= firstCorrupt) {
       return frame;
     }
     for (int i = random.nextInt(3); i >= 0; i--) {
-      int at = firstDamaged + random.nextInt(frame.length - firstDamaged);
+      int at = firstCorrupt + random.nextInt(frame.length - firstCorrupt);
       switch (random.nextInt(3)) {
         case 0 -> frame[at] ^= (byte) (1 << random.nextInt(8));
         case 1 -> frame[at] = (byte) random.nextInt();

@@ -78,7 +78,7 @@ class PermissionsTest {
   }
 
   /** An authorizer that allows only the given permissions, in the table's notation. */
-  private record Rights(List<String> allowed) implements Authorizer {
+  private record FixedPermissions(List<String> allowed) implements Authorizer {
     @Override
     public boolean allows(
         KafkaPrincipal principal,
@@ -127,71 +127,72 @@ class PermissionsTest {
       for (String missing : needed.keySet()) {
         List<String> others = new ArrayList<>(needed.keySet());
         others.remove(missing);
-        String told = needed.get(missing);
-        AbstractResponse answer = ask(new Rights(others), row, version);
-        assertThat(authorizationErrors(answer))
-            .as("%s version %d without %s: %s", key, version, missing, answer)
+        String message = needed.get(missing);
+        AbstractResponse response = roundTrip(new FixedPermissions(others), row, version);
+        assertThat(authorizationErrors(response))
+            .as("%s version %d without %s: %s", key, version, missing, response)
             .isEqualTo(
-                told.equals(RequiredPermissions.NOTHING)
+                message.equals(RequiredPermissions.NOTHING)
                     ? Set.of()
-                    : Set.of(Errors.valueOf(told + "_AUTHORIZATION_FAILED")));
-        if (told.equals(RequiredPermissions.NOTHING)) {
-          assertThat(answer.toString()).doesNotContain(NAME);
+                    : Set.of(Errors.valueOf(message + "_AUTHORIZATION_FAILED")));
+        if (message.equals(RequiredPermissions.NOTHING)) {
+          assertThat(response.toString()).doesNotContain(NAME);
         }
       }
-      AbstractResponse answer = ask(new Rights(List.copyOf(needed.keySet())), row, version);
-      assertThat(authorizationErrors(answer))
-          .as("%s version %d: %s", key, version, answer)
+      AbstractResponse response =
+          roundTrip(new FixedPermissions(List.copyOf(needed.keySet())), row, version);
+      assertThat(authorizationErrors(response))
+          .as("%s version %d: %s", key, version, response)
           .isEmpty();
       if (needed.containsValue(RequiredPermissions.NOTHING)) {
-        assertThat(answer.toString()).contains(NAME);
+        assertThat(response.toString()).contains(NAME);
       }
     }
   }
 
   /** Returns the response or error response that a client would receive. */
-  private static AbstractResponse ask(Authorizer authorizer, RequiredPermissions row, int version)
-      throws Exception {
+  private static AbstractResponse roundTrip(
+      Authorizer authorizer, RequiredPermissions row, int version) throws Exception {
     ApiKeys api = row.api();
     ApiMessage request = row.request(version, topicId);
     TestConnection connection = TestConnection.onInsideListener().with(authorizer);
     try {
-      ApiMessage answer =
+      ApiMessage response =
           CompletableFuture.completedFuture(handlers.get(api))
               .thenCompose(handler -> connection.<ApiMessage>sendAsync(handler, version, request))
               .get(60, TimeUnit.SECONDS);
       return AbstractResponse.parseResponse(
-          api, MessageUtil.toByteBufferAccessor(answer, (short) version), (short) version);
-    } catch (ExecutionException refused) {
-      assertThat(refused).hasCauseInstanceOf(ApiException.class);
+          api, MessageUtil.toByteBufferAccessor(response, (short) version), (short) version);
+    } catch (ExecutionException e) {
+      assertThat(e).hasCauseInstanceOf(ApiException.class);
       return AbstractRequest.parseRequest(
               api, (short) version, MessageUtil.toByteBufferAccessor(request, (short) version))
           .request
-          .getErrorResponse(refused.getCause());
+          .getErrorResponse(e.getCause());
     }
   }
 
   @Test
   void describeTransactionsOmitsUnauthorizedTopics() throws Exception {
     createTopicAndGroup();
-    List<String> rights = List.of("DESCRIBE TRANSACTIONAL_ID");
+    List<String> permissions = List.of("DESCRIBE TRANSACTIONAL_ID");
     try (KafkaProducer<String, String> producer = node.producer(Map.of("transactional.id", NAME))) {
       producer.initTransactions();
       producer.beginTransaction();
       producer.send(new ProducerRecord<>(NAME, "value")).get();
 
-      assertThat(topicsOfTransaction(new Rights(rights))).isEmpty();
+      assertThat(topicsOfTransaction(new FixedPermissions(permissions))).isEmpty();
       assertThat(topicsOfTransaction(Authorizer.NONE)).containsExactly(NAME);
     }
   }
 
   private static List<String> topicsOfTransaction(Authorizer authorizer) throws Exception {
-    AbstractResponse answer =
-        ask(
+    AbstractResponse response =
+        roundTrip(
             authorizer,
             new RequiredPermissions(ApiKeys.DESCRIBE_TRANSACTIONS, "", "", Map.of()),
             0);
-    return ((DescribeTransactionsResponseData) answer.data())
+    return ((DescribeTransactionsResponseData) response.data())
         .transactionStates().getFirst().topics().stream().map(TopicData::topic).toList();
   }
 }

@@ -112,19 +112,19 @@ class QuotasTest {
     try (Admin builder = builder()) {
       builder.createTopics(List.of(new NewTopic("first", 3, (short) 1))).all().get();
     }
-    assertRefused(builder ->
+    assertRejected(builder ->
         builder
             .createTopics(
                 List.of(new NewTopic("second", 1, (short) 1)),
                 new CreateTopicsOptions().retryOnQuotaViolation(false))
             .all());
-    assertRefused(builder ->
+    assertRejected(builder ->
         builder
             .createPartitions(
                 Map.of("first", NewPartitions.increaseTo(4)),
                 new CreatePartitionsOptions().retryOnQuotaViolation(false))
             .all());
-    assertRefused(builder ->
+    assertRejected(builder ->
         builder
             .deleteTopics(List.of("first"), new DeleteTopicsOptions().retryOnQuotaViolation(false))
             .all());
@@ -139,7 +139,7 @@ class QuotasTest {
    * Asserts that a change is throttled. Uses a new client, because a throttled client delays its
    * next request.
    */
-  private static void assertRefused(Function<Admin, KafkaFuture<Void>> change) {
+  private static void assertRejected(Function<Admin, KafkaFuture<Void>> change) {
     try (Admin builder = builder()) {
       assertThatThrownBy(() -> change.apply(builder).get())
           .hasCauseInstanceOf(ThrottlingQuotaExceededException.class);

@@ -300,7 +300,7 @@ class ReplicatedTopicsTest {
     }
     int leader = partitions().getFirst().leader().id();
     Path segment = log(leader, 0);
-    byte[] sound = Files.readAllBytes(segment);
+    byte[] valid = Files.readAllBytes(segment);
     assertThat(segments(leader)).hasSizeGreaterThan(PARTITIONS);
     flipBit(segment);
     assertEachOnce(6_000);
@@ -309,10 +309,10 @@ class ReplicatedTopicsTest {
             Arrays.equals(
                 Files.readAllBytes(segment),
                 0,
-                sound.length / 2 + 1,
-                sound,
+                valid.length / 2 + 1,
+                valid,
                 0,
-                sound.length / 2 + 1),
+                valid.length / 2 + 1),
         "the corrupt replica is repaired");
     Await.until(this::everyReplicaIsInSync, "every replica in sync again");
   }

@@ -186,9 +186,9 @@ public record RequiredPermissions(
   }
 
   /** Returns the authorization errors in a response. */
-  public static Set<Errors> authorizationErrors(AbstractResponse answer) {
+  public static Set<Errors> authorizationErrors(AbstractResponse response) {
     Set<Errors> errors = EnumSet.noneOf(Errors.class);
-    errors.addAll(answer.errorCounts().keySet());
+    errors.addAll(response.errorCounts().keySet());
     errors.retainAll(REFUSALS);
     return errors;
   }

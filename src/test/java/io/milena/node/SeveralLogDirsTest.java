@@ -236,8 +236,8 @@ class SeveralLogDirsTest {
       placement = placement(admin, "t");
       write(node, "t", 400);
     }
-    Path aside = root.resolve("aside");
-    Files.move(two, aside);
+    Path movedAside = root.resolve("aside");
+    Files.move(two, movedAside);
     Files.writeString(two, "a disk that is not there");
     try (TestNode node = start();
         Admin admin = node.admin()) {
@@ -257,7 +257,7 @@ class SeveralLogDirsTest {
       assertThat(placement(admin, "new").values()).hasSize(PARTITIONS).containsOnly(one.toString());
     }
     Files.delete(two);
-    Files.move(aside, two);
+    Files.move(movedAside, two);
     try (TestNode node = start()) {
       for (int partition = 0; partition < PARTITIONS; partition++) {
         assertThat(read(node, new TopicPartition("t", partition)))

@@ -80,11 +80,11 @@ public class StartupErrorsTest {
     "advertised.listeners, PLAINTEXT://127.0.0.1",
   })
   void aWrongValueIsAConfigurationErrorThatNamesTheSetting(String name, String value) {
-    StartupException refusal =
+    StartupException failure =
         catchThrowableOfType(StartupException.class, () -> start(Map.of(name, value)).stop());
-    assertThat(refusal).isNotNull();
-    assertThat(refusal.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION);
-    assertThat(refusal).hasMessageContaining(name);
+    assertThat(failure).isNotNull();
+    assertThat(failure.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION);
+    assertThat(failure).hasMessageContaining(name);
     assertThat(data).as("nothing was created").isEmptyDirectory();
     start(Map.of()).stop(); // the directory is still usable
   }
@@ -106,8 +106,8 @@ public class StartupErrorsTest {
     assertThatThrownBy(() -> start(Map.of("node.id", "7")).stop())
         .isInstanceOfSatisfying(
             StartupException.class,
-            refusal ->
-                assertThat(refusal.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
+            rejection ->
+                assertThat(rejection.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
         .hasMessageContaining("belongs to node 3");
   }
 
@@ -184,8 +184,8 @@ public class StartupErrorsTest {
                 .stop())
         .isInstanceOfSatisfying(
             StartupException.class,
-            refusal ->
-                assertThat(refusal.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
+            rejection ->
+                assertThat(rejection.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
         .hasMessageContainingAll("127.0.0.1:22190 for HTTP", "already uses it for the other nodes");
   }
 
@@ -194,8 +194,8 @@ public class StartupErrorsTest {
     assertThatThrownBy(() -> start(Map.of("listeners", "PLAINTEXT://192.0.2.1:0")).stop())
         .isInstanceOfSatisfying(
             StartupException.class,
-            refusal ->
-                assertThat(refusal.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
+            rejection ->
+                assertThat(rejection.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
         .hasMessageContaining("192.0.2.1:0 for Kafka clients is unavailable");
     assertThat(data).isEmptyDirectory();
   }
@@ -204,7 +204,7 @@ public class StartupErrorsTest {
     assertThatThrownBy(() -> start(settings).stop())
         .isInstanceOfSatisfying(
             StartupException.class,
-            refusal -> assertThat(refusal.exitCode()).isEqualTo(StartupException.IN_USE))
+            rejection -> assertThat(rejection.exitCode()).isEqualTo(StartupException.IN_USE))
         .hasMessageContainingAll(named);
   }
 

@@ -72,8 +72,8 @@ class ThreeNodesTest {
     return node;
   }
 
-  private static Set<Integer> live(TestNode asked) throws Exception {
-    try (Admin admin = asked.admin()) {
+  private static Set<Integer> live(TestNode target) throws Exception {
+    try (Admin admin = target.admin()) {
       Set<Integer> ids = new HashSet<>();
       for (Node node : admin.describeCluster().nodes().get(30, TimeUnit.SECONDS)) {
         ids.add(node.id());
@@ -82,8 +82,8 @@ class ThreeNodesTest {
     }
   }
 
-  private static Set<Integer> voters(TestNode asked) throws Exception {
-    return asked
+  private static Set<Integer> voters(TestNode target) throws Exception {
+    return target
         .node()
         .metadata()
         .status()
@@ -93,14 +93,14 @@ class ThreeNodesTest {
         .voters();
   }
 
-  private static void createTopic(TestNode asked, String name) throws Exception {
-    try (Admin admin = asked.admin()) {
+  private static void createTopic(TestNode target, String name) throws Exception {
+    try (Admin admin = target.admin()) {
       admin.createTopics(List.of(new NewTopic(name, 2, (short) 1))).all().get(30, TimeUnit.SECONDS);
     }
   }
 
-  private static Set<String> topics(TestNode asked) throws Exception {
-    try (Admin admin = asked.admin()) {
+  private static Set<String> topics(TestNode target) throws Exception {
+    try (Admin admin = target.admin()) {
       return admin.listTopics().names().get(30, TimeUnit.SECONDS);
     }
   }
@@ -394,7 +394,7 @@ class ThreeNodesTest {
             () -> TestNode.start(copy, Map.of("milena.cluster.join", first.bootstrap())).close())
         .isInstanceOfSatisfying(
             StartupException.class,
-            refusal -> assertThat(refusal.exitCode()).isEqualTo(StartupException.IN_USE))
+            rejection -> assertThat(rejection.exitCode()).isEqualTo(StartupException.IN_USE))
         .hasMessageContainingAll(
             "node 2 is already running", registered.clusterAddress().toString(), copy.toString());
 
@@ -412,8 +412,8 @@ class ThreeNodesTest {
     }
   }
 
-  private static void reportGone(TestNode told, int nodeId) {
-    MetadataMember metadata = told.node().metadata();
+  private static void reportGone(TestNode target, int nodeId) {
+    MetadataMember metadata = target.node().metadata();
     metadata.reportExit(nodeId, metadata.service().image().nodes().get(nodeId).nodeEpoch());
   }
 

@@ -153,11 +153,11 @@ class TlsNodesTest {
                   }
                 }
               });
-      X509Certificate former = shown();
+      X509Certificate previous = presented();
       authority.keyStore("node1");
-      Await.until(() -> !shown().equals(former), "the file that has changed is used");
+      Await.until(() -> !presented().equals(previous), "the file that has changed is used");
 
-      X509Certificate fromFile = shown();
+      X509Certificate fromFile = presented();
       Path other = authority.keyStore("other");
       assertThatThrownBy(() -> change(admin, "ssl.keystore.location", other.toString()))
           .hasCauseInstanceOf(InvalidRequestException.class)
@@ -166,10 +166,10 @@ class TlsNodesTest {
           .hasMessageContaining("check ssl.keystore.location")
           .hasMessageNotContaining("a guess");
       assertThat(first.node().metadata().service().image().overrides(FIRST)).isEmpty();
-      assertThat(shown()).as("another subject is rejected").isEqualTo(fromFile);
+      assertThat(presented()).as("another subject is rejected").isEqualTo(fromFile);
       java.nio.file.Files.move(authority.keyStore("node1"), directory.resolve("moved.p12"));
       change(admin, "ssl.keystore.location", directory.resolve("moved.p12").toString());
-      Await.until(() -> !shown().equals(fromFile), "the file that AlterConfigs names is used");
+      Await.until(() -> !presented().equals(fromFile), "the file that AlterConfigs names is used");
 
       int before = acknowledged.get();
       Await.until(() -> acknowledged.get() != before, "the producer continues");
@@ -193,7 +193,7 @@ class TlsNodesTest {
   }
 
   /** Returns the certificate that the first node presents to a new connection. */
-  private static X509Certificate shown() {
+  private static X509Certificate presented() {
     String address = first.bootstrap();
     int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
     try {

@@ -41,7 +41,7 @@ class TopicsOnceTest {
           .all()
           .get();
     }
-    ask(ApiKeys.FIND_COORDINATOR, 4, "{\"keyType\":0,\"coordinatorKeys\":[\"g\"]}");
+    roundTrip(ApiKeys.FIND_COORDINATOR, 4, "{\"keyType\":0,\"coordinatorKeys\":[\"g\"]}");
   }
 
   @AfterAll
@@ -50,11 +50,11 @@ class TopicsOnceTest {
     node.close();
   }
 
-  private static JsonNode ask(ApiKeys api, int version, String request) throws Exception {
+  private static JsonNode roundTrip(ApiKeys api, int version, String request) throws Exception {
     ApiMessage body = ComparableResponse.request(api, version, request);
     client.send(WireClient.frame(api, version, version, body));
-    ApiMessage answer = api.messageType.newResponse();
-    return ComparableResponse.json(client.receive(api, version, version, answer), version);
+    ApiMessage response = api.messageType.newResponse();
+    return ComparableResponse.json(client.receive(api, version, version, response), version);
   }
 
   /**
@@ -87,7 +87,7 @@ class TopicsOnceTest {
       ApiKeys api, int version, String head, String topic, String partitions, String partition)
       throws Exception {
     String named = "{\"%s\":\"%s\",\"%s\":[%s]}";
-    String asked =
+    String requested =
         String.join(
             ",",
             named.formatted(
@@ -99,14 +99,15 @@ class TopicsOnceTest {
             named.formatted(topic, "t", partitions, partition.replace("#", "1")));
     String topics = api == ApiKeys.PRODUCE ? "topicData" : "topics";
     String fields = head == null ? "" : head + ",";
-    JsonNode answer = ask(api, version, "{%s\"%s\":[%s]}".formatted(fields, topics, asked));
-    assertThat(topicsOf(answer)).as("%s", answer).containsExactlyInAnyOrder("t:0,1,7", "u:0");
+    JsonNode response =
+        roundTrip(api, version, "{%s\"%s\":[%s]}".formatted(fields, topics, requested));
+    assertThat(topicsOf(response)).as("%s", response).containsExactlyInAnyOrder("t:0,1,7", "u:0");
   }
 
   /** Returns NAME:PARTITIONS for each topic entry in the response. */
-  private static List<String> topicsOf(JsonNode answer) {
+  private static List<String> topicsOf(JsonNode response) {
     List<String> found = new ArrayList<>();
-    for (JsonNode list : answer) {
+    for (JsonNode list : response) {
       for (JsonNode topic : list) {
         List<Integer> partitions = new ArrayList<>();
         for (JsonNode field : topic) {

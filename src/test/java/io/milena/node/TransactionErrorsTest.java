@@ -106,10 +106,10 @@ class TransactionErrorsTest {
             .setAcks((short) -1)
             .setTimeoutMs(10_000);
     request.topicData().add(topic);
-    ProduceResponseData answer =
+    ProduceResponseData response =
         client.call(ApiKeys.PRODUCE, 12, request, new ProduceResponseData());
     return Errors.forCode(
-        answer.responses().iterator().next().partitionResponses().getFirst().errorCode());
+        response.responses().iterator().next().partitionResponses().getFirst().errorCode());
   }
 
   @Test
@@ -177,10 +177,10 @@ class TransactionErrorsTest {
             .setProducerEpoch(producer.producerEpoch())
             .setTopics(List.of(topic));
     for (int version : new int[] {3, 5}) {
-      TxnOffsetCommitResponseData answer =
+      TxnOffsetCommitResponseData response =
           client.call(
               ApiKeys.TXN_OFFSET_COMMIT, version, request, new TxnOffsetCommitResponseData());
-      assertThat(Errors.forCode(answer.topics().getFirst().partitions().getFirst().errorCode()))
+      assertThat(Errors.forCode(response.topics().getFirst().partitions().getFirst().errorCode()))
           .isEqualTo(Errors.INVALID_GROUP_ID);
     }
   }
@@ -198,9 +198,9 @@ class TransactionErrorsTest {
                           .setProducerEpoch((short) -1)
                           .setTopics(List.of(partition)),
                       new WritableTxnMarker().setProducerId(-1).setTopics(List.of(partition))));
-      WriteTxnMarkersResponseData answer =
+      WriteTxnMarkersResponseData response =
           client.call(ApiKeys.WRITE_TXN_MARKERS, 1, request, new WriteTxnMarkersResponseData());
-      assertThat(answer.markers())
+      assertThat(response.markers())
           .hasSize(2)
           .allSatisfy(marker ->
               assertThat(marker.topics().getFirst().partitions().getFirst().errorCode())

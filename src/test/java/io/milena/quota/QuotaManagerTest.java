@@ -54,14 +54,14 @@ class QuotaManagerTest {
     double limit = 1_000 + random.nextInt(10_000_000);
     limit(Map.of("user", DEFAULT), PRODUCER_BYTE_RATE, limit);
     ClientUsage ana = client("ana", "app");
-    long begun = nowMs;
+    long startedAt = nowMs;
     double used = 0;
-    while (nowMs - begun < 1_000_000) {
+    while (nowMs - startedAt < 1_000_000) {
       double bytes = random.nextDouble(limit);
       used += bytes;
       nowMs += random.nextInt(20) + ana.record(PRODUCER_BYTE_RATE, bytes, nowMs);
     }
-    double seconds = (nowMs - begun) / 1_000.0;
+    double seconds = (nowMs - startedAt) / 1_000.0;
     assertThat(used / seconds).as("seed %d", seed).isCloseTo(limit, within(0.05 * limit));
   }
 

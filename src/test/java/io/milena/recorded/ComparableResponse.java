@@ -54,8 +54,8 @@ public final class ComparableResponse {
   private ComparableResponse() {}
 
   /** Returns the comparable parts of a decoded response. */
-  public static JsonNode of(ApiMessage answer, int version) {
-    return substance(json(answer, version));
+  public static JsonNode of(ApiMessage response, int version) {
+    return substance(json(response, version));
   }
 
   /** Returns a message in Kafka's JSON form, with every field under its name. */

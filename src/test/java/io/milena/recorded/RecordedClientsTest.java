@@ -92,9 +92,9 @@ class RecordedClientsTest {
           client = new WireClient(URI.create("kafka://" + node.bootstrap()).getPort());
           connections.put(exchange.connection(), client);
         }
-        JsonNode answer = ask(client, exchange, ids);
-        ids.learn(exchange.answer(), answer);
-        assertThat(answer.toPrettyString())
+        JsonNode response = roundTrip(client, exchange, ids);
+        ids.learn(exchange.answer(), response);
+        assertThat(response.toPrettyString())
             .as("response to %s", exchange)
             .isEqualTo(ids.inText(exchange.answer().toPrettyString()));
       }
@@ -105,14 +105,15 @@ class RecordedClientsTest {
     }
   }
 
-  private static JsonNode ask(WireClient client, Exchange exchange, Ids ids) throws IOException {
+  private static JsonNode roundTrip(WireClient client, Exchange exchange, Ids ids)
+      throws IOException {
     byte[] frame = ids.inBytes(exchange.frame());
     client.send(
         ByteBuffer.allocate(Integer.BYTES + frame.length).putInt(frame.length).put(frame).array());
     int correlationId = ByteBuffer.wrap(frame).getInt(2 * Short.BYTES);
-    ApiMessage answer = exchange.api().messageType.newResponse();
+    ApiMessage response = exchange.api().messageType.newResponse();
     return ComparableResponse.of(
-        client.receive(exchange.api(), exchange.version(), correlationId, answer),
+        client.receive(exchange.api(), exchange.version(), correlationId, response),
         exchange.version());
   }
 

@@ -157,7 +157,7 @@ class CompactedCopyTest {
         leader.core.onFollowerPosition(
             new FollowerPosition(id, 1, epoch, 0, end, own.durableEndOffset(), nowNanos));
       }
-      LeaderResponse answer =
+      LeaderResponse response =
           new LeaderResponse(
               epoch,
               end,
@@ -168,7 +168,7 @@ class CompactedCopyTest {
               divergence instanceof Divergence.Diverging(DivergingEpoch at) ? at : null,
               source.compaction(),
               agrees ? read(source, end, maxBytes) : MemoryRecords.EMPTY);
-      if (core.onLeaderResponse(answer, nowMs) instanceof FollowerAppendResult.Rebuilding) {
+      if (core.onLeaderResponse(response, nowMs) instanceof FollowerAppendResult.Rebuilding) {
         rebuilds++;
       }
     }

@@ -22,19 +22,19 @@ class IsrManagerTest {
   private static final TopicIdPartition P = partition(0);
   private static final TopicIdPartition Q = partition(1);
 
-  private final List<String> told = new ArrayList<>();
+  private final List<String> reported = new ArrayList<>();
   private final List<IsrProposal> proposals = new ArrayList<>();
-  private final IsrManager keeper =
+  private final IsrManager isrManager =
       new IsrManager(
           new IsrManager.Effects() {
             @Override
             public void join(TopicIdPartition partition, int epoch, int node, long nodeEpoch) {
-              told.add("join " + name(partition) + " " + node + "@" + nodeEpoch);
+              reported.add("join " + name(partition) + " " + node + "@" + nodeEpoch);
             }
 
             @Override
             public void withdraw(TopicIdPartition partition, int epoch, int node) {
-              told.add("withdraw " + name(partition) + " " + node);
+              reported.add("withdraw " + name(partition) + " " + node);
             }
 
             @Override
@@ -62,18 +62,18 @@ class IsrManagerTest {
       List<Integer> isr,
       Map<Integer, Long> live,
       TopicIdPartition... partitions) {
-    keeper.onLed(
+    isrManager.onLed(
         new LeaderSetState(
             SET, EPOCH, partitionEpoch, List.of(1, 2, 3), isr, live, Map.of(), Set.of(partitions)),
         0);
   }
 
   private void caughtUp(TopicIdPartition partition, int node, long nodeEpoch) {
-    keeper.onCaughtUp(SET, partition, EPOCH, node, nodeEpoch, 0);
+    isrManager.onCaughtUp(SET, partition, EPOCH, node, nodeEpoch, 0);
   }
 
   private void joined(TopicIdPartition partition, int node, long nodeEpoch, long now) {
-    keeper.onJoined(SET, partition, EPOCH, node, nodeEpoch, now);
+    isrManager.onJoined(SET, partition, EPOCH, node, nodeEpoch, now);
   }
 
   private void joinBoth(int node, long nodeEpoch) {
@@ -87,9 +87,9 @@ class IsrManagerTest {
   void expandsIsrAfterEveryPartitionCatchesUpAndThenWaitsForReplica() {
     image(5, List.of(1, 2), P, Q);
     caughtUp(P, 3, 30);
-    assertThat(told).as("Q has not").isEmpty();
+    assertThat(reported).as("Q has not").isEmpty();
     caughtUp(Q, 3, 30);
-    assertThat(told).containsExactlyInAnyOrder("join P 3@30", "join Q 3@30");
+    assertThat(reported).containsExactlyInAnyOrder("join P 3@30", "join Q 3@30");
     joined(Q, 3, 30, 0);
     assertThat(proposals).as("P does not wait for it yet").isEmpty();
     joined(P, 3, 30, 0);
@@ -97,10 +97,10 @@ class IsrManagerTest {
         .containsExactly(
             new IsrProposal(0, SET, EPOCH, 5, List.of(1, 2, 3), List.of(10L, 20L, 30L)));
     image(6, List.of(1, 2, 3));
-    keeper.onResponse(proposals.getFirst(), 0);
-    keeper.onTime(1_000);
+    isrManager.onResponse(proposals.getFirst(), 0);
+    isrManager.onTime(1_000);
     assertThat(proposals).hasSize(1);
-    assertThat(told).hasSize(2);
+    assertThat(reported).hasSize(2);
   }
 
   @Test
@@ -115,21 +115,21 @@ class IsrManagerTest {
             Map.of(1, 10L, 2, 20L, 3, 30L),
             Map.of(3, 40L),
             Set.of(P));
-    keeper.onLed(settling, 0);
-    assertThat(keeper.nanosToNext(15))
+    isrManager.onLed(settling, 0);
+    assertThat(isrManager.nanosToNext(15))
         .as("nothing to do before it has caught up")
         .isGreaterThan(25);
     caughtUp(P, 3, 30);
-    keeper.onTime(39);
-    assertThat(told).isEmpty();
-    assertThat(keeper.nanosToNext(15)).isEqualTo(25);
-    keeper.onTime(40);
-    assertThat(told).containsExactly("join P 3@30");
+    isrManager.onTime(39);
+    assertThat(reported).isEmpty();
+    assertThat(isrManager.nanosToNext(15)).isEqualTo(25);
+    isrManager.onTime(40);
+    assertThat(reported).containsExactly("join P 3@30");
   }
 
   @Test
   void settlingReplicaJoinsImmediatelyWhenNextImageNeedsIt() {
-    keeper.onLed(
+    isrManager.onLed(
         new LeaderSetState(
             SET,
             EPOCH,
@@ -141,9 +141,9 @@ class IsrManagerTest {
             Set.of(P)),
         0);
     caughtUp(P, 3, 30);
-    assertThat(told).isEmpty();
+    assertThat(reported).isEmpty();
     image(6, List.of(1), P);
-    assertThat(told).containsExactly("join P 3@30");
+    assertThat(reported).containsExactly("join P 3@30");
   }
 
   @Test
@@ -165,16 +165,16 @@ class IsrManagerTest {
   void rejectedProposalStaysPendingAndIsRetriedAfterBackoff() {
     image(5, List.of(1, 2), P, Q);
     joinBoth(3, 30);
-    told.clear();
-    keeper.onResponse(proposals.getFirst(), 0);
-    keeper.onTime(PAUSE - 1);
+    reported.clear();
+    isrManager.onResponse(proposals.getFirst(), 0);
+    isrManager.onTime(PAUSE - 1);
     assertThat(proposals).hasSize(1);
-    assertThat(keeper.nanosToNext(PAUSE - 1)).isEqualTo(1);
-    keeper.onTime(PAUSE);
+    assertThat(isrManager.nanosToNext(PAUSE - 1)).isEqualTo(1);
+    isrManager.onTime(PAUSE);
     assertThat(proposals).hasSize(2);
     assertThat(proposals.getLast().number()).isEqualTo(1);
-    keeper.onTime(10 * JOINING_MAX);
-    assertThat(told).as("it may have been accepted after all").isEmpty();
+    isrManager.onTime(10 * JOINING_MAX);
+    assertThat(reported).as("it may have been accepted after all").isEmpty();
   }
 
   @Test
@@ -183,8 +183,8 @@ class IsrManagerTest {
     joinBoth(3, 30);
     image(6, List.of(1, 2), P, Q);
     assertThat(proposals).extracting(IsrProposal::partitionEpoch).containsExactly(5, 6);
-    keeper.onResponse(proposals.getFirst(), 0);
-    keeper.onTime(PAUSE);
+    isrManager.onResponse(proposals.getFirst(), 0);
+    isrManager.onTime(PAUSE);
     assertThat(proposals).as("a stale response").hasSize(2);
   }
 
@@ -196,9 +196,9 @@ class IsrManagerTest {
     assertThat(proposals).hasSize(1);
     image(6, List.of(1, 2), P, Q);
     assertThat(proposals).hasSize(1);
-    told.clear();
+    reported.clear();
     caughtUp(Q, 3, 30);
-    assertThat(told).containsExactly("join Q 3@30");
+    assertThat(reported).containsExactly("join Q 3@30");
     joined(Q, 3, 30, 0);
     assertThat(proposals).extracting(IsrProposal::partitionEpoch).containsExactly(5, 6);
   }
@@ -207,11 +207,11 @@ class IsrManagerTest {
   void endOfNodeIncarnationCancelsPendingJoin() {
     image(5, List.of(1, 2), P, Q);
     joinBoth(3, 30);
-    told.clear();
+    reported.clear();
     image(5, List.of(1, 2), Map.of(1, 10L, 2, 20L), P, Q);
-    assertThat(told).containsExactlyInAnyOrder("withdraw P 3", "withdraw Q 3");
-    keeper.onResponse(proposals.getFirst(), 0);
-    keeper.onTime(PAUSE);
+    assertThat(reported).containsExactlyInAnyOrder("withdraw P 3", "withdraw Q 3");
+    isrManager.onResponse(proposals.getFirst(), 0);
+    isrManager.onTime(PAUSE);
     assertThat(proposals).hasSize(1);
     image(5, List.of(1, 2), Map.of(1, 10L, 2, 20L, 3, 31L), P, Q);
     joinBoth(3, 30);
@@ -226,9 +226,9 @@ class IsrManagerTest {
     caughtUp(P, 3, 31);
     caughtUp(Q, 3, 31);
     caughtUp(Q, 3, 30);
-    assertThat(told).isEmpty();
+    assertThat(reported).isEmpty();
     image(5, List.of(1, 2), Map.of(1, 10L, 2, 20L, 3, 31L), P, Q);
-    assertThat(told).containsExactlyInAnyOrder("join P 3@31", "join Q 3@31");
+    assertThat(reported).containsExactlyInAnyOrder("join P 3@31", "join Q 3@31");
   }
 
   @Test
@@ -237,27 +237,27 @@ class IsrManagerTest {
     caughtUp(P, 3, 30);
     caughtUp(Q, 3, 30);
     joined(P, 3, 30, 0);
-    told.clear();
-    keeper.onTime(JOINING_MAX);
-    assertThat(told).isEmpty();
-    keeper.onTime(JOINING_MAX + 1);
-    assertThat(told).containsExactlyInAnyOrder("withdraw P 3", "withdraw Q 3");
+    reported.clear();
+    isrManager.onTime(JOINING_MAX);
+    assertThat(reported).isEmpty();
+    isrManager.onTime(JOINING_MAX + 1);
+    assertThat(reported).containsExactlyInAnyOrder("withdraw P 3", "withdraw Q 3");
     joined(Q, 3, 30, JOINING_MAX + 1);
     assertThat(proposals).as("from a join that has ended").isEmpty();
     caughtUp(P, 3, 30);
     caughtUp(Q, 3, 30);
-    told.clear();
-    keeper.onTime(JOINING_MAX + 1 + PAUSE);
-    assertThat(told).hasSize(2);
+    reported.clear();
+    isrManager.onTime(JOINING_MAX + 1 + PAUSE);
+    assertThat(reported).hasSize(2);
   }
 
   @Test
   void aReplicaThatLagsInOnePartitionLeavesTheSet() {
     image(5, List.of(1, 2, 3));
-    keeper.onLagging(SET, EPOCH, 3, 0);
+    isrManager.onLagging(SET, EPOCH, 3, 0);
     assertThat(proposals)
         .containsExactly(new IsrProposal(0, SET, EPOCH, 5, List.of(1, 2), List.of(10L, 20L)));
-    keeper.onLagging(SET, EPOCH, 2, 0);
+    isrManager.onLagging(SET, EPOCH, 2, 0);
     assertThat(proposals).as("one at a time").hasSize(1);
     image(6, List.of(1, 2), P);
     assertThat(proposals).extracting(IsrProposal::isr).containsExactly(List.of(1, 2), List.of(1));
@@ -266,10 +266,10 @@ class IsrManagerTest {
   @Test
   void replicaThatCatchesUpBeforeNextReviewStaysInIsr() {
     image(5, List.of(1, 2, 3));
-    keeper.onLagging(SET, EPOCH, 3, 0);
-    keeper.onReview(1);
-    keeper.onResponse(proposals.getFirst(), 1);
-    keeper.onTime(1 + PAUSE);
+    isrManager.onLagging(SET, EPOCH, 3, 0);
+    isrManager.onReview(1);
+    isrManager.onResponse(proposals.getFirst(), 1);
+    isrManager.onTime(1 + PAUSE);
     assertThat(proposals).hasSize(1);
   }
 
@@ -277,8 +277,8 @@ class IsrManagerTest {
   void newLeaderEpochResetsState() {
     image(5, List.of(1, 2), P, Q);
     joinBoth(3, 30);
-    told.clear();
-    keeper.onLed(
+    reported.clear();
+    isrManager.onLed(
         new LeaderSetState(
             SET,
             EPOCH + 1,
@@ -290,9 +290,9 @@ class IsrManagerTest {
             Set.of(P, Q)),
         0);
     joinBoth(3, 30);
-    assertThat(told).as("stale reports").isEmpty();
-    keeper.onLost(SET);
-    keeper.onLagging(SET, EPOCH + 1, 2, 0);
+    assertThat(reported).as("stale reports").isEmpty();
+    isrManager.onLost(SET);
+    isrManager.onLagging(SET, EPOCH + 1, 2, 0);
     assertThat(proposals).hasSize(1);
   }
 

@@ -43,20 +43,20 @@ class ReplicaCoreTest {
   }
 
   /** Returns the response of a leader with {@code leaderLog} to the follower's current position. */
-  private LeaderResponse answer(int epoch, long highWatermark) {
+  private LeaderResponse response(int epoch, long highWatermark) {
     long offset = log.logEndOffset();
     int lastEpoch = log.latestLeaderEpoch();
     return switch (Divergence.of(leaderLog, offset, lastEpoch)) {
       case Divergence.None _ ->
-          answer(epoch, Errors.NONE, highWatermark, null, leaderLog.records(offset, 100));
+          response(epoch, Errors.NONE, highWatermark, null, leaderLog.records(offset, 100));
       case Divergence.Diverging(DivergingEpoch where) ->
-          answer(epoch, Errors.NONE, highWatermark, where, MemoryRecords.EMPTY);
+          response(epoch, Errors.NONE, highWatermark, where, MemoryRecords.EMPTY);
       case Divergence.BelowLogStart _ ->
-          answer(epoch, Errors.OFFSET_OUT_OF_RANGE, highWatermark, null, MemoryRecords.EMPTY);
+          response(epoch, Errors.OFFSET_OUT_OF_RANGE, highWatermark, null, MemoryRecords.EMPTY);
     };
   }
 
-  private LeaderResponse answer(
+  private LeaderResponse response(
       int epoch,
       Errors error,
       long highWatermark,
@@ -76,7 +76,7 @@ class ReplicaCoreTest {
 
   private void followUntilEqual(int epoch, long highWatermark) {
     for (int i = 0; i < 20 && log.logEndOffset() != leaderLog.logEndOffset(); i++) {
-      core.onLeaderResponse(answer(epoch, highWatermark), 0);
+      core.onLeaderResponse(response(epoch, highWatermark), 0);
     }
     assertThat(log.records(0, 1_000).buffer()).isEqualTo(leaderLog.records(0, 1_000).buffer());
   }
@@ -92,14 +92,14 @@ class ReplicaCoreTest {
   void followerAppendsLeadersRecordsAndFollowsHighWatermark() {
     append(leaderLog, 3, 5);
     core.follow(3, 2);
-    assertThat(core.onLeaderResponse(answer(3, 9), 0))
+    assertThat(core.onLeaderResponse(response(3, 9), 0))
         .isEqualTo(FollowerAppendResult.Applied.APPLIED);
     assertThat(core.view().role()).isEqualTo(ReplicaRole.FOLLOWER);
     assertThat(core.view().leaderId()).isEqualTo(2);
     assertThat(core.highWatermark()).as("never past its own end").isEqualTo(5);
-    assertThat(core.onLeaderResponse(answer(3, 5), 0))
+    assertThat(core.onLeaderResponse(response(3, 5), 0))
         .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
-    assertThat(core.onLeaderResponse(answer(3, 4), 0))
+    assertThat(core.onLeaderResponse(response(3, 4), 0))
         .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
     assertThat(core.highWatermark()).isEqualTo(5);
   }
@@ -115,7 +115,7 @@ class ReplicaCoreTest {
     leaderLog.truncateFullyAndStartAt(3);
     core.follow(3, 2);
 
-    core.onLeaderResponse(answer(3, 3), 0);
+    core.onLeaderResponse(response(3, 3), 0);
 
     assertThat(log.logStartOffset()).isEqualTo(3);
     assertThat(log.logEndOffset()).isEqualTo(3);
@@ -126,8 +126,8 @@ class ReplicaCoreTest {
   void dropsResponsesForAnotherPositionOrEpoch() {
     append(leaderLog, 3, 5);
     core.follow(3, 2);
-    LeaderResponse first = answer(3, 5);
-    assertThat(core.onLeaderResponse(answer(2, 5), 0))
+    LeaderResponse first = response(3, 5);
+    assertThat(core.onLeaderResponse(response(2, 5), 0))
         .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
     core.onLeaderResponse(first, 0);
     assertThat(core.onLeaderResponse(first, 0)).isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
@@ -145,7 +145,7 @@ class ReplicaCoreTest {
     assertThat(core.onLeaderResponse(lateCut, 0))
         .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
     core.follow(4, 3);
-    assertThat(core.onLeaderResponse(answer(3, 5), 0))
+    assertThat(core.onLeaderResponse(response(3, 5), 0))
         .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
     assertThat(log.logEndOffset()).isEqualTo(5);
   }
@@ -157,7 +157,7 @@ class ReplicaCoreTest {
     append(log, 2, 3); // Never committed: the leader of epoch 2 failed.
     append(leaderLog, 4, 6);
     core.follow(4, 2);
-    assertThat(core.onLeaderResponse(answer(4, 4), 0))
+    assertThat(core.onLeaderResponse(response(4, 4), 0))
         .isEqualTo(new FollowerAppendResult.Truncated(7, 4, 0));
     followUntilEqual(4, 10);
   }
@@ -181,7 +181,7 @@ class ReplicaCoreTest {
     leaderLog.appendAsLeader(1, new byte[1], new byte[1], new byte[1]);
     leaderLog.advanceLogStartOffset(4);
     core.follow(1, 2);
-    core.onLeaderResponse(answer(1, 6), 0);
+    core.onLeaderResponse(response(1, 6), 0);
     assertThat(log.logStartOffset()).isEqualTo(4);
     assertThat(core.highWatermark()).isEqualTo(4);
     followUntilEqual(1, 6);
@@ -196,9 +196,9 @@ class ReplicaCoreTest {
     assertThat(log.latestLeaderEpoch()).isEqualTo(5);
     append(leaderLog, 2, 3);
     core.follow(6, 2);
-    core.onLeaderResponse(answer(6, 3), 0);
+    core.onLeaderResponse(response(6, 3), 0);
     append(leaderLog, 6, 1);
-    core.onLeaderResponse(answer(6, 4), 0);
+    core.onLeaderResponse(response(6, 4), 0);
     assertThat(log.logEndOffset()).isEqualTo(4);
   }
 
@@ -206,9 +206,9 @@ class ReplicaCoreTest {
   void aFollowerFollowsTheLogStart() {
     append(leaderLog, 1, 6);
     core.follow(1, 2);
-    core.onLeaderResponse(answer(1, 6), 0);
+    core.onLeaderResponse(response(1, 6), 0);
     leaderLog.advanceLogStartOffset(4);
-    assertThat(core.onLeaderResponse(answer(1, 6), 0))
+    assertThat(core.onLeaderResponse(response(1, 6), 0))
         .isEqualTo(FollowerAppendResult.Applied.APPLIED);
     assertThat(log.logStartOffset()).isEqualTo(4);
   }
@@ -217,13 +217,13 @@ class ReplicaCoreTest {
   void rejectsCorruptBatchAndKeepsEarlierBatches() {
     append(leaderLog, 1, 3);
     core.follow(1, 2);
-    LeaderResponse answer = answer(1, 3);
-    int last = answer.records().sizeInBytes() - 1;
-    answer.records().buffer().put(last, (byte) ~answer.records().buffer().get(last));
-    assertThat(core.onLeaderResponse(answer, 0))
+    LeaderResponse response = response(1, 3);
+    int last = response.records().sizeInBytes() - 1;
+    response.records().buffer().put(last, (byte) ~response.records().buffer().get(last));
+    assertThat(core.onLeaderResponse(response, 0))
         .isInstanceOfSatisfying(
             FollowerAppendResult.Rejected.class,
-            refused -> assertThat(refused.error()).isEqualTo(Errors.CORRUPT_MESSAGE));
+            rejected -> assertThat(rejected.error()).isEqualTo(Errors.CORRUPT_MESSAGE));
     assertThat(log.logEndOffset()).isEqualTo(2);
     assertThat(core.highWatermark()).isEqualTo(2);
   }
@@ -233,7 +233,7 @@ class ReplicaCoreTest {
     core = core(Map.of("durability", "fsync"), 0);
     append(leaderLog, 1, 4);
     core.follow(1, 2);
-    core.onLeaderResponse(answer(1, 0), 0);
+    core.onLeaderResponse(response(1, 0), 0);
     assertThat(core.view().durableEndOffset()).isZero();
     assertThat(core.awaitsFlush()).isTrue();
     log.flush(4);

@@ -69,20 +69,24 @@ final class ReplicationChecker {
    * @param shownTo the exclusive offset up to which the replica has exposed records before
    * @return the offset up to which it has exposed records now
    */
-  long onView(TopicIdPartition key, String who, ModelLog log, ReplicaView view, long shownTo) {
+  long onView(TopicIdPartition key, String reader, ModelLog log, ReplicaView view, long shownTo) {
     List<ModelLog.Batch> committed = partition(key).committed;
     long end = shownTo;
     if (view.highWatermark() < shownTo) {
       throw new AssertionError(
           "%s has taken back what it showed of %s: high watermark %d, log end %d"
-              .formatted(who, key, view.highWatermark(), log.logEndOffset()));
+              .formatted(reader, key, view.highWatermark(), log.logEndOffset()));
     }
     if (view.lastStableOffset() < log.logStartOffset()
         || view.lastStableOffset() > view.highWatermark()) {
       throw new AssertionError(
           "%s has last stable offset %d of %s with log start offset %d and high watermark %d"
               .formatted(
-                  who, view.lastStableOffset(), key, log.logStartOffset(), view.highWatermark()));
+                  reader,
+                  view.lastStableOffset(),
+                  key,
+                  log.logStartOffset(),
+                  view.highWatermark()));
     }
     for (ModelLog.Batch batch : log.batches()) {
       if (batch.lastOffset() < shownTo || batch.lastOffset() >= view.highWatermark()) {
@@ -91,7 +95,7 @@ final class ReplicationChecker {
       if (batch.baseOffset() == committedEnd(key)) {
         if (view.role() != ReplicaRole.LEADER) {
           throw new AssertionError(
-              "%s shows %s of %s, which no leader has shown".formatted(who, name(batch), key));
+              "%s shows %s of %s, which no leader has shown".formatted(reader, name(batch), key));
         }
         committed.add(batch);
       } else {
@@ -99,13 +103,13 @@ final class ReplicationChecker {
         if (before == null || !(compacted ? isPartOf(batch, before) : isSame(before, batch))) {
           throw new AssertionError(
               "two records at one offset of %s: %s shows %s, %s was shown before"
-                  .formatted(key, who, name(batch), before == null ? "nothing" : name(before)));
+                  .formatted(key, reader, name(batch), before == null ? "nothing" : name(before)));
         }
       }
       end = batch.lastOffset() + 1;
     }
     if (view.role() == ReplicaRole.LEADER && view.isHighWatermarkCurrent()) {
-      onShown(key, who, view.leaderEpoch(), view.highWatermark());
+      onShown(key, reader, view.leaderEpoch(), view.highWatermark());
     }
     return end;
   }
@@ -129,7 +133,7 @@ final class ReplicationChecker {
   }
 
   /** Checks that a client that tracks leader epochs never sees the high watermark decrease. */
-  private void onShown(TopicIdPartition key, String who, int epoch, long highWatermark) {
+  private void onShown(TopicIdPartition key, String reader, int epoch, long highWatermark) {
     TreeMap<Integer, Shown> shown = partition(key).shown;
     Shown known = shown.get(epoch);
     shown.put(epoch, new Shown(known == null ? highWatermark : known.first(), highWatermark));
@@ -140,20 +144,20 @@ final class ReplicationChecker {
     if (highWatermark < before) {
       throw new AssertionError(
           "%s shows %d of %s in epoch %d, %d was shown before"
-              .formatted(who, highWatermark, key, epoch, before));
+              .formatted(reader, highWatermark, key, epoch, before));
     }
     for (Map.Entry<Integer, Shown> later : shown.tailMap(epoch, false).entrySet()) {
       if (later.getValue().first() < highWatermark) {
         throw new AssertionError(
             "%s shows %d of %s in epoch %d, though epoch %d began with %d"
                 .formatted(
-                    who, highWatermark, key, epoch, later.getKey(), later.getValue().first()));
+                    reader, highWatermark, key, epoch, later.getKey(), later.getValue().first()));
       }
     }
   }
 
   /** Checks a batch that was acknowledged to a client. */
-  void onAcknowledged(TopicIdPartition key, String who, ModelLog.Batch batch) {
+  void onAcknowledged(TopicIdPartition key, String reader, ModelLog.Batch batch) {
     acknowledgedCount++;
     for (ModelLog.Batch committed : partition(key).committed) {
       if (isSame(committed, batch)) {
@@ -161,22 +165,22 @@ final class ReplicationChecker {
       }
     }
     throw new AssertionError(
-        "%s has acknowledged %s of %s before it was committed".formatted(who, name(batch), key));
+        "%s has acknowledged %s of %s before it was committed".formatted(reader, name(batch), key));
   }
 
   /**
    * Checks that an electable log has every committed batch from index {@code from} on, except for
    * deleted ones.
    */
-  void checkHasCommitted(TopicIdPartition key, String who, ModelLog log, int from) {
+  void checkHasCommitted(TopicIdPartition key, String reader, ModelLog log, int from) {
     Partition partition = partition(key);
     if (log.logStartOffset() > partition.deletedTo) {
       throw new AssertionError(
           "%s could be elected for %s and begins with %d, though nothing from %d on was deleted"
-              .formatted(who, key, log.logStartOffset(), partition.deletedTo));
+              .formatted(reader, key, log.logStartOffset(), partition.deletedTo));
     }
     if (compacted) {
-      checkDerivedState(key, who, log);
+      checkDerivedState(key, reader, log);
       return;
     }
     for (int i = from; i < partition.committed.size(); i++) {
@@ -185,13 +189,13 @@ final class ReplicationChecker {
       if (batch.lastOffset() >= log.logStartOffset() && (own == null || !isSame(own, batch))) {
         throw new AssertionError(
             "%s could be elected for %s and lacks %s, which was committed; it has %s"
-                .formatted(who, key, name(batch), own == null ? "nothing there" : name(own)));
+                .formatted(reader, key, name(batch), own == null ? "nothing there" : name(own)));
       }
     }
   }
 
   /** A consumer derives the same state from a replica as from the uncompacted committed log. */
-  private void checkDerivedState(TopicIdPartition key, String who, ModelLog log) {
+  private void checkDerivedState(TopicIdPartition key, String reader, ModelLog log) {
     long start = log.logStartOffset();
     long end = committedEnd(key);
     ConsumerState expected = ConsumerState.of(ModelCleaner.decoded(committed(key)), start, end);
@@ -199,7 +203,7 @@ final class ReplicationChecker {
     if (log.logEndOffset() < end || !actual.equals(expected)) {
       throw new AssertionError(
           "%s could be elected for %s and serves %s up to offset %d instead of %s up to offset %d"
-              .formatted(who, key, actual, log.logEndOffset(), expected, end));
+              .formatted(reader, key, actual, log.logEndOffset(), expected, end));
     }
   }
 

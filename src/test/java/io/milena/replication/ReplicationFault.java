@@ -15,16 +15,16 @@ enum ReplicationFault {
   /** A leader accepts follower positions from any epoch. */
   EPOCH_OF_POSITIONS_IGNORED(2480),
   /** A follower accepts responses from former leaders. */
-  EPOCH_OF_ANSWERS_IGNORED,
+  RESPONSE_EPOCH_IGNORED,
   /** A leader credits a node with the progress of its previous incarnation. */
-  LIFE_OF_FOLLOWERS_IGNORED(1312),
+  FOLLOWER_EPOCH_IGNORED(1312),
   /** Proposes a replica for the ISR without first making every partition wait for it. */
   EXPANDS_IN_ONE_STEP,
   /**
    * Stops waiting for a joining replica when the proposal's response arrives, before the image
    * does.
    */
-  ANSWER_ENDS_THE_WAITING,
+  RESPONSE_ENDS_THE_WAIT,
   /** The metadata quorum accepts a proposal made for another version of the replica set. */
   PARTITION_EPOCH_IGNORED(472),
   /** Fencing a node does not invalidate proposals for sets in whose ISR it was not. */
@@ -34,11 +34,11 @@ enum ReplicationFault {
   /** Commits while the ISR is below the minimum size, which the ELR relies on. */
   MINIMUM_IGNORED,
   /** With {@code fsync}: acknowledges what is written but not flushed. */
-  WRITTEN_COUNTS_AS_KEPT,
+  WRITTEN_COUNTS_AS_DURABLE,
   /** A replica that leaves the ISR remains eligible while others commit without it. */
-  EVERYBODY_REMAINS_ELIGIBLE,
+  ALL_REMAIN_ELIGIBLE,
   /** A node acts on an image that names its previous incarnation as the leader. */
-  LEADS_FOR_AN_EARLIER_LIFE,
+  LEADS_FOR_AN_EARLIER_INCARNATION,
   /** A machine that crashed comes back as if only its process had been killed. */
   CRASH_TAKEN_FOR_A_KILL,
   /** A replica truncates its corrupt log while it still counts as having all committed records. */

@@ -29,20 +29,20 @@ class ReplicationSimulationTest {
 
   @Test
   void everySeedPreservesInvariantsAndRecovers() {
-    SimulatedReplication.Happened happened = SimulatedReplication.Happened.NOTHING;
+    SimulatedReplication.EventCounts eventCounts = SimulatedReplication.EventCounts.NOTHING;
     for (long seed : SEEDS) {
-      happened = happened.plus(simulate(seed, ReplicationFault.NONE));
+      eventCounts = eventCounts.plus(simulate(seed, ReplicationFault.NONE));
     }
     if (!Seeds.isReplay()) {
       // Guards against a simulation so hostile, or so tame, that nothing happens in it.
       long seeds = SEEDS.size();
-      assertThat(happened.acknowledged()).as("%s", happened).isGreaterThan(10 * seeds);
-      assertThat(happened.leaderEpochs()).as("%s", happened).isGreaterThan(2 * seeds);
-      assertThat(happened.isrChanges()).as("%s", happened).isGreaterThan(4 * seeds);
-      assertThat(happened.truncations()).as("%s", happened).isGreaterThan(seeds / 4);
-      assertThat(happened.purges()).as("%s", happened).isGreaterThan(seeds / 2);
-      assertThat(happened.rebuilds()).as("%s", happened).isGreaterThan(seeds / 20);
-      assertThat(happened.endedByLoss()).as("%s", happened).isLessThan(seeds / 4);
+      assertThat(eventCounts.acknowledged()).as("%s", eventCounts).isGreaterThan(10 * seeds);
+      assertThat(eventCounts.leaderEpochs()).as("%s", eventCounts).isGreaterThan(2 * seeds);
+      assertThat(eventCounts.isrChanges()).as("%s", eventCounts).isGreaterThan(4 * seeds);
+      assertThat(eventCounts.truncations()).as("%s", eventCounts).isGreaterThan(seeds / 4);
+      assertThat(eventCounts.purges()).as("%s", eventCounts).isGreaterThan(seeds / 2);
+      assertThat(eventCounts.rebuilds()).as("%s", eventCounts).isGreaterThan(seeds / 20);
+      assertThat(eventCounts.endedByLoss()).as("%s", eventCounts).isLessThan(seeds / 4);
     }
   }
 
@@ -91,7 +91,7 @@ class ReplicationSimulationTest {
     throw new AssertionError("nobody noticed " + bug);
   }
 
-  private static SimulatedReplication.Happened simulate(long seed, ReplicationFault fault) {
+  private static SimulatedReplication.EventCounts simulate(long seed, ReplicationFault fault) {
     SimulatedReplication replication = new SimulatedReplication(seed, fault);
     try {
       replication.run();
@@ -99,6 +99,6 @@ class ReplicationSimulationTest {
       throw new InvariantViolation(
           "Replay with -Dmilena.seed=" + seed + ": " + failure.getMessage(), failure);
     }
-    return replication.happened();
+    return replication.eventCounts();
   }
 }

@@ -61,9 +61,9 @@ final class SimulatedMetadata {
 
   /** Processes a command and applies the resulting records. */
   @SuppressWarnings("unchecked")
-  <R extends MetadataReply> R decide(MetadataCommand<R> asked) {
-    Decision<?> decision = MetadataCore.decide(image, broken(asked), context);
-    List<MetadataRecord> records = broken(asked, decision.records());
+  <R extends MetadataReply> R decide(MetadataCommand<R> request) {
+    Decision<?> decision = MetadataCore.decide(image, broken(request), context);
+    List<MetadataRecord> records = broken(request, decision.records());
     if (!records.isEmpty()) {
       MetadataImage next = MetadataReplay.apply(image, image.appliedIndex() + 1, records).image();
       if (checked) {
@@ -76,9 +76,9 @@ final class SimulatedMetadata {
     return (R) decision.reply();
   }
 
-  private MetadataCommand<?> broken(MetadataCommand<?> asked) {
-    if (!(asked instanceof MetadataCommand.ChangeInSyncReplicas change)) {
-      return asked;
+  private MetadataCommand<?> broken(MetadataCommand<?> request) {
+    if (!(request instanceof MetadataCommand.ChangeInSyncReplicas change)) {
+      return request;
     }
     ReplicaSetImage set = image.replicaSets().get(change.setId());
     int partitionEpoch =
@@ -94,9 +94,9 @@ final class SimulatedMetadata {
         change.isr());
   }
 
-  private List<MetadataRecord> broken(MetadataCommand<?> asked, List<MetadataRecord> records) {
+  private List<MetadataRecord> broken(MetadataCommand<?> request, List<MetadataRecord> records) {
     if (fault == ReplicationFault.ADDED_PARTITIONS_RAISE_NOTHING
-        && asked instanceof MetadataCommand.CreatePartitions) {
+        && request instanceof MetadataCommand.CreatePartitions) {
       return records.stream()
           .filter(record ->
               !(record instanceof MetadataRecord.ReplicaSetChanged changed)
@@ -104,20 +104,20 @@ final class SimulatedMetadata {
           .toList();
     }
     if (fault == ReplicationFault.FENCING_RAISES_NOTHING
-        && asked instanceof MetadataCommand.FenceNode) {
+        && request instanceof MetadataCommand.FenceNode) {
       return records.stream()
           .filter(record ->
               !(record instanceof MetadataRecord.ReplicaSetChanged(ReplicaSetImage set))
                   || !set.isr().equals(image.replicaSets().get(set.id()).isr()))
           .toList();
     }
-    if (fault == ReplicationFault.EVERYBODY_REMAINS_ELIGIBLE) {
-      return records.stream().map(this::withEverybodyEligible).toList();
+    if (fault == ReplicationFault.ALL_REMAIN_ELIGIBLE) {
+      return records.stream().map(this::withAllEligible).toList();
     }
     return records;
   }
 
-  private MetadataRecord withEverybodyEligible(MetadataRecord record) {
+  private MetadataRecord withAllEligible(MetadataRecord record) {
     if (!(record instanceof MetadataRecord.ReplicaSetChanged(ReplicaSetImage set))) {
       return record;
     }

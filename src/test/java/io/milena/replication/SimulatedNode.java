@@ -53,15 +53,15 @@ final class SimulatedNode {
   private final Map<TopicIdPartition, Disk> disk = new LinkedHashMap<>();
   private final Map<TopicIdPartition, SimulatedReplica> replicas = new LinkedHashMap<>();
   private MetadataImage image = MetadataImage.EMPTY;
-  private IsrManager keeper = new IsrManager(new KeeperEffects(), 1, 1);
-  private NodeUptimeTracker lives = new NodeUptimeTracker();
+  private IsrManager isrManager = new IsrManager(new IsrEffects(), 1, 1);
+  private NodeUptimeTracker uptimes = new NodeUptimeTracker();
   private Set<Integer> led = Set.of();
   private int incarnationNumber;
   private boolean up;
   private long pausedUntil;
   private long fetchesStalledUntil;
   private long clockOffsetMs;
-  private long keeperBusyUntil;
+  private long isrManagerBusyUntil;
   private Uuid incarnation = Uuid.ZERO_UUID;
   private long nodeEpoch = -1;
   private boolean registered;
@@ -111,8 +111,8 @@ final class SimulatedNode {
     return image;
   }
 
-  IsrManager keeper() {
-    return keeper;
+  IsrManager isrManager() {
+    return isrManager;
   }
 
   Collection<SimulatedReplica> replicas() {
@@ -141,11 +141,11 @@ final class SimulatedNode {
     registered = false;
     unfenced = false;
     pausedUntil = 0;
-    keeperBusyUntil = 0;
+    isrManagerBusyUntil = 0;
     incarnation = new Uuid(id, incarnationNumber);
     led = Set.of();
-    keeper = new IsrManager(new KeeperEffects(), PAUSE_MS * MILLI, LAG_MAX_MS * MILLI);
-    lives = new NodeUptimeTracker();
+    isrManager = new IsrManager(new IsrEffects(), PAUSE_MS * MILLI, LAG_MAX_MS * MILLI);
+    uptimes = new NodeUptimeTracker();
     replicas.clear();
     if (image.appliedIndex() > 0) {
       onImage(image);
@@ -203,10 +203,10 @@ final class SimulatedNode {
     if (nodeEpoch >= 0) {
       return;
     }
-    boolean told = lostTail && world.fault != ReplicationFault.CRASH_TAKEN_FOR_A_KILL;
+    boolean notified = lostTail && world.fault != ReplicationFault.CRASH_TAKEN_FOR_A_KILL;
     world.submit(
         this,
-        world.registration(id, incarnation, told),
+        world.registration(id, incarnation, notified),
         REGISTRATION_RETRY_MS,
         () -> lostTail = false,
         reply -> {
@@ -275,7 +275,7 @@ final class SimulatedNode {
     } else if (unfenced && self != null && self.fenced()) {
       world.restartSoon(this);
     }
-    notifyIsrManager(now -> onImageOfKeeper(next, now));
+    notifyIsrManager(now -> onIsrManagerImage(next, now));
     reconfigure(next);
     Set<TopicIdPartition> present = new HashSet<>();
     for (TopicImage topic : next.topicsById().values()) {
@@ -293,16 +293,16 @@ final class SimulatedNode {
           assign(
               replica,
               set,
-              registered || world.fault == ReplicationFault.LEADS_FOR_AN_EARLIER_LIFE);
+              registered || world.fault == ReplicationFault.LEADS_FOR_AN_EARLIER_INCARNATION);
         }
       }
     }
     replicas.keySet().retainAll(present);
-    disk.keySet().removeIf(key -> !present.contains(key) && isKnownGone(next, key));
+    disk.keySet().removeIf(key -> !present.contains(key) && isKnownToHaveExited(next, key));
   }
 
   /** Returns whether the partition exists and this node is not one of its replicas. */
-  private boolean isKnownGone(MetadataImage next, TopicIdPartition key) {
+  private boolean isKnownToHaveExited(MetadataImage next, TopicIdPartition key) {
     TopicImage topic = next.topic(key.topicId());
     return topic != null && key.partition() < topic.partitions().size();
   }
@@ -425,11 +425,11 @@ final class SimulatedNode {
 
   /** Delivers a message to the ISR manager, in order and after a random delay. */
   void notifyIsrManager(LongConsumer message) {
-    keeperBusyUntil = Math.max(keeperBusyUntil, world.now() + world.random.nextInt(6));
-    world.at(keeperBusyUntil, this, incarnationNumber, () -> message.accept(nowNanos()));
+    isrManagerBusyUntil = Math.max(isrManagerBusyUntil, world.now() + world.random.nextInt(6));
+    world.at(isrManagerBusyUntil, this, incarnationNumber, () -> message.accept(nowNanos()));
   }
 
-  private void onImageOfKeeper(MetadataImage next, long nowNanos) {
+  private void onIsrManagerImage(MetadataImage next, long nowNanos) {
     Set<Integer> now = new HashSet<>();
     for (ReplicaSetImage set : next.replicaSets().values()) {
       if (set.leader() != id) {
@@ -451,7 +451,7 @@ final class SimulatedNode {
           }
         }
       }
-      keeper.onLed(
+      isrManager.onLed(
           new LeaderSetState(
               set.id(),
               set.leaderEpoch(),
@@ -463,7 +463,7 @@ final class SimulatedNode {
               partitions),
           nowNanos);
     }
-    led.stream().filter(set -> !now.contains(set)).forEach(keeper::onLost);
+    led.stream().filter(set -> !now.contains(set)).forEach(isrManager::onLost);
     led = now;
   }
 
@@ -472,10 +472,10 @@ final class SimulatedNode {
    */
   private Map<Integer, Long> settling(MetadataImage next, ReplicaSetImage set) {
     Map<Integer, Long> settling = new HashMap<>();
-    lives.observe(next, node -> !node.fenced(), nowNanos());
+    uptimes.observe(next, node -> !node.fenced(), nowNanos());
     if (new IsrSufficiency(next).isMetBy(set.isr(), set)) {
       for (NodeImage node : next.nodes().values()) {
-        settling.put(node.id(), lives.since(node, nowNanos()) + SETTLING_MS * MILLI);
+        settling.put(node.id(), uptimes.since(node, nowNanos()) + SETTLING_MS * MILLI);
       }
     }
     return settling;
@@ -483,7 +483,7 @@ final class SimulatedNode {
 
   private void review() {
     notifyIsrManager(now -> {
-      keeper.onReview(now);
+      isrManager.onReview(now);
       for (SimulatedReplica replica : List.copyOf(replicas.values())) {
         replica.core.review(nowNanos(), LAG_MAX_MS * MILLI);
       }
@@ -492,11 +492,11 @@ final class SimulatedNode {
   }
 
   private void keepTime() {
-    notifyIsrManager(now -> keeper.onTime(now));
+    notifyIsrManager(now -> isrManager.onTime(now));
     later(PAUSE_MS, this::keepTime);
   }
 
-  private final class KeeperEffects implements IsrManager.Effects {
+  private final class IsrEffects implements IsrManager.Effects {
     @Override
     public void join(TopicIdPartition partition, int leaderEpoch, int node, long epoch) {
       world.note(partition);
@@ -541,7 +541,7 @@ final class SimulatedNode {
           () -> {},
           reply ->
               notifyIsrManager(now -> {
-                if (world.fault == ReplicationFault.ANSWER_ENDS_THE_WAITING && reply != null) {
+                if (world.fault == ReplicationFault.RESPONSE_ENDS_THE_WAIT && reply != null) {
                   for (SimulatedReplica replica : replicas.values()) {
                     proposal
                         .isr()
@@ -549,7 +549,7 @@ final class SimulatedNode {
                     replica.changed();
                   }
                 }
-                keeper.onResponse(proposal, now);
+                isrManager.onResponse(proposal, now);
               }));
     }
   }
@@ -565,7 +565,7 @@ final class SimulatedNode {
       long logStartOffset,
       long logEndOffset,
       int lastFetchedEpoch,
-      long keptEndOffset) {}
+      long durableEndOffset) {}
 
   private void poll() {
     for (SimulatedReplica replica : List.copyOf(replicas.values())) {
@@ -582,8 +582,8 @@ final class SimulatedNode {
         || world.now() < fetchesStalledUntil) {
       return;
     }
-    long kept =
-        world.fault == ReplicationFault.WRITTEN_COUNTS_AS_KEPT
+    long durable =
+        world.fault == ReplicationFault.WRITTEN_COUNTS_AS_DURABLE
             ? replica.log.logEndOffset()
             : view.durableEndOffset();
     Position position =
@@ -595,27 +595,27 @@ final class SimulatedNode {
             replica.log.logStartOffset(),
             replica.log.logEndOffset(),
             replica.log.latestLeaderEpoch(),
-            kept);
+            durable);
     SimulatedNode leader = world.node(view.leaderId());
     world.send(id, leader, () -> leader.onPosition(position));
   }
 
   private void onPosition(Position position) {
     SimulatedReplica replica = replicas.get(position.key());
-    NodeImage asking = image.nodes().get(position.from());
-    if (replica == null || replica.isOffline() || !isServing() || asking == null) {
+    NodeImage requester = image.nodes().get(position.from());
+    if (replica == null || replica.isOffline() || !isServing() || requester == null) {
       return;
     }
-    long askingEpoch =
-        world.fault == ReplicationFault.LIFE_OF_FOLLOWERS_IGNORED
-            ? asking.nodeEpoch()
+    long requesterEpoch =
+        world.fault == ReplicationFault.FOLLOWER_EPOCH_IGNORED
+            ? requester.nodeEpoch()
             : position.nodeEpoch();
     ReplicaView view = replica.core.view();
     int epoch =
         world.fault == ReplicationFault.EPOCH_OF_POSITIONS_IGNORED
             ? view.leaderEpoch()
             : position.leaderEpoch();
-    if (asking.nodeEpoch() != askingEpoch
+    if (requester.nodeEpoch() != requesterEpoch
         || view.role() != ReplicaRole.LEADER
         || view.leaderEpoch() != epoch) {
       return;
@@ -629,20 +629,20 @@ final class SimulatedNode {
       if (replica.core.onFollowerPosition(
           new FollowerPosition(
               position.from(),
-              askingEpoch,
+              requesterEpoch,
               epoch,
               position.logStartOffset(),
               lies ? replica.log.logEndOffset() : position.logEndOffset(),
-              lies ? replica.log.logEndOffset() : position.keptEndOffset(),
+              lies ? replica.log.logEndOffset() : position.durableEndOffset(),
               nowNanos()))) {
         replica.changed();
       }
     }
-    answer(replica, position, divergence);
+    respond(replica, position, divergence);
   }
 
-  private void answer(SimulatedReplica replica, Position position, Divergence divergence) {
-    LeaderResponse answer =
+  private void respond(SimulatedReplica replica, Position position, Divergence divergence) {
+    LeaderResponse response =
         new LeaderResponse(
             replica.core.leaderEpoch(),
             position.logEndOffset(),
@@ -659,41 +659,41 @@ final class SimulatedNode {
                     replica.log.records(position.logEndOffset(), 1 + world.random.nextInt(4)))
                 : org.apache.kafka.common.record.internal.MemoryRecords.EMPTY);
     SimulatedNode follower = world.node(position.from());
-    world.send(id, follower, () -> follower.onAnswer(position.key(), answer));
+    world.send(id, follower, () -> follower.onResponse(position.key(), response));
   }
 
-  private void onAnswer(TopicIdPartition key, LeaderResponse answer) {
+  private void onResponse(TopicIdPartition key, LeaderResponse response) {
     SimulatedReplica replica = replicas.get(key);
     if (replica == null) {
       return;
     }
     LeaderResponse taken =
-        world.fault == ReplicationFault.EPOCH_OF_ANSWERS_IGNORED
+        world.fault == ReplicationFault.RESPONSE_EPOCH_IGNORED
             ? new LeaderResponse(
                 replica.core.leaderEpoch(),
-                answer.fetchOffset(),
-                answer.lastFetchedEpoch(),
-                answer.error(),
-                answer.highWatermark(),
-                answer.logStartOffset(),
-                answer.diverging(),
-                answer.compaction(),
-                answer.records())
-            : answer;
+                response.fetchOffset(),
+                response.lastFetchedEpoch(),
+                response.error(),
+                response.highWatermark(),
+                response.logStartOffset(),
+                response.diverging(),
+                response.compaction(),
+                response.records())
+            : response;
     if (replica.onLeaderResponse(taken)) {
       fetch(replica);
     }
   }
 
   /** Returns a leader replica on this node, or null. */
-  @Nullable SimulatedReplica leading(int which) {
+  @Nullable SimulatedReplica leading(int index) {
     List<SimulatedReplica> leading =
         isServing()
             ? replicas.values().stream()
                 .filter(replica -> replica.core.role() == ReplicaRole.LEADER)
                 .toList()
             : List.of();
-    return leading.isEmpty() ? null : leading.get(which % leading.size());
+    return leading.isEmpty() ? null : leading.get(index % leading.size());
   }
 
   /** Returns the log of a partition on this node, whether or not the node is running. */

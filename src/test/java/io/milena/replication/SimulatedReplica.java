@@ -162,8 +162,8 @@ final class SimulatedReplica implements IsrListener {
     }
     node.later(ACKNOWLEDGE_WITHIN_MS + 1, () -> core.expire(node.nowNanos()));
     var _ =
-        reply.thenAccept(answer -> {
-          if (answer instanceof AppendOutcome.Appended) {
+        reply.thenAccept(response -> {
+          if (response instanceof AppendOutcome.Appended) {
             node.world.acknowledged(key, node, batch);
           }
         });
@@ -172,9 +172,9 @@ final class SimulatedReplica implements IsrListener {
   /** Deletes the oldest records as the leader, as if a client had requested it. */
   void deleteRecords() {
     long start = log.logStartOffset();
-    long kept = core.highWatermark() - start;
-    if (!offline && kept > 0) {
-      long offset = start + 1 + node.world.random.nextLong(kept);
+    long durable = core.highWatermark() - start;
+    if (!offline && durable > 0) {
+      long offset = start + 1 + node.world.random.nextLong(durable);
       node.world.checker.onDeleted(key, offset);
       core.deleteRecords(offset, new CompletableFuture<>());
       changed();
@@ -186,14 +186,14 @@ final class SimulatedReplica implements IsrListener {
    * Handles a leader's response as a follower. Returns true if more data may be available
    * immediately.
    */
-  boolean onLeaderResponse(LeaderResponse answer) {
+  boolean onLeaderResponse(LeaderResponse response) {
     if (offline) {
       return false;
     }
     long end = log.logEndOffset();
     boolean wasPartial = log.compaction().isPartial(end);
     try {
-      FollowerAppendResult followed = core.onLeaderResponse(answer, 0);
+      FollowerAppendResult followed = core.onLeaderResponse(response, 0);
       if (followed instanceof FollowerAppendResult.Rebuilding
           || (wasPartial && followed instanceof FollowerAppendResult.Truncated)) {
         shownTo = 0;
@@ -216,18 +216,18 @@ final class SimulatedReplica implements IsrListener {
   @Override
   public void onCaughtUp(int leaderEpoch, int nodeId, long nodeEpoch) {
     node.notifyIsrManager(
-        now -> node.keeper().onCaughtUp(setId, key, leaderEpoch, nodeId, nodeEpoch, now));
+        now -> node.isrManager().onCaughtUp(setId, key, leaderEpoch, nodeId, nodeEpoch, now));
   }
 
   @Override
   public void onJoined(int leaderEpoch, int nodeId, long nodeEpoch) {
     node.notifyIsrManager(
-        now -> node.keeper().onJoined(setId, key, leaderEpoch, nodeId, nodeEpoch, now));
+        now -> node.isrManager().onJoined(setId, key, leaderEpoch, nodeId, nodeEpoch, now));
   }
 
   @Override
   public void onLagging(int leaderEpoch, int nodeId) {
-    node.notifyIsrManager(now -> node.keeper().onLagging(setId, leaderEpoch, nodeId, now));
+    node.notifyIsrManager(now -> node.isrManager().onLagging(setId, leaderEpoch, nodeId, now));
   }
 
   @Override

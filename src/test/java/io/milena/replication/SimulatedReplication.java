@@ -50,7 +50,7 @@ final class SimulatedReplication {
 
   /** A scheduled event. {@code node} is null if the event belongs to no node. */
   private record Event(
-      long time, long order, @Nullable SimulatedNode node, int life, Runnable action) {}
+      long time, long order, @Nullable SimulatedNode node, int incarnation, Runnable action) {}
 
   private record Link(int from, int to) {}
 
@@ -80,7 +80,7 @@ final class SimulatedReplication {
    * @param endedByLoss the runs that ended early because no remaining replica was known to have all
    *     committed records
    */
-  record Happened(
+  record EventCounts(
       long acknowledged,
       long leaderEpochs,
       long isrChanges,
@@ -88,10 +88,10 @@ final class SimulatedReplication {
       long purges,
       long rebuilds,
       long endedByLoss) {
-    static final Happened NOTHING = new Happened(0, 0, 0, 0, 0, 0, 0);
+    static final EventCounts NOTHING = new EventCounts(0, 0, 0, 0, 0, 0, 0);
 
-    Happened plus(Happened other) {
-      return new Happened(
+    EventCounts plus(EventCounts other) {
+      return new EventCounts(
           acknowledged + other.acknowledged,
           leaderEpochs + other.leaderEpochs,
           isrChanges + other.isrChanges,
@@ -136,7 +136,7 @@ final class SimulatedReplication {
    * Whether logs become corrupt instead of failing. Only some runs do this, so the others are
    * unaffected.
    */
-  private final boolean damages;
+  private final boolean corruptions;
 
   private final int minInSyncReplicas;
   private final LogConfig logConfig;
@@ -153,14 +153,14 @@ final class SimulatedReplication {
   private long purges;
   private long rebuilds;
   private boolean healed;
-  private boolean damaged;
+  private boolean isCorrupt;
   private boolean lossAllowed;
   private @Nullable AssertionError broken;
 
   SimulatedReplication(long seed, ReplicationFault fault) {
     this.fault = fault;
     random = new SplittableRandom(seed);
-    damages = seed % 4 == 0 || fault == ReplicationFault.CUTS_WHILE_IT_COUNTS;
+    corruptions = seed % 4 == 0 || fault == ReplicationFault.CUTS_WHILE_IT_COUNTS;
     if (fault.needsCleanup() || (fault == ReplicationFault.NONE && seed % 7 == 0)) {
       cleanup = random.nextBoolean() ? Cleanup.COMPACT : Cleanup.COMPACT_AND_DELETE;
     } else {
@@ -216,8 +216,8 @@ final class SimulatedReplication {
     }
   }
 
-  Happened happened() {
-    return new Happened(
+  EventCounts eventCounts() {
+    return new EventCounts(
         checker.acknowledgedCount(),
         leaderEpochs,
         isrChanges,
@@ -295,8 +295,8 @@ final class SimulatedReplication {
     return nodes.get(id - 1);
   }
 
-  void at(long time, @Nullable SimulatedNode node, int life, Runnable action) {
-    events.add(new Event(time, order++, node, life, action));
+  void at(long time, @Nullable SimulatedNode node, int incarnation, Runnable action) {
+    events.add(new Event(time, order++, node, incarnation, action));
   }
 
   private void later(int delayMs, Runnable action) {
@@ -306,11 +306,11 @@ final class SimulatedReplication {
   /**
    * @param about the details, which must be immutable
    */
-  private void trace(String what, Object... about) {
+  private void trace(String description, Object... about) {
     if (trace.size() == TRACE_LENGTH) {
       trace.removeFirst();
     }
-    trace.add(new Traced(now, what, about));
+    trace.add(new Traced(now, description, about));
   }
 
   private void runUntil(long time) {
@@ -320,9 +320,10 @@ final class SimulatedReplication {
       SimulatedNode node = event.node;
       if (node == null) {
         event.action.run();
-      } else if (node.incarnationNumber() == event.life) {
+      } else if (node.incarnationNumber() == event.incarnation) {
         if (node.pausedUntil() > now) {
-          events.add(new Event(node.pausedUntil(), event.order, node, event.life, event.action));
+          events.add(
+              new Event(node.pausedUntil(), event.order, node, event.incarnation, event.action));
         } else {
           event.action.run();
         }
@@ -400,12 +401,12 @@ final class SimulatedReplication {
       int timeoutMs,
       Runnable onDecided,
       Consumer<@Nullable R> onReply) {
-    boolean[] answered = {false};
-    int life = node.incarnationNumber();
+    boolean[] responded = {false};
+    int incarnation = node.incarnationNumber();
     Consumer<@Nullable R> once =
         reply -> {
-          if (!answered[0]) {
-            answered[0] = true;
+          if (!responded[0]) {
+            responded[0] = true;
             onReply.accept(reply);
           }
         };
@@ -420,16 +421,16 @@ final class SimulatedReplication {
           overtaken + delay() + (chance(80) ? random.nextInt(400) : 0),
           () -> {
             R reply = decide(command);
-            boolean refused =
+            boolean rejected =
                 reply instanceof MetadataReply.Done done
                         && done.error() != org.apache.kafka.common.protocol.Errors.NONE
                     || reply instanceof MetadataReply.NodeRegistered registered
                         && registered.error() != org.apache.kafka.common.protocol.Errors.NONE;
-            if (!refused && node.incarnationNumber() == life) {
+            if (!rejected && node.incarnationNumber() == incarnation) {
               onDecided.run();
             }
             if (!isCut(0, node.id) && !chance(rates.loss)) {
-              at(now + delay(), node, life, () -> once.accept(reply));
+              at(now + delay(), node, incarnation, () -> once.accept(reply));
             }
           });
     }
@@ -487,7 +488,7 @@ final class SimulatedReplication {
       }
       if (set.isr().isEmpty() && set.elr().isEmpty()) {
         // Every machine with all committed records crashed, so data may be lost from here on.
-        if (fsync && !damaged) {
+        if (fsync && !isCorrupt) {
           throw new AssertionError("nobody has everything, though crashes cost nothing: " + set);
         }
         lossAllowed = true;
@@ -604,10 +605,10 @@ final class SimulatedReplication {
     if (chance(15) && !node.replicas().isEmpty()) {
       SimulatedReplica replica =
           List.copyOf(node.replicas()).get(random.nextInt(node.replicas().size()));
-      if (damages && node.isUp() && !replica.isOffline() && replica.log.logEndOffset() > 0) {
+      if (corruptions && node.isUp() && !replica.isOffline() && replica.log.logEndOffset() > 0) {
         long from = random.nextInt((int) replica.log.logEndOffset());
         trace("damaged", node.id, replica.key, from);
-        damaged = true;
+        isCorrupt = true;
         node.corrupt(replica, from);
       } else {
         trace("disk fails", node.id, replica.key);
@@ -661,11 +662,11 @@ final class SimulatedReplication {
   /** Fences a stopped node after a delay, and restarts it either before or after that. */
   private void onGone(SimulatedNode node) {
     later(random.nextInt(120), () -> fenceIfDown(node));
-    int life = node.incarnationNumber();
+    int incarnation = node.incarnationNumber();
     later(
         random.nextInt(healed ? 50 : 300),
         () -> {
-          if (!node.isUp() && node.incarnationNumber() == life) {
+          if (!node.isUp() && node.incarnationNumber() == incarnation) {
             trace("start", node.id);
             node.start();
           }
@@ -687,11 +688,11 @@ final class SimulatedReplication {
 
   /** Starts a new incarnation of a fenced node in the same process. */
   void restartSoon(SimulatedNode node) {
-    int life = node.incarnationNumber();
+    int incarnation = node.incarnationNumber();
     later(
         random.nextInt(40),
         () -> {
-          if (node.isUp() && node.incarnationNumber() == life) {
+          if (node.isUp() && node.incarnationNumber() == incarnation) {
             trace("another life", node.id);
             node.kill();
             node.start();

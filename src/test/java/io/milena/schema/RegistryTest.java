@@ -107,7 +107,7 @@ class RegistryTest {
                     fields("{'name':'a','type':'int'}," + b),
                     "\"int\"")
                 .map(each -> new Registration(registry).incompatibilities("s", sent(each)))
-                .map(why -> why.isEmpty() ? "yes" : "no"))
+                .map(reason -> reason.isEmpty() ? "yes" : "no"))
         .containsExactly(expected.split(" +"));
   }
 

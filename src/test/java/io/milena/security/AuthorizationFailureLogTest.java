@@ -54,7 +54,7 @@ class AuthorizationFailureLogTest {
     logger.setAdditive(true);
   }
 
-  private void refuse(String user, String topic) {
+  private void deny(String user, String topic) {
     log.logDenied(
         new KafkaPrincipal("User", user),
         InetAddress.getLoopbackAddress(),
@@ -64,31 +64,31 @@ class AuthorizationFailureLogTest {
         new Decision.WithoutRule(false));
   }
 
-  private List<String> said() {
+  private List<String> logged() {
     return lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
   }
 
   @Test
   void logsDenialOncePerMinute() {
-    refuse("ana", "orders");
-    refuse("ana", "orders");
-    refuse("ana", "payments");
-    refuse("ben", "orders");
+    deny("ana", "orders");
+    deny("ana", "orders");
+    deny("ana", "payments");
+    deny("ben", "orders");
     nowSeconds = 59;
-    refuse("ana", "orders");
-    assertThat(said()).hasSize(3);
-    assertThat(said().getFirst())
+    deny("ana", "orders");
+    assertThat(logged()).hasSize(3);
+    assertThat(logged().getFirst())
         .isEqualTo("User:ana at 127.0.0.1 was denied READ on TOPIC orders: no rule allows it");
     nowSeconds = 60;
-    refuse("ana", "orders");
-    assertThat(said()).hasSize(4);
+    deny("ana", "orders");
+    assertThat(logged()).hasSize(4);
   }
 
   @Test
   void limitsLoggingOfDenialsForManyNames() {
     for (int i = 0; i < 5_000; i++) {
-      refuse("mallory", "guess-" + i);
+      deny("mallory", "guess-" + i);
     }
-    assertThat(said()).hasSize(1_000);
+    assertThat(logged()).hasSize(1_000);
   }
 }

@@ -22,9 +22,9 @@ class LongTransactionTest {
     return new Producer("t-" + id, id, state, NOW_MS - openMs, 60_000, client);
   }
 
-  private static HeldBack heldBack(long producerId, int partition, long silentMs) {
+  private static HeldBack heldBack(long producerId, int partition, long idleMs) {
     return new HeldBack(
-        new TopicPartition("orders", partition), producerId, (short) 3, NOW_MS - silentMs);
+        new TopicPartition("orders", partition), producerId, (short) 3, NOW_MS - idleMs);
   }
 
   private static ProducerReport coordinator(Producer... producers) {

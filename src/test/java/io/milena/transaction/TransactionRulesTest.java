@@ -48,17 +48,17 @@ class TransactionRulesTest {
         SPARE);
   }
 
-  private static String told(Verdict verdict) {
+  private static String reported(Verdict verdict) {
     return switch (verdict) {
-      case Verdict.Respond(Message response) -> told(response);
+      case Verdict.Respond(Message response) -> reported(response);
       case Verdict.Store(TransactionMetadata next, Message response) ->
-          next.state() + " " + told(response);
+          next.state() + " " + reported(response);
       case Verdict.Wait _ -> "waits";
       case Verdict.EndFirst _ -> "ends the other first";
     };
   }
 
-  private static String told(Message response) {
+  private static String reported(Message response) {
     return switch (response) {
       case EndTxnResponseData it -> Errors.forCode(it.errorCode()) + " " + it.producerEpoch();
       case InitProducerIdResponseData it ->
@@ -92,9 +92,9 @@ class TransactionRulesTest {
     "PREPARE_ABORT,   6, true,  PRODUCER_FENCED -1",
     "PREPARE_ABORT,   6, false, NONE 6"
   })
-  void endTxnWithEpochBump(TransactionState state, int epoch, boolean committed, String told) {
-    assertThat(told(TransactionRules.end(in(state, epoch, 2), end(5, committed, 2), 10)))
-        .isEqualTo(told);
+  void endTxnWithEpochBump(TransactionState state, int epoch, boolean committed, String message) {
+    assertThat(reported(TransactionRules.end(in(state, epoch, 2), end(5, committed, 2), 10)))
+        .isEqualTo(message);
   }
 
   @ParameterizedTest
@@ -106,9 +106,10 @@ class TransactionRulesTest {
     "EMPTY,           5, true,  INVALID_TXN_STATE -1",
     "COMPLETE_COMMIT, 6, true,  PRODUCER_FENCED -1"
   })
-  void endTxnFromOlderClients(TransactionState state, int epoch, boolean committed, String told) {
-    assertThat(told(TransactionRules.end(in(state, epoch, 0), end(5, committed, 0), 10)))
-        .isEqualTo(told);
+  void endTxnFromOlderClients(
+      TransactionState state, int epoch, boolean committed, String message) {
+    assertThat(reported(TransactionRules.end(in(state, epoch, 0), end(5, committed, 0), 10)))
+        .isEqualTo(message);
   }
 
   @Test
@@ -116,11 +117,11 @@ class TransactionRulesTest {
     int last = Short.MAX_VALUE - 1;
     Verdict verdict =
         TransactionRules.end(in(TransactionState.ONGOING, last, 2), end(last, true, 2), 10);
-    assertThat(told(verdict)).isEqualTo("PREPARE_COMMIT NONE 0");
+    assertThat(reported(verdict)).isEqualTo("PREPARE_COMMIT NONE 0");
     TransactionMetadata completed = ((Verdict.Store) verdict).next().completed(11);
     assertThat(completed.producerId()).isEqualTo(SPARE);
     assertThat(completed.producerEpoch()).isZero();
-    assertThat(told(TransactionRules.end(completed, end(last, true, 2), 12)))
+    assertThat(reported(TransactionRules.end(completed, end(last, true, 2), 12)))
         .as("retry after a lost response")
         .isEqualTo("NONE 0");
   }
@@ -141,13 +142,14 @@ class TransactionRulesTest {
 
   @Test
   void newProducerFencesPreviousOne() {
-    assertThat(told(init(null, -1, -1))).isEqualTo("EMPTY NONE 99 0");
-    assertThat(told(init(in(TransactionState.COMPLETE_COMMIT, 5, 2), -1, -1)))
+    assertThat(reported(init(null, -1, -1))).isEqualTo("EMPTY NONE 99 0");
+    assertThat(reported(init(in(TransactionState.COMPLETE_COMMIT, 5, 2), -1, -1)))
         .isEqualTo("EMPTY NONE 7 6");
-    assertThat(told(init(in(TransactionState.ONGOING, 5, 2), -1, -1)))
+    assertThat(reported(init(in(TransactionState.ONGOING, 5, 2), -1, -1)))
         .isEqualTo("ends the other first");
-    assertThat(told(init(in(TransactionState.PREPARE_COMMIT, 5, 2), -1, -1))).isEqualTo("waits");
-    assertThat(told(init(in(TransactionState.EMPTY, Short.MAX_VALUE - 1, 2), -1, -1)))
+    assertThat(reported(init(in(TransactionState.PREPARE_COMMIT, 5, 2), -1, -1)))
+        .isEqualTo("waits");
+    assertThat(reported(init(in(TransactionState.EMPTY, Short.MAX_VALUE - 1, 2), -1, -1)))
         .isEqualTo("EMPTY NONE 99 0");
   }
 
@@ -155,21 +157,21 @@ class TransactionRulesTest {
   @Test
   void aProducerRecoversUnlessItWasReplaced() {
     Verdict recovered = init(in(TransactionState.COMPLETE_ABORT, 5, 2), 7, 5);
-    assertThat(told(recovered)).isEqualTo("EMPTY NONE 7 6");
-    assertThat(told(init(((Verdict.Store) recovered).next(), 7, 5)))
+    assertThat(reported(recovered)).isEqualTo("EMPTY NONE 7 6");
+    assertThat(reported(init(((Verdict.Store) recovered).next(), 7, 5)))
         .as("retry after a lost response")
         .isEqualTo("EMPTY NONE 7 6");
-    assertThat(told(init(in(TransactionState.EMPTY, 5, 2), 7, 4)))
+    assertThat(reported(init(in(TransactionState.EMPTY, 5, 2), 7, 4)))
         .isEqualTo("PRODUCER_FENCED -1 -1");
-    assertThat(told(init(in(TransactionState.EMPTY, 5, 2), 8, 5)))
+    assertThat(reported(init(in(TransactionState.EMPTY, 5, 2), 8, 5)))
         .isEqualTo("PRODUCER_FENCED -1 -1");
   }
 
   @Test
   void aProducerThatWasReplacedDoesNotEndItsSuccessorsTransaction() {
-    assertThat(told(init(in(TransactionState.ONGOING, 5, 2), 7, 4)))
+    assertThat(reported(init(in(TransactionState.ONGOING, 5, 2), 7, 4)))
         .isEqualTo("PRODUCER_FENCED -1 -1");
-    assertThat(told(init(in(TransactionState.ONGOING, 5, 2), 7, 5)))
+    assertThat(reported(init(in(TransactionState.ONGOING, 5, 2), 7, 5)))
         .isEqualTo("ends the other first");
   }
 
@@ -184,12 +186,12 @@ class TransactionRulesTest {
         .as("which is newer than that of the records")
         .isEqualTo((short) 2);
     TransactionMetadata aborted = aborting.completed(11);
-    assertThat(told(TransactionRules.end(aborted, end(5, false, 2), 12))).isEqualTo("NONE 6");
-    assertThat(told(TransactionRules.end(aborted, end(5, true, 2), 12)))
+    assertThat(reported(TransactionRules.end(aborted, end(5, false, 2), 12))).isEqualTo("NONE 6");
+    assertThat(reported(TransactionRules.end(aborted, end(5, true, 2), 12)))
         .isEqualTo("PRODUCER_FENCED -1");
     Verdict recovered = init(aborted, 7, 5);
-    assertThat(told(recovered)).isEqualTo("EMPTY NONE 7 6");
-    assertThat(told(init(aborted, -1, -1))).as("another producer").isEqualTo("EMPTY NONE 7 7");
+    assertThat(reported(recovered)).isEqualTo("EMPTY NONE 7 6");
+    assertThat(reported(init(aborted, -1, -1))).as("another producer").isEqualTo("EMPTY NONE 7 7");
   }
 
   @Test
@@ -197,14 +199,15 @@ class TransactionRulesTest {
     int last = Short.MAX_VALUE - 1;
     TransactionMetadata aborting =
         TransactionRules.fenced(in(TransactionState.ONGOING, last, 2), 10);
-    assertThat(told(TransactionRules.end(aborting, end(last, false, 2), 11))).isEqualTo("waits");
+    assertThat(reported(TransactionRules.end(aborting, end(last, false, 2), 11)))
+        .isEqualTo("waits");
     TransactionMetadata aborted = aborting.completed(11);
-    assertThat(told(init(aborted, 7, last))).isEqualTo("EMPTY NONE 99 0");
+    assertThat(reported(init(aborted, 7, last))).isEqualTo("EMPTY NONE 99 0");
     Verdict ended = TransactionRules.end(aborted, end(last, false, 2), 12);
-    assertThat(told(ended)).isEqualTo("COMPLETE_ABORT NONE 0");
+    assertThat(reported(ended)).isEqualTo("COMPLETE_ABORT NONE 0");
     TransactionMetadata next = ((Verdict.Store) ended).next();
     assertThat(next.producerId()).isEqualTo(SPARE);
-    assertThat(told(TransactionRules.end(next, end(last, false, 2), 13)))
+    assertThat(reported(TransactionRules.end(next, end(last, false, 2), 13)))
         .as("retry after a lost response")
         .isEqualTo("NONE 0");
   }

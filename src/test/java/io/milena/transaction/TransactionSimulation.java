@@ -78,7 +78,7 @@ final class TransactionSimulation {
   private final Coordinator coordinator = new Coordinator();
 
   /** The outcome that was reported to the producer of each transaction: true for a commit. */
-  private final Map<String, Boolean> told = new HashMap<>();
+  private final Map<String, Boolean> reported = new HashMap<>();
 
   /** Batches that were acknowledged, by transaction. */
   private final Map<String, Set<Batch>> acknowledged = new HashMap<>();
@@ -123,11 +123,11 @@ final class TransactionSimulation {
   }
 
   int committed() {
-    return (int) told.values().stream().filter(it -> it).count();
+    return (int) reported.values().stream().filter(it -> it).count();
   }
 
   int aborted() {
-    return told.size() - committed();
+    return reported.size() - committed();
   }
 
   private void after(long delayMs, Runnable action) {
@@ -189,12 +189,12 @@ final class TransactionSimulation {
 
     AppendOutcome append(MemoryRecords batch, AppendOrigin origin, Entry entry) {
       ByteBuffer bytes = batch.buffer();
-      AppendOutcome refusal = states.check(bytes, 0, origin);
-      if (isLetIn(refusal, origin)) {
-        refusal = null;
+      AppendOutcome rejection = states.check(bytes, 0, origin);
+      if (isLetIn(rejection, origin)) {
+        rejection = null;
       }
-      if (refusal != null) {
-        return refusal;
+      if (rejection != null) {
+        return rejection;
       }
       bytes.putLong(0, log.size());
       CompletedTransaction completed = states.update(bytes, 0);
@@ -205,13 +205,13 @@ final class TransactionSimulation {
       return new AppendOutcome.Appended(log.size() - 1, log.size() - 1, -1);
     }
 
-    private boolean isLetIn(@Nullable AppendOutcome refusal, AppendOrigin origin) {
+    private boolean isLetIn(@Nullable AppendOutcome rejection, AppendOrigin origin) {
       return switch (bug) {
         case NONE, UNSYNCED -> false;
-        case UNVERIFIED -> refusal instanceof AppendOutcome.Unverified;
+        case UNVERIFIED -> rejection instanceof AppendOutcome.Unverified;
         case UNORDERED ->
             origin.verification() != 0
-                && refusal instanceof AppendOutcome.Rejected rejected
+                && rejection instanceof AppendOutcome.Rejected rejected
                 && rejected.error() == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
       };
     }
@@ -288,18 +288,18 @@ final class TransactionSimulation {
       effects.appends().forEach(this::append);
       effects.tasks().forEach(this::send);
       for (Effects.Reply reply : effects.replies()) {
-        Consumer<Message> asker = waiting.remove(reply.requestId());
-        if (asker != null) {
-          asker.accept(reply.response());
+        Consumer<Message> replyTo = waiting.remove(reply.requestId());
+        if (replyTo != null) {
+          replyTo.accept(reply.response());
         }
       }
       Transaction alive = core;
       if (alive != null && alive.wakeAtMs() != Long.MAX_VALUE) {
-        int life = epoch;
+        int incarnation = epoch;
         after(
             Math.max(1, alive.wakeAtMs() - nowMs),
             () -> {
-              if (core == alive && epoch == life) {
+              if (core == alive && epoch == incarnation) {
                 run(alive.onTimer(now()));
               }
             });
@@ -308,7 +308,7 @@ final class TransactionSimulation {
 
     private void append(Effects.Append append) {
       require(hasPowerFailures || !append.requiresSync(), "default topics caused a flush");
-      int life = epoch;
+      int incarnation = epoch;
       Errors error =
           faulty(4)
               ? Errors.NOT_ENOUGH_REPLICAS
@@ -321,7 +321,7 @@ final class TransactionSimulation {
           1 + random.nextInt(10),
           () -> {
             Transaction alive = core;
-            if (alive != null && epoch == life) {
+            if (alive != null && epoch == incarnation) {
               if (error == Errors.NONE && (append.requiresSync() || !hasPowerFailures)) {
                 safe = end;
               }
@@ -330,8 +330,8 @@ final class TransactionSimulation {
           });
     }
 
-    private void send(CoordinatorTask errand) {
-      Markers markers = (Markers) errand;
+    private void send(CoordinatorTask task) {
+      Markers markers = (Markers) task;
       Set<TopicPartition> left = new HashSet<>(markers.partitions());
       boolean mayBeLate = markers.version() >= 2;
       markers.partitions().forEach(name -> tell(markers, mayBeLate, epoch, name, left));
@@ -340,29 +340,29 @@ final class TransactionSimulation {
     private void tell(
         Markers markers,
         boolean mayBeLate,
-        int life,
+        int incarnation,
         TopicPartition name,
         Set<TopicPartition> left) {
-      if (epoch != life || !left.contains(name)) {
+      if (epoch != incarnation || !left.contains(name)) {
         return;
       }
       TransactionSimulation.this.send(
           mayBeLate,
           () -> {
-            Errors error = partitions.get(name.partition()).mark(markers, life);
+            Errors error = partitions.get(name.partition()).mark(markers, incarnation);
             TransactionSimulation.this.send(
                 false,
                 () -> {
                   Transaction alive = core;
                   boolean over = error == Errors.NONE || error == Errors.INVALID_PRODUCER_EPOCH;
-                  if (alive != null && epoch == life && over && left.remove(name)) {
+                  if (alive != null && epoch == incarnation && over && left.remove(name)) {
                     if (left.isEmpty()) {
                       run(alive.onTaskCompleted(markers, now()));
                     }
                   }
                 });
           });
-      after(100, () -> tell(markers, mayBeLate, life, name, left));
+      after(100, () -> tell(markers, mayBeLate, incarnation, name, left));
     }
   }
 
@@ -388,7 +388,7 @@ final class TransactionSimulation {
         dead = true;
         return;
       }
-      boolean[] answered = {false};
+      boolean[] responded = {false};
       send(
           version == 2,
           () ->
@@ -398,30 +398,30 @@ final class TransactionSimulation {
                       send(
                           false,
                           () -> {
-                            if (!answered[0] && !dead) {
-                              answered[0] = true;
+                            if (!responded[0] && !dead) {
+                              responded[0] = true;
                               @SuppressWarnings("unchecked")
-                              A answer = (A) message;
-                              onAnswer(request, errorOf, then, answer);
+                              A response = (A) message;
+                              onResponse(request, errorOf, then, response);
                             }
                           })));
       after(
           REQUEST_TIMEOUT_MS,
           () -> {
-            if (!answered[0]) {
-              answered[0] = true;
+            if (!responded[0]) {
+              responded[0] = true;
               ask(request, errorOf, then);
             }
           });
     }
 
-    private <A extends Message> void onAnswer(
+    private <A extends Message> void onResponse(
         TransactionRequest<A> request,
         java.util.function.Function<A, Errors> errorOf,
         Consumer<A> then,
-        A answer) {
-      switch (errorOf.apply(answer)) {
-        case NONE -> then.accept(answer);
+        A response) {
+      switch (errorOf.apply(response)) {
+        case NONE -> then.accept(response);
         case CONCURRENT_TRANSACTIONS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE ->
             after(20, () -> ask(request, errorOf, then));
         default -> dead = true;
@@ -438,9 +438,9 @@ final class TransactionSimulation {
                   .setProducerId(id)
                   .setProducerEpoch(epoch),
               nextProducerId++),
-          answer -> Errors.forCode(answer.errorCode()),
-          (InitProducerIdResponseData answer) -> {
-            goOnAs(answer.producerId(), answer.producerEpoch());
+          response -> Errors.forCode(response.errorCode()),
+          (InitProducerIdResponseData response) -> {
+            goOnAs(response.producerId(), response.producerEpoch());
             needsNewEpoch = false;
             transact();
           });
@@ -581,19 +581,19 @@ final class TransactionSimulation {
         reply.accept(outcome);
         return;
       }
-      TransactionRequest.AddPartitions question =
+      TransactionRequest.AddPartitions request =
           new TransactionRequest.AddPartitions(
               ID, batch.producerId(), batch.epoch(), Set.of(batch.to()), version < 2, version);
       send(
           version == 2,
           () ->
               coordinator.ask(
-                  question,
-                  answer ->
+                  request,
+                  response ->
                       send(
                           true,
                           () -> {
-                            Errors error = errorOf((AddPartitionsToTxnResult) answer);
+                            Errors error = errorOf((AddPartitionsToTxnResult) response);
                             switch (error) {
                               case NONE ->
                                   append(
@@ -620,20 +620,20 @@ final class TransactionSimulation {
                   .setCommitted(commit),
               version,
               nextProducerId++),
-          answer -> Errors.forCode(answer.errorCode()),
-          (EndTxnResponseData answer) -> {
-            told.put(transaction, commit);
+          response -> Errors.forCode(response.errorCode()),
+          (EndTxnResponseData response) -> {
+            reported.put(transaction, commit);
             if (version == 2) {
-              goOnAs(answer.producerId(), answer.producerEpoch());
+              goOnAs(response.producerId(), response.producerEpoch());
             }
             after(random.nextInt(50), needsNewEpoch ? this::begin : this::transact);
           });
     }
   }
 
-  private static Errors errorOf(AddPartitionsToTxnResult answer) {
+  private static Errors errorOf(AddPartitionsToTxnResult response) {
     return Errors.forCode(
-        answer
+        response
             .topicResults()
             .iterator()
             .next()
@@ -677,12 +677,12 @@ final class TransactionSimulation {
     }
     committed.forEach((transaction, batches) -> {
       require(!aborted.containsKey(transaction), transaction + " counts in part: " + batches);
-      require(told.getOrDefault(transaction, true), transaction + " counts, though aborted");
+      require(reported.getOrDefault(transaction, true), transaction + " counts, though aborted");
       require(
           batches.containsAll(acknowledged.getOrDefault(transaction, Set.of())),
           transaction + " counts without " + acknowledged.get(transaction) + ": " + batches);
     });
-    told.forEach((transaction, commit) ->
+    reported.forEach((transaction, commit) ->
         require(!commit || committed.containsKey(transaction), transaction + " is lost"));
   }
 

@@ -88,19 +88,19 @@ final class ConfigAlteration {
 
   private CompletionStage<List<Result>> alter(
       RequestContext context, List<Item> items, boolean replaceAll, boolean validateOnly) {
-    List<CompletableFuture<Optional<Result>>> refusals =
+    List<CompletableFuture<Optional<Result>>> rejections =
         items.stream()
             .map(item -> checkLocally(context, item, replaceAll).toCompletableFuture())
             .toList();
-    return CompletableFuture.allOf(refusals.toArray(CompletableFuture<?>[]::new))
+    return CompletableFuture.allOf(rejections.toArray(CompletableFuture<?>[]::new))
         .thenCompose(_ -> {
-          List<Result> refused = new ArrayList<>();
-          List<Item> asked = new ArrayList<>();
+          List<Result> rejected = new ArrayList<>();
+          List<Item> requested = new ArrayList<>();
           for (int i = 0; i < items.size(); i++) {
             Item item = items.get(i);
-            refusals.get(i).join().ifPresentOrElse(refused::add, () -> asked.add(item));
+            rejections.get(i).join().ifPresentOrElse(rejected::add, () -> requested.add(item));
           }
-          return submit(context, asked, refused, replaceAll, validateOnly);
+          return submit(context, requested, rejected, replaceAll, validateOnly);
         });
   }
 
@@ -125,25 +125,27 @@ final class ConfigAlteration {
     return reason
         .exceptionally(failure -> Optional.of(Stages.reasonOf(failure)))
         .thenApply(found ->
-            found.map(why -> new Result(item.type(), item.name(), Errors.INVALID_REQUEST, why)));
+            found.map(
+                cause -> new Result(item.type(), item.name(), Errors.INVALID_REQUEST, cause)));
   }
 
   private CompletionStage<List<Result>> submit(
       RequestContext context,
-      List<Item> asked,
-      List<Result> refused,
+      List<Item> requested,
+      List<Result> rejected,
       boolean replaceAll,
       boolean validateOnly) {
-    if (asked.isEmpty()) {
-      return CompletableFuture.completedStage(refused);
+    if (requested.isEmpty()) {
+      return CompletableFuture.completedStage(rejected);
     }
-    List<ConfigChanges> resources = asked.stream().map(item -> item.toChanges(replaceAll)).toList();
+    List<ConfigChanges> resources =
+        requested.stream().map(item -> item.toChanges(replaceAll)).toList();
     return metadata
         .submit(new MetadataCommand.AlterConfigs(resources, validateOnly))
         .handle((reply, failure) -> {
-          List<Result> all = new ArrayList<>(refused);
-          for (int i = 0; i < asked.size(); i++) {
-            Item item = asked.get(i);
+          List<Result> all = new ArrayList<>(rejected);
+          for (int i = 0; i < requested.size(); i++) {
+            Item item = requested.get(i);
             if (failure == null) {
               ItemResult<ConfigResource> result = reply.results().get(i);
               if (result.isDone() && !validateOnly) {

@@ -91,14 +91,14 @@ public final class DescribeConfigsHandler implements ApiHandler {
               .setResourceName(resource.resourceName())
               .setErrorMessage("");
       response.results().add(result);
-      Errors refusal =
+      Errors error =
           ConfigPermissions.check(
               context,
               AclOperation.DESCRIBE_CONFIGS,
               ConfigResource.Type.forId(resource.resourceType()),
               resource.resourceName());
-      if (refusal != Errors.NONE) {
-        result.setErrorCode(refusal.code()).setErrorMessage(refusal.message());
+      if (error != Errors.NONE) {
+        result.setErrorCode(error.code()).setErrorMessage(error.message());
         continue;
       }
       try {

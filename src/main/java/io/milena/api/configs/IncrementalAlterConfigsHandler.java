@@ -69,12 +69,12 @@ public final class IncrementalAlterConfigsHandler implements ApiHandler {
   }
 
   private static ConfigAlteration.Item translate(AlterConfigsResource resource) {
-    String refusal = "";
+    String rejectionReason = "";
     List<ConfigChange> changes = new ArrayList<>();
     for (AlterableConfig config : resource.configs()) {
       ConfigChange.Operation operation = operation(config.configOperation());
       if (operation == null) {
-        refusal =
+        rejectionReason =
             "Unknown operation "
                 + config.configOperation()
                 + " on config "
@@ -86,7 +86,7 @@ public final class IncrementalAlterConfigsHandler implements ApiHandler {
       }
     }
     return new ConfigAlteration.Item(
-        resource.resourceType(), resource.resourceName(), changes, refusal);
+        resource.resourceType(), resource.resourceName(), changes, rejectionReason);
   }
 
   private static ConfigChange.@Nullable Operation operation(byte code) {

@@ -58,13 +58,13 @@ public final class ListConfigResourcesHandler implements ApiHandler {
     context.requireOnCluster(AclOperation.DESCRIBE_CONFIGS);
     ListConfigResourcesRequestData request = (ListConfigResourcesRequestData) message;
     ListConfigResourcesResponseData response = new ListConfigResourcesResponseData();
-    Set<ConfigResource.Type> asked = EnumSet.noneOf(ConfigResource.Type.class);
-    request.resourceTypes().forEach(id -> asked.add(ConfigResource.Type.forId(id)));
-    if (!TYPES.containsAll(asked)) {
+    Set<ConfigResource.Type> requested = EnumSet.noneOf(ConfigResource.Type.class);
+    request.resourceTypes().forEach(id -> requested.add(ConfigResource.Type.forId(id)));
+    if (!TYPES.containsAll(requested)) {
       response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
     } else if (context.apiVersion() >= FIRST_VERSION_WITH_TYPES) {
       MetadataImage image = metadata.image();
-      for (ConfigResource.Type type : asked.isEmpty() ? TYPES : asked) {
+      for (ConfigResource.Type type : requested.isEmpty() ? TYPES : requested) {
         names(image, type)
             .map(name ->
                 new ListConfigResourcesResponseData.ConfigResource()

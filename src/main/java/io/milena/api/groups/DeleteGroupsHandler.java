@@ -50,16 +50,16 @@ public final class DeleteGroupsHandler implements ApiHandler {
   @Override
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     DeleteGroupsRequestData data = (DeleteGroupsRequestData) message;
-    List<CompletableFuture<DeletableGroupResult>> answers = new ArrayList<>();
+    List<CompletableFuture<DeletableGroupResult>> responses = new ArrayList<>();
     for (String groupId : new LinkedHashSet<>(data.groupsNames())) {
       GroupRequest.Delete request = new GroupRequest.Delete(groupId);
-      Errors refusal = context.check(AclOperation.DELETE, ResourceType.GROUP, groupId);
-      answers.add(
-          refusal == Errors.NONE
+      Errors error = context.check(AclOperation.DELETE, ResourceType.GROUP, groupId);
+      responses.add(
+          error == Errors.NONE
               ? coordinator.submit(request).toCompletableFuture()
-              : CompletableFuture.completedFuture(request.errorResponse(refusal)));
+              : CompletableFuture.completedFuture(request.errorResponse(error)));
     }
-    return Stages.all(answers)
+    return Stages.all(responses)
         .thenApply(results -> {
           DeletableGroupResultCollection collection = new DeletableGroupResultCollection();
           results.forEach(collection::add);

@@ -46,12 +46,12 @@ public final class DescribeGroupsHandler implements ApiHandler {
   @Override
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     DescribeGroupsRequestData data = (DescribeGroupsRequestData) message;
-    List<CompletableFuture<DescribedGroup>> answers = new ArrayList<>(data.groups().size());
+    List<CompletableFuture<DescribedGroup>> responses = new ArrayList<>(data.groups().size());
     for (String groupId : data.groups()) {
       GroupRequest.Describe request = new GroupRequest.Describe(groupId, context.apiVersion());
-      Errors refusal = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, groupId);
-      answers.add(
-          refusal == Errors.NONE
+      Errors error = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, groupId);
+      responses.add(
+          error == Errors.NONE
               ? coordinator
                   .submit(request)
                   .thenApply(group ->
@@ -60,9 +60,9 @@ public final class DescribeGroupsHandler implements ApiHandler {
                               AuthorizedOperations.onGroup(context, groupId))
                           : group)
                   .toCompletableFuture()
-              : CompletableFuture.completedFuture(request.errorResponse(refusal)));
+              : CompletableFuture.completedFuture(request.errorResponse(error)));
     }
-    return Stages.all(answers)
+    return Stages.all(responses)
         .thenApply(groups -> new DescribeGroupsResponseData().setGroups(groups));
   }
 }

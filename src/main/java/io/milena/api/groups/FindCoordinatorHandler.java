@@ -90,9 +90,9 @@ public final class FindCoordinatorHandler implements ApiHandler {
       return errorResult(key, Errors.INVALID_REQUEST)
           .setErrorMessage("Unsupported coordinator key type " + keyType + ".");
     }
-    Errors refusal = check(context, keyType, key);
-    if (refusal != Errors.NONE) {
-      return errorResult(key, refusal);
+    Errors error = check(context, keyType, key);
+    if (error != Errors.NONE) {
+      return errorResult(key, error);
     }
     Optional<NodeImage> node = topic.coordinatorOf(key);
     Optional<Endpoint> endpoint =

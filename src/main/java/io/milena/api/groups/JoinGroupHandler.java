@@ -52,11 +52,11 @@ public final class JoinGroupHandler implements ApiHandler {
             context.clientId(),
             context.clientAddress().getAddress().toString(),
             GroupCoordinator.newMemberId(instanceId == null ? context.clientId() : instanceId));
-    CompletionStage<JoinGroupResponseData> answer =
+    CompletionStage<JoinGroupResponseData> result =
         data.groupId().isEmpty()
             ? CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_GROUP_ID))
             : coordinator.submit(request);
-    return answer.thenApply(response ->
+    return result.thenApply(response ->
         context.apiVersion() < FIRST_VERSION_WITH_NULL_PROTOCOL && response.protocolName() == null
             ? response.setProtocolName("")
             : response);

@@ -60,8 +60,8 @@ public final class LeaveGroupHandler implements ApiHandler {
     if (data.groupId().isEmpty()) {
       return CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_GROUP_ID));
     }
-    CompletionStage<LeaveGroupResponseData> answer = coordinator.submit(request);
-    return single ? answer.thenApply(LeaveGroupHandler::ofSingleMember) : answer;
+    CompletionStage<LeaveGroupResponseData> response = coordinator.submit(request);
+    return single ? response.thenApply(LeaveGroupHandler::ofSingleMember) : response;
   }
 
   private static LeaveGroupResponseData ofSingleMember(LeaveGroupResponseData response) {

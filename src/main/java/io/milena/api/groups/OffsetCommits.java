@@ -42,7 +42,7 @@ public final class OffsetCommits {
       Function<OffsetCommitRequestData, CompletionStage<OffsetCommitResponseData>> coordinator) {
     MetadataImage image = metadata.image();
     List<OffsetCommitRequestTopic> known = new ArrayList<>(data.topics().size());
-    List<OffsetCommitResponseTopic> refused = new ArrayList<>();
+    List<OffsetCommitResponseTopic> rejected = new ArrayList<>();
     for (OffsetCommitRequestTopic topic : data.topics()) {
       TopicImage found = byId ? image.topic(topic.topicId()) : image.topic(topic.name());
       Errors error =
@@ -53,7 +53,7 @@ public final class OffsetCommits {
                   ResourceType.TOPIC,
                   found == null ? topic.name() : found.name());
       if (found == null || error != Errors.NONE) {
-        refused.add(
+        rejected.add(
             errorResult(
                 topic,
                 topic.partitions(),
@@ -66,21 +66,21 @@ public final class OffsetCommits {
         (found.has(partition.partitionIndex()) ? there : missing).add(partition);
       }
       if (!missing.isEmpty()) {
-        refused.add(errorResult(topic, missing, Errors.UNKNOWN_TOPIC_OR_PARTITION));
+        rejected.add(errorResult(topic, missing, Errors.UNKNOWN_TOPIC_OR_PARTITION));
       }
       if (!there.isEmpty()) {
         known.add(topic.setName(found.name()).setTopicId(found.id()).setPartitions(there));
       }
     }
     if (known.isEmpty()) {
-      return CompletableFuture.completedFuture(new OffsetCommitResponseData().setTopics(refused));
+      return CompletableFuture.completedFuture(new OffsetCommitResponseData().setTopics(rejected));
     }
     return coordinator
         .apply(data.setTopics(known))
         .thenApply(response ->
             response.setTopics(
                 TopicLists.once(
-                    TopicLists.concat(response.topics(), refused),
+                    TopicLists.concat(response.topics(), rejected),
                     topic -> byId ? topic.topicId() : topic.name(),
                     (topic, more) ->
                         topic.setPartitions(
@@ -89,16 +89,16 @@ public final class OffsetCommits {
 
   private static OffsetCommitResponseTopic errorResult(
       OffsetCommitRequestTopic topic, List<OffsetCommitRequestPartition> partitions, Errors error) {
-    OffsetCommitResponseTopic answer =
+    OffsetCommitResponseTopic response =
         new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
     for (OffsetCommitRequestPartition partition : partitions) {
-      answer
+      response
           .partitions()
           .add(
               new OffsetCommitResponsePartition()
                   .setPartitionIndex(partition.partitionIndex())
                   .setErrorCode(error.code()));
     }
-    return answer;
+    return response;
   }
 }

@@ -87,10 +87,10 @@ public final class OffsetDeleteHandler implements ApiHandler {
       MetadataImage image,
       OffsetDeleteRequestTopic topic,
       OffsetDeleteRequestPartition partition) {
-    Errors refusal = context.check(AclOperation.READ, ResourceType.TOPIC, topic.name());
+    Errors error = context.check(AclOperation.READ, ResourceType.TOPIC, topic.name());
     TopicImage found = image.topic(topic.name());
-    return refusal != Errors.NONE || (found != null && found.has(partition.partitionIndex()))
-        ? refusal
+    return error != Errors.NONE || (found != null && found.has(partition.partitionIndex()))
+        ? error
         : Errors.UNKNOWN_TOPIC_OR_PARTITION;
   }
 
@@ -105,12 +105,12 @@ public final class OffsetDeleteHandler implements ApiHandler {
         if (error == Errors.NONE) {
           continue;
         }
-        OffsetDeleteResponseTopic answer = response.topics().find(topic.name());
-        if (answer == null) {
-          answer = new OffsetDeleteResponseTopic().setName(topic.name());
-          response.topics().add(answer);
+        OffsetDeleteResponseTopic result = response.topics().find(topic.name());
+        if (result == null) {
+          result = new OffsetDeleteResponseTopic().setName(topic.name());
+          response.topics().add(result);
         }
-        answer
+        result
             .partitions()
             .add(
                 new OffsetDeleteResponsePartition()

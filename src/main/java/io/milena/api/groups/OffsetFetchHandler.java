@@ -73,11 +73,12 @@ public final class OffsetFetchHandler implements ApiHandler {
     }
     boolean byId = version >= FIRST_VERSION_WITH_TOPIC_IDS;
     data.groups().forEach(group -> mergeDuplicateTopics(group, byId));
-    List<CompletableFuture<OffsetFetchResponseGroup>> answers = new ArrayList<>();
+    List<CompletableFuture<OffsetFetchResponseGroup>> responses = new ArrayList<>();
     for (OffsetFetchRequestGroup group : data.groups()) {
-      answers.add(fetch(context, group, data.requireStable(), byId).toCompletableFuture());
+      responses.add(fetch(context, group, data.requireStable(), byId).toCompletableFuture());
     }
-    return Stages.all(answers).thenApply(groups -> new OffsetFetchResponseData().setGroups(groups));
+    return Stages.all(responses)
+        .thenApply(groups -> new OffsetFetchResponseData().setGroups(groups));
   }
 
   private static void mergeDuplicateTopics(OffsetFetchRequestGroup group, boolean byId) {
@@ -96,14 +97,14 @@ public final class OffsetFetchHandler implements ApiHandler {
   private CompletionStage<OffsetFetchResponseGroup> fetch(
       RequestContext context, OffsetFetchRequestGroup group, boolean requireStable, boolean byId) {
     GroupRequest.FetchOffsets request = new GroupRequest.FetchOffsets(group, requireStable);
-    Errors refusal = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId());
-    if (refusal != Errors.NONE) {
-      return CompletableFuture.completedFuture(request.errorResponse(refusal));
+    Errors rejection = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId());
+    if (rejection != Errors.NONE) {
+      return CompletableFuture.completedFuture(request.errorResponse(rejection));
     }
     MetadataImage image = metadata.image();
-    List<OffsetFetchResponseTopics> refused = new ArrayList<>();
+    List<OffsetFetchResponseTopics> rejected = new ArrayList<>();
     if (group.topics() != null) {
-      List<OffsetFetchRequestTopics> asked = new ArrayList<>();
+      List<OffsetFetchRequestTopics> requested = new ArrayList<>();
       for (OffsetFetchRequestTopics topic : group.topics()) {
         TopicImage found = byId ? image.topic(topic.topicId()) : null;
         if (found != null) {
@@ -114,12 +115,12 @@ public final class OffsetFetchHandler implements ApiHandler {
                 ? Errors.UNKNOWN_TOPIC_ID
                 : context.check(AclOperation.DESCRIBE, ResourceType.TOPIC, topic.name());
         if (error == Errors.NONE) {
-          asked.add(topic);
+          requested.add(topic);
         } else {
-          refused.add(errorResult(topic, error));
+          rejected.add(errorResult(topic, error));
         }
       }
-      group.setTopics(asked);
+      group.setTopics(requested);
     }
     return coordinator
         .submit(request)
@@ -127,29 +128,29 @@ public final class OffsetFetchHandler implements ApiHandler {
           if (response.errorCode() != Errors.NONE.code()) {
             return response;
           }
-          List<OffsetFetchResponseTopics> told = new ArrayList<>();
+          List<OffsetFetchResponseTopics> reported = new ArrayList<>();
           for (OffsetFetchResponseTopics topic : response.topics()) {
             if (!context.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic.name())) {
               continue;
             }
             TopicImage found = byId ? image.topic(topic.name()) : null;
             if (found != null) {
-              told.add(topic.setTopicId(found.id()));
+              reported.add(topic.setTopicId(found.id()));
             } else if (!byId || !topic.topicId().equals(Uuid.ZERO_UUID)) {
-              told.add(topic);
+              reported.add(topic);
             } // A deleted topic has no ID to report its offsets under.
           }
-          told.addAll(refused);
-          return response.setTopics(told);
+          reported.addAll(rejected);
+          return response.setTopics(reported);
         });
   }
 
   private static OffsetFetchResponseTopics errorResult(
       OffsetFetchRequestTopics topic, Errors error) {
-    OffsetFetchResponseTopics answer =
+    OffsetFetchResponseTopics response =
         new OffsetFetchResponseTopics().setName(topic.name()).setTopicId(topic.topicId());
     for (int partition : topic.partitionIndexes()) {
-      answer
+      response
           .partitions()
           .add(
               new OffsetFetchResponsePartitions()
@@ -158,7 +159,7 @@ public final class OffsetFetchHandler implements ApiHandler {
                   .setMetadata("")
                   .setErrorCode(error.code()));
     }
-    return answer;
+    return response;
   }
 
   /**
@@ -198,9 +199,9 @@ public final class OffsetFetchHandler implements ApiHandler {
       request
           .topics()
           .forEach(topic -> {
-            OffsetFetchResponseTopic answer = new OffsetFetchResponseTopic().setName(topic.name());
+            OffsetFetchResponseTopic result = new OffsetFetchResponseTopic().setName(topic.name());
             for (int partition : topic.partitionIndexes()) {
-              answer
+              result
                   .partitions()
                   .add(
                       new OffsetFetchResponsePartition()
@@ -209,14 +210,14 @@ public final class OffsetFetchHandler implements ApiHandler {
                           .setMetadata("")
                           .setErrorCode(group.errorCode()));
             }
-            response.topics().add(answer);
+            response.topics().add(result);
           });
       return response;
     }
     for (OffsetFetchResponseTopics topic : group.topics()) {
-      OffsetFetchResponseTopic answer = new OffsetFetchResponseTopic().setName(topic.name());
+      OffsetFetchResponseTopic result = new OffsetFetchResponseTopic().setName(topic.name());
       for (OffsetFetchResponsePartitions partition : topic.partitions()) {
-        answer
+        result
             .partitions()
             .add(
                 new OffsetFetchResponsePartition()
@@ -226,7 +227,7 @@ public final class OffsetFetchHandler implements ApiHandler {
                     .setMetadata(partition.metadata())
                     .setErrorCode(partition.errorCode()));
       }
-      response.topics().add(answer);
+      response.topics().add(result);
     }
     return response;
   }

@@ -94,7 +94,7 @@ public final class ApiVersionsHandler implements ApiHandler {
   }
 
   private ApiVersionsResponseData buildResponse(Features current, short version) {
-    ApiVersionsResponseData answer = new ApiVersionsResponseData().setApiKeys(keys(served));
+    ApiVersionsResponseData response = new ApiVersionsResponseData().setApiKeys(keys(served));
     SupportedFeatureKeyCollection supported = new SupportedFeatureKeyCollection();
     FinalizedFeatureKeyCollection finalized = new FinalizedFeatureKeyCollection();
     for (Feature feature : current.features()) {
@@ -114,7 +114,7 @@ public final class ApiVersionsHandler implements ApiHandler {
                 .setMaxVersionLevel(feature.finalizedLevel()));
       }
     }
-    return answer
+    return response
         .setSupportedFeatures(supported)
         .setFinalizedFeatures(finalized)
         .setFinalizedFeaturesEpoch(current.epoch());

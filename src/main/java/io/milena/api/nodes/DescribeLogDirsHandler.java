@@ -61,7 +61,7 @@ public final class DescribeLogDirsHandler implements ApiHandler {
   }
 
   private DescribeLogDirsResponseData describe(DescribeLogDirsRequestData request) {
-    Collection<? extends Replica> asked = requestedReplicas(request);
+    Collection<? extends Replica> requested = requestedReplicas(request);
     List<LogDirectories.FutureLog> futures = directories.futureLogs();
     DescribeLogDirsResponseData response = new DescribeLogDirsResponseData();
     for (LogDirectories.LogDirectory directory : directories.list()) {
@@ -73,7 +73,7 @@ public final class DescribeLogDirsHandler implements ApiHandler {
               .setUsableBytes(directory.usableBytes())
               .setIsCordoned(directory.isCordoned());
       if (directory.error() == Errors.NONE) {
-        result.setTopics(topics(directory.path(), asked, futures));
+        result.setTopics(topics(directory.path(), requested, futures));
       }
       response.results().add(result);
     }
@@ -87,24 +87,24 @@ public final class DescribeLogDirsHandler implements ApiHandler {
     if (request.topics() == null) {
       return replicas.all();
     }
-    Collection<Replica> asked = new LinkedHashSet<>();
+    Collection<Replica> requested = new LinkedHashSet<>();
     for (DescribableLogDirTopic topic : request.topics()) {
       for (int partition : topic.partitions()) {
         Replica replica = replicas.find(new TopicPartition(topic.topic(), partition));
         if (replica != null) {
-          asked.add(replica);
+          requested.add(replica);
         }
       }
     }
-    return asked;
+    return requested;
   }
 
   private List<DescribeLogDirsTopic> topics(
       String directory,
-      Collection<? extends Replica> asked,
+      Collection<? extends Replica> requested,
       List<LogDirectories.FutureLog> futures) {
     Map<String, DescribeLogDirsTopic> topics = new TreeMap<>();
-    for (Replica replica : asked) {
+    for (Replica replica : requested) {
       TopicPartition partition = replica.partition();
       if (directory.equals(directories.pathOf(partition))) {
         topics
@@ -116,7 +116,7 @@ public final class DescribeLogDirsHandler implements ApiHandler {
     for (LogDirectories.FutureLog future : futures) {
       TopicPartition partition = future.partition();
       if (directory.equals(future.path())
-          && asked.stream().anyMatch(replica -> replica.partition().equals(partition))) {
+          && requested.stream().anyMatch(replica -> replica.partition().equals(partition))) {
         topics
             .computeIfAbsent(partition.topic(), name -> new DescribeLogDirsTopic().setName(name))
             .partitions()

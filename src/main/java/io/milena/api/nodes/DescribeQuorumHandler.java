@@ -1,7 +1,7 @@
 package io.milena.api.nodes;
 
 import io.milena.common.Clock;
-import io.milena.metadata.actor.MetadataGroup.LeaderStatus;
+import io.milena.metadata.actor.MetadataQuorum.LeaderStatus;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -85,10 +85,10 @@ public final class DescribeQuorumHandler implements ApiHandler {
     }
     return status
         .get()
-        .handle((answer, failure) ->
-            failure == null && answer.status().leaderId() == answer.status().nodeId()
-                ? describe(answer, context.apiVersion())
-                : noLeaderResponse(answer));
+        .handle((response, failure) ->
+            failure == null && response.status().leaderId() == response.status().nodeId()
+                ? describe(response, context.apiVersion())
+                : noLeaderResponse(response));
   }
 
   private static DescribeQuorumResponseData unknownTopics(DescribeQuorumRequestData request) {
@@ -111,16 +111,16 @@ public final class DescribeQuorumHandler implements ApiHandler {
     return response;
   }
 
-  private static DescribeQuorumResponseData noLeaderResponse(@Nullable LeaderStatus answer) {
+  private static DescribeQuorumResponseData noLeaderResponse(@Nullable LeaderStatus response) {
     PartitionData partition =
         new PartitionData()
             .setErrorCode(Errors.LEADER_NOT_AVAILABLE.code())
             .setErrorMessage(
-                answer == null
+                response == null
                     ? "The metadata leader did not respond: try again"
-                    : noLeaderMessage(answer.status().membership().voters()))
+                    : noLeaderMessage(response.status().membership().voters()))
             .setLeaderId(HardState.NO_NODE)
-            .setLeaderEpoch(answer == null ? 0 : answer.status().epoch());
+            .setLeaderEpoch(response == null ? 0 : response.status().epoch());
     return response(partition);
   }
 
@@ -134,8 +134,8 @@ public final class DescribeQuorumHandler implements ApiHandler {
                 .collect(Collectors.joining(", ")));
   }
 
-  private DescribeQuorumResponseData describe(LeaderStatus answer, short version) {
-    RaftStatus raft = answer.status();
+  private DescribeQuorumResponseData describe(LeaderStatus result, short version) {
+    RaftStatus raft = result.status();
     MetadataImage image = metadata.image();
     long nowMs = clock.wallClockMs();
     PartitionData partition =
@@ -143,8 +143,8 @@ public final class DescribeQuorumHandler implements ApiHandler {
             .setLeaderId(raft.leaderId())
             .setLeaderEpoch(raft.epoch())
             .setHighWatermark(raft.commitIndex() + 1)
-            .setCurrentVoters(states(raft.membership().voters(), answer, image, nowMs))
-            .setObservers(states(raft.membership().learners(), answer, image, nowMs));
+            .setCurrentVoters(states(raft.membership().voters(), result, image, nowMs))
+            .setObservers(states(raft.membership().learners(), result, image, nowMs));
     DescribeQuorumResponseData response = response(partition);
     if (version < FIRST_VERSION_WITH_DIRECTORIES) {
       partition.currentVoters().forEach(voter -> voter.setReplicaDirectoryId(Uuid.ZERO_UUID));
@@ -170,13 +170,13 @@ public final class DescribeQuorumHandler implements ApiHandler {
   }
 
   private static List<ReplicaState> states(
-      Set<Integer> nodes, LeaderStatus answer, MetadataImage image, long nowMs) {
-    return nodes.stream().map(node -> state(node, answer, image, nowMs)).toList();
+      Set<Integer> nodes, LeaderStatus response, MetadataImage image, long nowMs) {
+    return nodes.stream().map(node -> state(node, response, image, nowMs)).toList();
   }
 
   private static ReplicaState state(
-      int nodeId, LeaderStatus answer, MetadataImage image, long nowMs) {
-    RaftStatus raft = answer.status();
+      int nodeId, LeaderStatus response, MetadataImage image, long nowMs) {
+    RaftStatus raft = response.status();
     NodeImage node = image.nodes().get(nodeId);
     ReplicaState state =
         new ReplicaState()
@@ -192,14 +192,14 @@ public final class DescribeQuorumHandler implements ApiHandler {
           .setLastCaughtUpTimestamp(nowMs);
     }
     RaftStatus.Peer peer = raft.peers().get(nodeId);
-    Long silentMs = answer.silentMs().get(nodeId);
-    long heardMs = silentMs == null ? UNKNOWN : nowMs - silentMs;
+    Long idleMs = response.silentMs().get(nodeId);
+    long lastSeenMs = idleMs == null ? UNKNOWN : nowMs - idleMs;
     boolean isCaughtUp = peer != null && peer.matchIndex() >= raft.last().index();
     return state
         // The leader does not know the log end of a node that has not responded in this epoch.
         .setLogEndOffset(peer == null || peer.matchIndex() == 0 ? UNKNOWN : peer.matchIndex() + 1)
-        .setLastFetchTimestamp(heardMs)
-        .setLastCaughtUpTimestamp(isCaughtUp ? heardMs : UNKNOWN);
+        .setLastFetchTimestamp(lastSeenMs)
+        .setLastCaughtUpTimestamp(isCaughtUp ? lastSeenMs : UNKNOWN);
   }
 
   private static Node node(NodeImage node) {

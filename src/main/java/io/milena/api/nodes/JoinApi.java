@@ -45,14 +45,14 @@ public final class JoinApi implements PrivateApi {
   private final MetadataService metadata;
   private final TokenSecret tokens;
   private final Clock clock;
-  private final Function<ClusterInfo, JoinResponse> admission;
+  private final Function<ClusterInfo, JoinResponse> joinHandler;
   private final Executor files;
   private final AtomicLong nextLineNanos;
 
   /**
    * Creates the handler.
    *
-   * @param admission builds the response for an admitted node by adding credentials to the node
+   * @param joinHandler builds the response for an admitted node by adding credentials to the node
    *     addresses; it reads files
    * @param files the executor for that function
    */
@@ -60,12 +60,12 @@ public final class JoinApi implements PrivateApi {
       MetadataService metadata,
       TokenSecret tokens,
       Clock clock,
-      Function<ClusterInfo, JoinResponse> admission,
+      Function<ClusterInfo, JoinResponse> joinHandler,
       Executor files) {
     this.metadata = metadata;
     this.tokens = tokens;
     this.clock = clock;
-    this.admission = admission;
+    this.joinHandler = joinHandler;
     this.files = files;
     this.nextLineNanos = new AtomicLong(clock.monotonicNanos());
   }
@@ -82,7 +82,7 @@ public final class JoinApi implements PrivateApi {
 
   @Override
   public AccessLevel accessLevel() {
-    return AccessLevel.ANYBODY;
+    return AccessLevel.UNAUTHENTICATED;
   }
 
   @Override
@@ -98,7 +98,7 @@ public final class JoinApi implements PrivateApi {
   @Override
   public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    return admit(context, body).thenApply(admission -> PrivateResponse.of(admission.encode()));
+    return admit(context, body).thenApply(joinHandler -> PrivateResponse.of(joinHandler.encode()));
   }
 
   private CompletionStage<JoinResponse> admit(ConnectionContext context, ByteBuffer body)
@@ -129,7 +129,7 @@ public final class JoinApi implements PrivateApi {
                 return JoinResponse.rejected(INVALID_TOKEN_MESSAGE);
               }
               AuditLog.joined(context, "joined the cluster with token " + id);
-              return admission.apply(ClusterInfo.of(metadata.image()));
+              return joinHandler.apply(ClusterInfo.of(metadata.image()));
             },
             files);
   }

@@ -23,8 +23,8 @@ import java.util.Optional;
 public record JoinResponse(
     String rejectionReason, String authority, String trusted, Optional<ClusterInfo> cluster) {
 
-  static JoinResponse rejected(String why) {
-    return new JoinResponse(why, "", "", Optional.empty());
+  static JoinResponse rejected(String reason) {
+    return new JoinResponse(reason, "", "", Optional.empty());
   }
 
   /**
@@ -55,13 +55,13 @@ public record JoinResponse(
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-      String refusal = in.readUTF();
+      String rejectionReason = in.readUTF();
       String authority = in.readUTF();
       String trusted = in.readUTF();
-      return refusal.isEmpty()
+      return rejectionReason.isEmpty()
           ? new JoinResponse(
               "", authority, trusted, Optional.of(ClusterInfo.decode(rest(bytes, in))))
-          : rejected(refusal);
+          : rejected(rejectionReason);
     }
   }
 

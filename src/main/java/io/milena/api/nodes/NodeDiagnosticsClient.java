@@ -65,19 +65,19 @@ public final class NodeDiagnosticsClient {
     CompletableFuture<Collection<ProducerReport>> reports =
         CompletableFuture.supplyAsync(
             () -> producers(client, nodes), task -> Thread.ofVirtual().start(task));
-    Map<Integer, List<ReplicaStallReason>> told =
+    Map<Integer, List<ReplicaStallReason>> reported =
         query(
             client,
             nodes,
             PrivateApiKeys.REPLICA_STALLS,
             ReplicaStallsApi.VERSION,
             ReplicaStallReason::decode);
-    Set<Integer> silent = new TreeSet<>(nodes.keySet());
-    silent.removeAll(told.keySet());
+    Set<Integer> unresponsive = new TreeSet<>(nodes.keySet());
+    unresponsive.removeAll(reported.keySet());
     return new Diagnostics(
-        told.values().stream().flatMap(List::stream).toList(),
+        reported.values().stream().flatMap(List::stream).toList(),
         LongTransaction.find(reports.join()),
-        silent);
+        unresponsive);
   }
 
   /** Runs {@link #query} asynchronously for all unfenced nodes. */
@@ -148,14 +148,14 @@ public final class NodeDiagnosticsClient {
       short api,
       short version,
       Decoder<A> decoder) {
-    Map<Integer, A> told = new ConcurrentSkipListMap<>();
+    Map<Integer, A> reports = new ConcurrentSkipListMap<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       nodes.forEach((id, node) ->
           threads.execute(() -> {
             try {
               InetSocketAddress address =
                   new InetSocketAddress(node.getHostString(), node.getPort());
-              told.put(
+              reports.put(
                   id,
                   decoder.decode(
                       client.call(address, api, version, ByteBuffer.allocate(0), TIMEOUT_MS)));
@@ -164,6 +164,6 @@ public final class NodeDiagnosticsClient {
             }
           }));
     }
-    return told;
+    return reports;
   }
 }

@@ -75,33 +75,34 @@ public final class ReplicaStallsApi implements PrivateApi {
         behind.put(replica, replica.view().highWatermark());
       }
     }
-    CompletableFuture<PrivateResponse> answer = new CompletableFuture<>();
+    CompletableFuture<PrivateResponse> response = new CompletableFuture<>();
     if (behind.isEmpty()) {
-      answer.complete(buildResponse(Map.of()));
+      response.complete(buildResponse(Map.of()));
     } else {
-      context.schedule(STALL_THRESHOLD_MS, () -> queryLeaders(behind, answer));
+      context.schedule(STALL_THRESHOLD_MS, () -> queryLeaders(behind, response));
     }
-    return answer;
+    return response;
   }
 
   private static boolean isBehind(ReplicaView view) {
     return view.role() == ReplicaRole.LEADER && view.highWatermark() < view.log().logEndOffset();
   }
 
-  private void queryLeaders(Map<Replica, Long> behind, CompletableFuture<PrivateResponse> answer) {
-    Map<Replica, CompletableFuture<List<Integer>>> asked = new LinkedHashMap<>();
+  private void queryLeaders(
+      Map<Replica, Long> behind, CompletableFuture<PrivateResponse> response) {
+    Map<Replica, CompletableFuture<List<Integer>>> requests = new LinkedHashMap<>();
     behind.forEach((replica, highWatermark) -> {
       if (isBehind(replica.view()) && replica.view().highWatermark() == highWatermark) {
-        asked.put(replica, replica.waitsFor().toCompletableFuture());
+        requests.put(replica, replica.waitsFor().toCompletableFuture());
       }
     });
     var _ =
-        CompletableFuture.allOf(asked.values().toArray(new CompletableFuture<?>[0]))
+        CompletableFuture.allOf(requests.values().toArray(new CompletableFuture<?>[0]))
             .whenComplete((_, failure) -> {
               if (failure == null) {
-                answer.complete(buildResponse(asked));
+                response.complete(buildResponse(requests));
               } else {
-                answer.completeExceptionally(failure);
+                response.completeExceptionally(failure);
               }
             });
   }
@@ -109,8 +110,8 @@ public final class ReplicaStallsApi implements PrivateApi {
   private PrivateResponse buildResponse(Map<Replica, CompletableFuture<List<Integer>>> waiting) {
     List<ReplicaStallReason> found = new ArrayList<>();
     for (Replica replica : replicas.all()) {
-      CompletableFuture<List<Integer>> asked = waiting.get(replica);
-      List<Integer> waitsFor = asked == null ? List.of() : asked.join();
+      CompletableFuture<List<Integer>> pending = waiting.get(replica);
+      List<Integer> waitsFor = pending == null ? List.of() : pending.join();
       if (replica.isDiskFull() || !waitsFor.isEmpty()) {
         found.add(
             new ReplicaStallReason(

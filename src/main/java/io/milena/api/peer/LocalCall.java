@@ -76,7 +76,7 @@ public final class LocalCall implements RequestContext {
    * response or failure.
    */
   public <T extends ApiMessage> CompletionStage<T> invoke(
-      ApiHandler handler, ApiMessage request, Class<T> answer) {
+      ApiHandler handler, ApiMessage request, Class<T> responseType) {
     CompletableFuture<T> result = new CompletableFuture<>();
     execute(() -> {
       try {
@@ -87,7 +87,7 @@ public final class LocalCall implements RequestContext {
                   if (failure != null) {
                     result.completeExceptionally(Errors.maybeUnwrapException(failure));
                   } else {
-                    result.complete(answer.cast(value));
+                    result.complete(responseType.cast(value));
                   }
                 },
                 executor);

@@ -83,13 +83,13 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       short version,
       String clientId,
       ApiMessage request,
-      Class<T> answer,
+      Class<T> responseType,
       Duration timeout) {
     CompletableFuture<T> result = new CompletableFuture<>();
     threads.execute(() -> {
       try {
         result.complete(
-            answer.cast(
+            responseType.cast(
                 peer(nodeId)
                     .call(
                         client.identityFrame(caller),
@@ -131,9 +131,9 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
     return peer;
   }
 
-  private Peer replaced(@Nullable Peer former, NodeImage node) {
-    if (former != null) {
-      former.end();
+  private Peer replaced(@Nullable Peer previous, NodeImage node) {
+    if (previous != null) {
+      previous.end();
     }
     return new Peer(node, client);
   }
@@ -178,7 +178,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       this.address = InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port());
     }
 
-    ApiMessage call(byte[] asking, RequestHeader header, ApiMessage request, long deadlineNanos)
+    ApiMessage call(byte[] frame, RequestHeader header, ApiMessage request, long deadlineNanos)
         throws IOException, InterruptedException {
       if (!free.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
         throw new SocketTimeoutException("all connections to it are in use");
@@ -187,9 +187,9 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       boolean fine = false;
       try {
         socket = take();
-        ApiMessage answer = socket.call(asking, header, request, deadlineNanos);
+        ApiMessage response = socket.call(frame, header, request, deadlineNanos);
         fine = true;
-        return answer;
+        return response;
       } finally {
         if (socket != null) {
           if (fine) {

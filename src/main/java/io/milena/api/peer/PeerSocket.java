@@ -42,28 +42,28 @@ final class PeerSocket implements AutoCloseable {
   /**
    * Sends a request and waits for the response.
    *
-   * @param asking the frame that identifies the caller
+   * @param requester the frame that identifies the caller
    * @throws IOException if the connection closes or the deadline passes. The request's outcome is
    *     then unknown, and the connection is unusable.
    */
-  ApiMessage call(byte[] asking, RequestHeader header, ApiMessage request, long deadlineNanos)
+  ApiMessage call(byte[] requester, RequestHeader header, ApiMessage request, long deadlineNanos)
       throws IOException {
     ByteBuffer body =
         RequestUtils.serialize(header.data(), header.headerVersion(), request, header.apiVersion());
-    byte[] first = Arrays.equals(asking, identityFrame) ? new byte[0] : asking;
+    byte[] first = Arrays.equals(requester, identityFrame) ? new byte[0] : requester;
     byte[] frame = new byte[first.length + Integer.BYTES + body.remaining()];
     ByteBuffer.wrap(frame).put(first).putInt(body.remaining()).put(body);
-    identityFrame = asking;
+    identityFrame = requester;
     socket.getOutputStream().write(frame);
-    ByteBuffer answer = receive(deadlineNanos);
+    ByteBuffer response = receive(deadlineNanos);
     usedNanos = System.nanoTime();
-    ResponseHeader got =
-        ResponseHeader.parse(answer, header.apiKey().responseHeaderVersion(header.apiVersion()));
-    if (got.correlationId() != header.correlationId()) {
+    ResponseHeader received =
+        ResponseHeader.parse(response, header.apiKey().responseHeaderVersion(header.apiVersion()));
+    if (received.correlationId() != header.correlationId()) {
       throw new IOException("the response has an unexpected correlation ID");
     }
     ApiMessage message = ApiMessageType.fromApiKey(header.apiKey().id).newResponse();
-    message.read(new ByteBufferAccessor(answer), header.apiVersion());
+    message.read(new ByteBufferAccessor(response), header.apiVersion());
     return message;
   }
 

@@ -34,30 +34,30 @@ public final class RequestBatcher<T, Q> {
   }
 
   /** Sends an item immediately, or as soon as the destination's in-flight request completes. */
-  public void send(T addressee, Q question) {
+  public void send(T destination, Q request) {
     synchronized (waiting) {
-      List<Q> gathered = waiting.get(addressee);
+      List<Q> gathered = waiting.get(destination);
       if (gathered != null) {
-        gathered.add(question);
+        gathered.add(request);
         return;
       }
-      waiting.put(addressee, new ArrayList<>());
+      waiting.put(destination, new ArrayList<>());
     }
-    send(addressee, List.of(question));
+    send(destination, List.of(request));
   }
 
-  private void send(T addressee, List<Q> questions) {
-    send.apply(addressee, questions)
+  private void send(T destination, List<Q> questions) {
+    send.apply(destination, questions)
         .whenComplete((_, _) -> {
           List<Q> next;
           synchronized (waiting) {
-            next = waiting.remove(addressee);
+            next = waiting.remove(destination);
             if (next == null || next.isEmpty()) {
               return;
             }
-            waiting.put(addressee, new ArrayList<>());
+            waiting.put(destination, new ArrayList<>());
           }
-          send(addressee, next);
+          send(destination, next);
         });
   }
 }

@@ -66,7 +66,8 @@ public final class DeleteRecordsHandler implements ApiHandler {
             request.topics().stream()
                 .flatMap(topic ->
                     topic.partitions().stream()
-                        .map(asked -> new TopicPartition(topic.name(), asked.partitionIndex()))))
+                        .map(requested ->
+                            new TopicPartition(topic.name(), requested.partitionIndex()))))
         .thenCompose(_ -> delete(context, request));
   }
 
@@ -77,18 +78,18 @@ public final class DeleteRecordsHandler implements ApiHandler {
     for (DeleteRecordsTopic topic : request.topics()) {
       DeleteRecordsTopicResult topicResult = new DeleteRecordsTopicResult().setName(topic.name());
       response.topics().add(topicResult);
-      Errors refusal = context.check(AclOperation.DELETE, ResourceType.TOPIC, topic.name());
+      Errors error = context.check(AclOperation.DELETE, ResourceType.TOPIC, topic.name());
       for (DeleteRecordsPartition partition : topic.partitions()) {
         DeleteRecordsPartitionResult result =
             new DeleteRecordsPartitionResult()
                 .setPartitionIndex(partition.partitionIndex())
                 .setLowWatermark(NO_OFFSET);
         topicResult.partitions().add(result);
-        if (refusal == Errors.NONE) {
+        if (error == Errors.NONE) {
           pending.add(
               delete(context, topic.name(), partition, Math.max(0, request.timeoutMs()), result));
         } else {
-          result.setErrorCode(refusal.code());
+          result.setErrorCode(error.code());
         }
       }
     }

@@ -72,11 +72,11 @@ public final class DescribeProducersHandler implements ApiHandler {
     Map<String, TopicResponse> topics = new LinkedHashMap<>();
     List<CompletableFuture<PartitionResponse>> described = new ArrayList<>();
     for (TopicRequest topic : request.topics()) {
-      TopicResponse answer =
+      TopicResponse response =
           topics.computeIfAbsent(topic.name(), name -> new TopicResponse().setName(name));
       for (int partition : topic.partitionIndexes()) {
         PartitionResponse result = new PartitionResponse().setPartitionIndex(partition);
-        answer.partitions().add(result);
+        response.partitions().add(result);
         described.add(describe(context, topic.name(), result).toCompletableFuture());
       }
     }
@@ -95,13 +95,13 @@ public final class DescribeProducersHandler implements ApiHandler {
               .setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code())
               .setErrorMessage(invalid.getMessage()));
     }
-    Errors refusal = context.check(AclOperation.READ, ResourceType.TOPIC, topic);
-    Replica replica = refusal == Errors.NONE ? lookup.find(topic, result.partitionIndex()) : null;
+    Errors rejection = context.check(AclOperation.READ, ResourceType.TOPIC, topic);
+    Replica replica = rejection == Errors.NONE ? lookup.find(topic, result.partitionIndex()) : null;
     if (replica == null) {
       Errors error =
-          refusal == Errors.NONE
+          rejection == Errors.NONE
               ? lookup.check(topic, result.partitionIndex(), null, null, -1)
-              : refusal;
+              : rejection;
       return CompletableFuture.completedFuture(
           result.setErrorCode(error.code()).setErrorMessage(error.message()));
     }

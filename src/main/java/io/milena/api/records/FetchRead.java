@@ -423,18 +423,18 @@ final class FetchRead implements Runnable {
           state.key.partition(),
           state.fetchOffset,
           failure.toString());
-      boolean isDamaged = failure instanceof CorruptSegmentException;
+      boolean isCorrupt = failure instanceof CorruptSegmentException;
       boolean isElsewhere =
-          isDamaged
+          isCorrupt
               && replica != null
               && (replica.onCorruptRead(state.fetchOffset) || view.role() == ReplicaRole.FOLLOWER);
       // CORRUPT_MESSAGE reaches the consumer's application, so return it only if no other replica
       // can serve the records.
-      Errors told =
-          isDamaged && !isElsewhere
+      Errors reportedError =
+          isCorrupt && !isElsewhere
               ? Errors.CORRUPT_MESSAGE
               : errorForVersion(Errors.KAFKA_STORAGE_ERROR);
-      data.setErrorCode(told.code()).setRecords(MemoryRecords.EMPTY);
+      data.setErrorCode(reportedError.code()).setRecords(MemoryRecords.EMPTY);
     }
     return data;
   }

@@ -83,7 +83,8 @@ public final class ListOffsetsHandler implements ApiHandler {
             request.topics().stream()
                 .flatMap(topic ->
                     topic.partitions().stream()
-                        .map(asked -> new TopicPartition(topic.name(), asked.partitionIndex()))))
+                        .map(requested ->
+                            new TopicPartition(topic.name(), requested.partitionIndex()))))
         .thenApplyAsync(_ -> buildResponse(context, request), DiskTasks::run);
   }
 
@@ -94,13 +95,13 @@ public final class ListOffsetsHandler implements ApiHandler {
     for (ListOffsetsTopic topic : request.topics()) {
       ListOffsetsTopicResponse topicResponse = new ListOffsetsTopicResponse().setName(topic.name());
       response.topics().add(topicResponse);
-      Errors refusal = context.check(AclOperation.DESCRIBE, ResourceType.TOPIC, topic.name());
+      Errors error = context.check(AclOperation.DESCRIBE, ResourceType.TOPIC, topic.name());
       for (ListOffsetsPartition partition : topic.partitions()) {
         ListOffsetsPartitionResponse result =
             new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
         topicResponse.partitions().add(result);
-        if (refusal != Errors.NONE) {
-          result.setErrorCode(refusal.code());
+        if (error != Errors.NONE) {
+          result.setErrorCode(error.code());
         } else if (duplicates.contains(
             new TopicPartition(topic.name(), partition.partitionIndex()))) {
           result.setErrorCode(Errors.INVALID_REQUEST.code());

@@ -56,7 +56,8 @@ public final class OffsetForLeaderEpochHandler implements ApiHandler {
             request.topics().stream()
                 .flatMap(topic ->
                     topic.partitions().stream()
-                        .map(asked -> new TopicPartition(topic.topic(), asked.partition()))))
+                        .map(
+                            requested -> new TopicPartition(topic.topic(), requested.partition()))))
         .thenApply(_ -> buildResponse(context, request));
   }
 
@@ -70,7 +71,7 @@ public final class OffsetForLeaderEpochHandler implements ApiHandler {
         result = new OffsetForLeaderTopicResult().setTopic(topic.topic());
         response.topics().add(result);
       }
-      Errors refusal =
+      Errors error =
           isNode
               ? Errors.NONE
               : context.check(AclOperation.DESCRIBE, ResourceType.TOPIC, topic.topic());
@@ -78,11 +79,11 @@ public final class OffsetForLeaderEpochHandler implements ApiHandler {
         result
             .partitions()
             .add(
-                refusal == Errors.NONE
+                error == Errors.NONE
                     ? endOffset(topic.topic(), partition)
                     : new EpochEndOffset()
                         .setPartition(partition.partition())
-                        .setErrorCode(refusal.code()));
+                        .setErrorCode(error.code()));
       }
     }
     return response;

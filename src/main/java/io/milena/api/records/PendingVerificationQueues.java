@@ -55,8 +55,8 @@ final class PendingVerificationQueues<B> {
   }
 
   /** Adds a new batch to its producer's queue. Returns false if there is no such queue. */
-  synchronized boolean tryEnqueue(Key place, B batch) {
-    ProducerQueue<B> line = queues.get(place);
+  synchronized boolean tryEnqueue(Key key, B batch) {
+    ProducerQueue<B> line = queues.get(key);
     return line != null && line.others.add(batch);
   }
 
@@ -66,8 +66,8 @@ final class PendingVerificationQueues<B> {
    * @return whether the batch is at the head of the queue, in which case the caller must verify it
    *     now
    */
-  synchronized boolean isFirst(Key place, B batch) {
-    ProducerQueue<B> line = queues.computeIfAbsent(place, _ -> new ProducerQueue<>(batch, order));
+  synchronized boolean isFirst(Key key, B batch) {
+    ProducerQueue<B> line = queues.computeIfAbsent(key, _ -> new ProducerQueue<>(batch, order));
     empty = false;
     return line.first.equals(batch) || !line.others.add(batch);
   }
@@ -76,11 +76,11 @@ final class PendingVerificationQueues<B> {
    * Removes the head of a queue after it was written or rejected, and returns the next batch, or
    * null.
    */
-  synchronized @Nullable B next(Key place) {
-    ProducerQueue<B> line = queues.get(place);
+  synchronized @Nullable B next(Key key) {
+    ProducerQueue<B> line = queues.get(key);
     B next = line == null ? null : line.others.poll();
     if (line == null || next == null) {
-      queues.remove(place);
+      queues.remove(key);
       empty = queues.isEmpty();
       return null;
     }

@@ -102,15 +102,15 @@ public final class ProduceHandler implements ApiHandler {
           ResourceType.TRANSACTIONAL_ID,
           transactionalId == null ? "" : transactionalId);
     }
-    PendingResponse answer = new PendingResponse(context, request.acks());
+    PendingResponse result = new PendingResponse(context, request.acks());
     boolean acksValid = request.acks() >= -1 && request.acks() <= 1;
     for (TopicProduceData topic : request.topicData()) {
       String name = topicName(context.apiVersion(), topic);
-      Errors refusal =
+      Errors error =
           name == null
               ? Errors.UNKNOWN_TOPIC_ID
               : context.check(AclOperation.WRITE, ResourceType.TOPIC, name);
-      TopicProduceResponse topicResponse = answer.addTopic(topic, name);
+      TopicProduceResponse topicResponse = result.addTopic(topic, name);
       for (PartitionProduceData partition : topic.partitionData()) {
         PartitionProduceResponse response =
             new PartitionProduceResponse()
@@ -123,14 +123,14 @@ public final class ProduceHandler implements ApiHandler {
           response
               .setErrorCode(Errors.INVALID_REQUIRED_ACKS.code())
               .setErrorMessage("Invalid acks value " + request.acks() + ": it must be -1, 0 or 1");
-        } else if (name == null || refusal != Errors.NONE) {
-          response.setErrorCode(refusal.code());
+        } else if (name == null || error != Errors.NONE) {
+          response.setErrorCode(error.code());
         } else {
-          append(context, request, name, partition, response, answer);
+          append(context, request, name, partition, response, result);
         }
       }
     }
-    return answer.whenDecided();
+    return result.whenDecided();
   }
 
   private @Nullable String topicName(short version, TopicProduceData topic) {
@@ -147,7 +147,7 @@ public final class ProduceHandler implements ApiHandler {
       String topic,
       PartitionProduceData partition,
       PartitionProduceResponse response,
-      PendingResponse answer) {
+      PendingResponse result) {
     if (isInternal(topic) && !context.clientId().equals("__admin_client")) {
       response
           .setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code())
@@ -178,16 +178,16 @@ public final class ProduceHandler implements ApiHandler {
           response,
           lookup.check(topic, partition.index(), null, null, -1),
           null,
-          answer);
+          result);
       return;
     }
     if (lookup.mayHaveBeenReplaced(topic, partition.index())) {
-      fillError(context, topic, response, Errors.NOT_LEADER_OR_FOLLOWER, null, answer);
+      fillError(context, topic, response, Errors.NOT_LEADER_OR_FOLLOWER, null, result);
       return;
     }
     replica.served().appended(records.sizeInBytes());
-    Append append = new Append(context, request, topic, replica, records, response, answer);
-    answer.oneMorePending();
+    Append append = new Append(context, request, topic, replica, records, response, result);
+    result.oneMorePending();
     if (inspector != null && inspector.wants(replica.partition())) {
       inspector.inspect(replica.partition(), records, append::inspected);
     } else {
@@ -234,8 +234,8 @@ public final class ProduceHandler implements ApiHandler {
      * Continues after validation. A rejected batch is still passed to the log, which holds its
      * producer's state.
      */
-    void inspected(AppendOutcome.@Nullable Rejected why) {
-      rejection = why;
+    void inspected(AppendOutcome.@Nullable Rejected reason) {
+      rejection = reason;
       if (verificationQueues.isEmpty() || !tryEnqueue()) {
         begin(AppendOrigin.CLIENT);
       }
@@ -303,9 +303,9 @@ public final class ProduceHandler implements ApiHandler {
         reject(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
         return;
       }
-      PendingVerificationQueues.Key entrance = newQueueKey();
-      queueKey = entrance;
-      if (!verificationQueues.isFirst(entrance, this)) {
+      PendingVerificationQueues.Key key = newQueueKey();
+      queueKey = key;
+      if (!verificationQueues.isFirst(key, this)) {
         return;
       }
       boolean adds = context.apiVersion() >= FIRST_VERSION_THAT_ADDS_PARTITIONS;
@@ -437,7 +437,7 @@ public final class ProduceHandler implements ApiHandler {
       Replica replica,
       PartitionProduceResponse response,
       AppendOutcome outcome,
-      PendingResponse answer) {
+      PendingResponse result) {
     switch (outcome) {
       case AppendOutcome.Appended(long baseOffset, long _, long logAppendTimeMs) ->
           response
@@ -452,7 +452,7 @@ public final class ProduceHandler implements ApiHandler {
       case AppendOutcome.Unverified _ ->
           throw new IllegalStateException("An unverified append is not a final outcome");
       case AppendOutcome.Rejected rejected -> {
-        fillError(context, topic, response, rejected.error(), rejected.message(), answer);
+        fillError(context, topic, response, rejected.error(), rejected.message(), result);
         if (!rejected.records().isEmpty()) {
           List<BatchIndexAndErrorMessage> faults = new ArrayList<>(rejected.records().size());
           for (AppendOutcome.RecordFault fault : rejected.records()) {
@@ -473,7 +473,7 @@ public final class ProduceHandler implements ApiHandler {
       PartitionProduceResponse response,
       Errors error,
       @Nullable String errorMessage,
-      PendingResponse answer) {
+      PendingResponse result) {
     response.setErrorCode(error.code()).setErrorMessage(errorMessage);
     if (error == Errors.NOT_LEADER_OR_FOLLOWER
         && lookup.mayHaveBeenReplaced(topic, response.index())) {
@@ -492,7 +492,7 @@ public final class ProduceHandler implements ApiHandler {
       if (set != null) {
         response.setCurrentLeader(
             new LeaderIdAndEpoch().setLeaderId(set.leader()).setLeaderEpoch(set.leaderEpoch()));
-        answer.hint(set.leader());
+        result.hint(set.leader());
       }
     }
   }
@@ -530,15 +530,15 @@ public final class ProduceHandler implements ApiHandler {
      * an ID.
      */
     TopicProduceResponse addTopic(TopicProduceData topic, @Nullable String name) {
-      String told = name == null ? topic.topicId().toString() : name;
+      String message = name == null ? topic.topicId().toString() : name;
       if (!response.responses().isEmpty()) {
-        TopicProduceResponse present = response.responses().find(told, topic.topicId());
+        TopicProduceResponse present = response.responses().find(message, topic.topicId());
         if (present != null) {
           return present;
         }
       }
       TopicProduceResponse topicResponse =
-          new TopicProduceResponse().setName(told).setTopicId(topic.topicId());
+          new TopicProduceResponse().setName(message).setTopicId(topic.topicId());
       topicResponse.setPartitionResponses(new ArrayList<>(topic.partitionData().size()));
       response.responses().mustAdd(topicResponse);
       return topicResponse;

@@ -46,11 +46,12 @@ public final class SaslHandlers {
     @Override
     public CompletionStage<? extends ApiMessage> handle(
         RequestContext context, ApiMessage request) {
-      SaslAuthentication login = context.saslAuthentication();
-      return login == null
+      SaslAuthentication authentication = context.saslAuthentication();
+      return authentication == null
           ? CompletableFuture.completedFuture(
               new SaslHandshakeResponseData().setErrorCode(Errors.ILLEGAL_SASL_STATE.code()))
-          : login.handshake(context, (SaslHandshakeRequestData) request, context.apiVersion());
+          : authentication.handshake(
+              context, (SaslHandshakeRequestData) request, context.apiVersion());
     }
   }
 
@@ -73,13 +74,13 @@ public final class SaslHandlers {
     @Override
     public CompletionStage<? extends ApiMessage> handle(
         RequestContext context, ApiMessage request) {
-      SaslAuthentication login = context.saslAuthentication();
-      return login == null
+      SaslAuthentication authentication = context.saslAuthentication();
+      return authentication == null
           ? CompletableFuture.completedFuture(
               new SaslAuthenticateResponseData()
                   .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
                   .setErrorMessage("SASL authentication is not enabled on this listener"))
-          : login.authenticate(context, (SaslAuthenticateRequestData) request);
+          : authentication.authenticate(context, (SaslAuthenticateRequestData) request);
     }
   }
 }

@@ -108,9 +108,9 @@ public final class TokenHandlers {
             nowMs,
             Math.min(maxMs, nowMs + settings.expiryMs()),
             maxMs);
-    Errors refusal = validateCreation(context, token, isForOther);
-    if (refusal != Errors.NONE) {
-      return CompletableFuture.completedStage(rejected(context, refusal, token));
+    Errors error = validateCreation(context, token, isForOther);
+    if (error != Errors.NONE) {
+      return CompletableFuture.completedStage(rejected(context, error, token));
     }
     return metadata
         .submit(new MetadataCommand.CreateDelegationToken(token))

@@ -55,14 +55,14 @@ public final class UserHandlers {
     DescribeUserScramCredentialsRequestData request =
         (DescribeUserScramCredentialsRequestData) message;
     var users = metadata.image().security().scramCredentials();
-    Map<String, Integer> asked = new LinkedHashMap<>();
+    Map<String, Integer> requested = new LinkedHashMap<>();
     if (request.users() == null || request.users().isEmpty()) {
-      new TreeMap<>(users).keySet().forEach(user -> asked.put(user, 1));
+      new TreeMap<>(users).keySet().forEach(user -> requested.put(user, 1));
     } else {
-      request.users().forEach(user -> asked.merge(user.name(), 1, Integer::sum));
+      request.users().forEach(user -> requested.merge(user.name(), 1, Integer::sum));
     }
     List<DescribeUserScramCredentialsResult> results = new ArrayList<>();
-    asked.forEach((user, times) -> results.add(description(user, times, users.get(user))));
+    requested.forEach((user, times) -> results.add(description(user, times, users.get(user))));
     return CompletableFuture.completedStage(
         new DescribeUserScramCredentialsResponseData().setErrorMessage("").setResults(results));
   }

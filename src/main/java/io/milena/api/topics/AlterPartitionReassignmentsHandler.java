@@ -57,10 +57,10 @@ public final class AlterPartitionReassignmentsHandler implements ApiHandler {
     context.requireOnCluster(AclOperation.ALTER);
     AlterPartitionReassignmentsRequestData request =
         (AlterPartitionReassignmentsRequestData) message;
-    List<Reassignment> asked = new ArrayList<>();
+    List<Reassignment> requested = new ArrayList<>();
     for (ReassignableTopic topic : request.topics()) {
       for (ReassignablePartition partition : topic.partitions()) {
-        asked.add(
+        requested.add(
             new Reassignment(
                 new TopicPartition(topic.name(), partition.partitionIndex()),
                 Optional.ofNullable(partition.replicas()).map(List::copyOf)));
@@ -70,17 +70,17 @@ public final class AlterPartitionReassignmentsHandler implements ApiHandler {
         metadata
             .submit(
                 new MetadataCommand.AlterReassignments(
-                    asked, request.allowReplicationFactorChange()))
+                    requested, request.allowReplicationFactorChange()))
             .handle((reply, failure) ->
                 failure == null
                     ? response(request, reply.results())
                     : errorResponse(
-                        request, asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
+                        request, requested, Stages.errorOf(failure), Stages.reasonOf(failure)));
     return Stages.within(
         context,
         Math.max(0, request.timeoutMs()),
         decided,
-        () -> errorResponse(request, asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
+        () -> errorResponse(request, requested, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
   /**
@@ -89,12 +89,12 @@ public final class AlterPartitionReassignmentsHandler implements ApiHandler {
    */
   private static AlterPartitionReassignmentsResponseData errorResponse(
       AlterPartitionReassignmentsRequestData request,
-      List<Reassignment> asked,
+      List<Reassignment> requested,
       Errors error,
       String reason) {
-    List<ItemResult<TopicPartition>> refused =
-        asked.stream().map(each -> new ItemResult<>(each.partition(), error, reason)).toList();
-    return response(request, refused).setErrorCode(error.code()).setErrorMessage(reason);
+    List<ItemResult<TopicPartition>> rejected =
+        requested.stream().map(each -> new ItemResult<>(each.partition(), error, reason)).toList();
+    return response(request, rejected).setErrorCode(error.code()).setErrorMessage(reason);
   }
 
   private static AlterPartitionReassignmentsResponseData response(

@@ -57,17 +57,17 @@ public final class CreatePartitionsHandler implements ApiHandler {
   @Override
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     CreatePartitionsRequestData request = (CreatePartitionsRequestData) message;
-    List<ItemResult<String>> refused = new ArrayList<>();
-    List<MorePartitions> asked = translate(context, request, refused);
-    if (asked.isEmpty()) {
-      return CompletableFuture.completedStage(response(refused, List.of()));
+    List<ItemResult<String>> rejected = new ArrayList<>();
+    List<MorePartitions> requested = translate(context, request, rejected);
+    if (requested.isEmpty()) {
+      return CompletableFuture.completedStage(response(rejected, List.of()));
     }
     if (request.timeoutMs() <= 0) {
       // As in Kafka, a request without a positive timeout fails and changes nothing.
       return CompletableFuture.completedStage(
           rejectAll(
-              refused,
-              asked,
+              rejected,
+              requested,
               Errors.REQUEST_TIMED_OUT,
               "The request timeout of "
                   + request.timeoutMs()
@@ -75,45 +75,46 @@ public final class CreatePartitionsHandler implements ApiHandler {
     }
     CompletionStage<CreatePartitionsResponseData> decided =
         metadata
-            .submit(new MetadataCommand.CreatePartitions(asked, request.validateOnly()))
+            .submit(new MetadataCommand.CreatePartitions(requested, request.validateOnly()))
             .handle((reply, failure) ->
                 failure == null
-                    ? response(refused, reply.results())
-                    : rejectAll(refused, asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
+                    ? response(rejected, reply.results())
+                    : rejectAll(
+                        rejected, requested, Stages.errorOf(failure), Stages.reasonOf(failure)));
     return Stages.within(
         context,
         request.timeoutMs(),
         decided,
-        () -> rejectAll(refused, asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
+        () -> rejectAll(rejected, requested, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
   private List<MorePartitions> translate(
       RequestContext context,
       CreatePartitionsRequestData request,
-      List<ItemResult<String>> refused) {
+      List<ItemResult<String>> rejected) {
     Set<String> seen = new HashSet<>();
     Set<String> repeated = new HashSet<>();
     for (CreatePartitionsTopic topic : request.topics()) {
       if (!seen.add(topic.name()) && repeated.add(topic.name())) {
-        refused.add(
+        rejected.add(
             new ItemResult<>(topic.name(), Errors.INVALID_REQUEST, "Duplicate topic name."));
       }
     }
-    List<MorePartitions> asked = new ArrayList<>();
+    List<MorePartitions> requested = new ArrayList<>();
     for (CreatePartitionsTopic topic : request.topics()) {
       if (repeated.contains(topic.name())) {
         continue;
       }
-      Errors refusal = context.check(AclOperation.ALTER, ResourceType.TOPIC, topic.name());
-      if (refusal != Errors.NONE) {
-        refused.add(new ItemResult<>(topic.name(), refusal, ""));
+      Errors error = context.check(AclOperation.ALTER, ResourceType.TOPIC, topic.name());
+      if (error != Errors.NONE) {
+        rejected.add(new ItemResult<>(topic.name(), error, ""));
         continue;
       }
       List<CreatePartitionsAssignment> byHand = topic.assignments();
       if (byHand != null && byHand.isEmpty()) {
         // Null requests automatic assignment. An empty list is a manual assignment that omits every
         // partition.
-        refused.add(
+        rejected.add(
             new ItemResult<>(
                 topic.name(),
                 Errors.INVALID_REPLICA_ASSIGNMENT,
@@ -132,27 +133,30 @@ public final class CreatePartitionsHandler implements ApiHandler {
       int added = present == null ? 0 : topic.count() - present.partitions().size();
       Errors quota = added > 0 ? context.countMutations(added, STRICT_QUOTAS_SINCE) : Errors.NONE;
       if (quota != Errors.NONE) {
-        refused.add(new ItemResult<>(topic.name(), quota, quota.message()));
+        rejected.add(new ItemResult<>(topic.name(), quota, quota.message()));
         continue;
       }
-      asked.add(new MorePartitions(topic.name(), topic.count(), assignments));
+      requested.add(new MorePartitions(topic.name(), topic.count(), assignments));
     }
-    return asked;
+    return requested;
   }
 
   private static CreatePartitionsResponseData rejectAll(
-      List<ItemResult<String>> refused, List<MorePartitions> asked, Errors error, String reason) {
+      List<ItemResult<String>> rejected,
+      List<MorePartitions> requested,
+      Errors error,
+      String reason) {
     List<ItemResult<String>> others = new ArrayList<>();
-    for (MorePartitions topic : asked) {
+    for (MorePartitions topic : requested) {
       others.add(new ItemResult<>(topic.topic(), error, reason));
     }
-    return response(refused, others);
+    return response(rejected, others);
   }
 
   private static CreatePartitionsResponseData response(
-      List<ItemResult<String>> refused, List<ItemResult<String>> decided) {
+      List<ItemResult<String>> rejected, List<ItemResult<String>> decided) {
     CreatePartitionsResponseData response = new CreatePartitionsResponseData();
-    for (List<ItemResult<String>> results : List.of(refused, decided)) {
+    for (List<ItemResult<String>> results : List.of(rejected, decided)) {
       for (ItemResult<String> result : results) {
         response
             .results()

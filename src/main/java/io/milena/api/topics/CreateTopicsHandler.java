@@ -74,21 +74,21 @@ public final class CreateTopicsHandler implements ApiHandler {
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     CreateTopicsRequestData request = (CreateTopicsRequestData) message;
     Map<String, CreatableTopicResult> results = new LinkedHashMap<>();
-    List<NewTopic> asked = translate(context, request, results);
-    if (asked.isEmpty()) {
+    List<NewTopic> requested = translate(context, request, results);
+    if (requested.isEmpty()) {
       return CompletableFuture.completedStage(response(results));
     }
-    BiFunction<Errors, String, CreateTopicsResponseData> allRefused =
+    BiFunction<Errors, String, CreateTopicsResponseData> allRejected =
         (error, reason) -> {
-          Map<String, CreatableTopicResult> refused = new LinkedHashMap<>(results);
-          asked.forEach(
-              topic -> refused.put(topic.name(), errorResult(topic.name(), error, reason)));
-          return response(refused);
+          Map<String, CreatableTopicResult> rejected = new LinkedHashMap<>(results);
+          requested.forEach(
+              topic -> rejected.put(topic.name(), errorResult(topic.name(), error, reason)));
+          return response(rejected);
         };
     if (request.timeoutMs() <= 0) {
       // As in Kafka, a request without a positive timeout fails and changes nothing.
       return CompletableFuture.completedStage(
-          allRefused.apply(
+          allRejected.apply(
               Errors.REQUEST_TIMED_OUT,
               "The request timeout of "
                   + request.timeoutMs()
@@ -96,15 +96,15 @@ public final class CreateTopicsHandler implements ApiHandler {
     }
     CompletionStage<CreateTopicsResponseData> decided =
         metadata
-            .submit(new MetadataCommand.CreateTopics(asked, request.validateOnly()))
+            .submit(new MetadataCommand.CreateTopics(requested, request.validateOnly()))
             .handle((reply, failure) -> {
               if (failure != null) {
-                return allRefused.apply(Stages.errorOf(failure), Stages.reasonOf(failure));
+                return allRejected.apply(Stages.errorOf(failure), Stages.reasonOf(failure));
               }
               Map<String, CreatableTopicResult> all = new LinkedHashMap<>(results);
-              for (int i = 0; i < asked.size(); i++) {
+              for (int i = 0; i < requested.size(); i++) {
                 TopicCreated created = reply.topics().get(i);
-                all.put(created.name(), result(context, asked.get(i), created));
+                all.put(created.name(), result(context, requested.get(i), created));
               }
               return response(all);
             });
@@ -112,7 +112,7 @@ public final class CreateTopicsHandler implements ApiHandler {
         context,
         request.timeoutMs(),
         decided,
-        () -> allRefused.apply(Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
+        () -> allRejected.apply(Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
   /**
@@ -122,7 +122,7 @@ public final class CreateTopicsHandler implements ApiHandler {
   private List<NewTopic> translate(
       RequestContext context,
       CreateTopicsRequestData request,
-      Map<String, CreatableTopicResult> refused) {
+      Map<String, CreatableTopicResult> rejected) {
     Set<String> seen = new HashSet<>();
     Set<String> repeated = new HashSet<>();
     for (CreatableTopic topic : request.topics()) {
@@ -131,35 +131,35 @@ public final class CreateTopicsHandler implements ApiHandler {
       }
     }
     boolean mayCreateAny = context.allowsOnCluster(AclOperation.CREATE);
-    List<NewTopic> asked = new ArrayList<>();
+    List<NewTopic> requested = new ArrayList<>();
     for (CreatableTopic topic : request.topics()) {
       String name = topic.name();
       if (repeated.contains(name)) {
-        refused.put(name, errorResult(name, Errors.INVALID_REQUEST, "Duplicate topic name."));
+        rejected.put(name, errorResult(name, Errors.INVALID_REQUEST, "Duplicate topic name."));
         continue;
       }
       if (!mayCreateAny
           && context.check(AclOperation.CREATE, ResourceType.TOPIC, name) != Errors.NONE) {
-        refused.put(
+        rejected.put(
             name, errorResult(name, Errors.TOPIC_AUTHORIZATION_FAILED, "Authorization failed."));
         continue;
       }
       Map<Integer, List<Integer>> assignments = new HashMap<>();
       Map<String, String> configs = new HashMap<>();
-      Optional<CreatableTopicResult> refusal =
+      Optional<CreatableTopicResult> rejection =
           translateAssignments(topic, assignments).or(() -> translateConfigs(topic, configs));
-      if (refusal.isPresent()) {
-        refused.put(name, refusal.get());
+      if (rejection.isPresent()) {
+        rejected.put(name, rejection.get());
       } else if (metadata.image().topic(name) == null
           && context.countMutations(partitionCount(topic), STRICT_QUOTAS_SINCE) != Errors.NONE) {
-        refused.put(
+        rejected.put(
             name,
             errorResult(
                 name,
                 Errors.THROTTLING_QUOTA_EXCEEDED,
                 Errors.THROTTLING_QUOTA_EXCEEDED.message()));
       } else {
-        asked.add(
+        requested.add(
             new NewTopic(
                 name,
                 topic.numPartitions(),
@@ -169,7 +169,7 @@ public final class CreateTopicsHandler implements ApiHandler {
                 Topic.isInternal(name)));
       }
     }
-    return asked;
+    return requested;
   }
 
   private int partitionCount(CreatableTopic topic) {
@@ -225,7 +225,7 @@ public final class CreateTopicsHandler implements ApiHandler {
   }
 
   private CreatableTopicResult result(
-      RequestContext context, NewTopic asked, TopicCreated created) {
+      RequestContext context, NewTopic requested, TopicCreated created) {
     if (created.error() != Errors.NONE) {
       return errorResult(created.name(), created.error(), created.message());
     }
@@ -234,29 +234,28 @@ public final class CreateTopicsHandler implements ApiHandler {
             .setName(created.name())
             .setErrorMessage(null)
             .setTopicId(created.topicId().orElse(Uuid.ZERO_UUID));
-    Errors refusal =
-        context.check(AclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, created.name());
-    if (refusal != Errors.NONE) {
-      return result.setTopicConfigErrorCode(refusal.code());
+    Errors error = context.check(AclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, created.name());
+    if (error != Errors.NONE) {
+      return result.setTopicConfigErrorCode(error.code());
     }
     return result
         .setNumPartitions(created.partitionCount())
         .setReplicationFactor((short) created.replicationFactor())
-        .setConfigs(configs(asked));
+        .setConfigs(configs(requested));
   }
 
   /**
    * Returns the effective configuration of a requested topic. With {@code validateOnly}, the topic
    * is not in the image.
    */
-  private List<CreatableTopicConfigs> configs(NewTopic asked) {
+  private List<CreatableTopicConfigs> configs(NewTopic requested) {
     MetadataImage image = metadata.image();
-    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, asked.name());
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, requested.name());
     MetadataImage withTopic =
-        image.withConfigs(image.configs().plus(resource, HashTreePMap.from(asked.configs())));
+        image.withConfigs(image.configs().plus(resource, HashTreePMap.from(requested.configs())));
     List<CreatableTopicConfigs> configs = new ArrayList<>();
     for (EffectiveConfig config :
-        EffectiveConfigs.describeTopic(withTopic, node.staticConfig(), asked.name())) {
+        EffectiveConfigs.describeTopic(withTopic, node.staticConfig(), requested.name())) {
       configs.add(
           new CreatableTopicConfigs()
               .setName(config.name())

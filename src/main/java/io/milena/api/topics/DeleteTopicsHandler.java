@@ -63,22 +63,22 @@ public final class DeleteTopicsHandler implements ApiHandler {
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     DeleteTopicsRequestData request = (DeleteTopicsRequestData) message;
     boolean mayDeleteAny = context.allowsOnCluster(AclOperation.DELETE);
-    List<TopicReference> asked = new ArrayList<>();
-    List<DeletableTopicResult> refused = new ArrayList<>();
+    List<TopicReference> requested = new ArrayList<>();
+    List<DeletableTopicResult> rejected = new ArrayList<>();
     for (TopicReference topic : references(context.apiVersion(), request)) {
-      DeletableTopicResult refusal = mayDeleteAny ? null : errorResult(context, topic);
-      if (refusal == null) {
-        refusal = quotaErrorResult(context, topic);
+      DeletableTopicResult rejection = mayDeleteAny ? null : errorResult(context, topic);
+      if (rejection == null) {
+        rejection = quotaErrorResult(context, topic);
       }
-      if (refusal == null) {
-        asked.add(topic);
+      if (rejection == null) {
+        requested.add(topic);
       } else {
-        refused.add(refusal);
+        rejected.add(rejection);
       }
     }
-    return delete(context, request, asked)
+    return delete(context, request, requested)
         .thenApply(response -> {
-          refused.forEach(response.responses()::add);
+          rejected.forEach(response.responses()::add);
           return response;
         });
   }
@@ -133,16 +133,16 @@ public final class DeleteTopicsHandler implements ApiHandler {
   }
 
   private CompletionStage<DeleteTopicsResponseData> delete(
-      RequestContext context, DeleteTopicsRequestData request, List<TopicReference> asked) {
+      RequestContext context, DeleteTopicsRequestData request, List<TopicReference> requested) {
     short version = context.apiVersion();
-    if (asked.isEmpty()) {
+    if (requested.isEmpty()) {
       return CompletableFuture.completedStage(new DeleteTopicsResponseData());
     }
     if (request.timeoutMs() <= 0) {
       // As in Kafka, a request without a positive timeout fails and changes nothing.
       return CompletableFuture.completedStage(
           rejectAll(
-              asked,
+              requested,
               Errors.REQUEST_TIMED_OUT,
               "The request timeout of "
                   + request.timeoutMs()
@@ -150,16 +150,16 @@ public final class DeleteTopicsHandler implements ApiHandler {
     }
     CompletionStage<DeleteTopicsResponseData> decided =
         metadata
-            .submit(new MetadataCommand.DeleteTopics(asked))
+            .submit(new MetadataCommand.DeleteTopics(requested))
             .handle((reply, failure) ->
                 failure == null
                     ? response(version, reply.topics())
-                    : rejectAll(asked, Stages.errorOf(failure), Stages.reasonOf(failure)));
+                    : rejectAll(requested, Stages.errorOf(failure), Stages.reasonOf(failure)));
     return Stages.within(
         context,
         request.timeoutMs(),
         decided,
-        () -> rejectAll(asked, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
+        () -> rejectAll(requested, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
   private static List<TopicReference> references(short version, DeleteTopicsRequestData request) {
@@ -179,10 +179,10 @@ public final class DeleteTopicsHandler implements ApiHandler {
 
   private static DeleteTopicsResponseData response(short version, List<TopicDeleted> topics) {
     DeleteTopicsResponseData response = new DeleteTopicsResponseData();
-    Set<TopicDeleted> answered = new HashSet<>();
+    Set<TopicDeleted> reported = new HashSet<>();
     for (TopicDeleted topic : topics) {
       // A topic that appears twice in the request appears once in the response.
-      if (answered.add(topic)) {
+      if (reported.add(topic)) {
         Errors error =
             topic.error() == Errors.TOPIC_DELETION_DISABLED
                     && version < FIRST_VERSION_WITH_DELETION_DISABLED
@@ -195,9 +195,9 @@ public final class DeleteTopicsHandler implements ApiHandler {
   }
 
   private static DeleteTopicsResponseData rejectAll(
-      List<TopicReference> asked, Errors error, String reason) {
+      List<TopicReference> requested, Errors error, String reason) {
     DeleteTopicsResponseData response = new DeleteTopicsResponseData();
-    for (TopicReference topic : asked) {
+    for (TopicReference topic : requested) {
       response.responses().add(result(topic.name(), topic.id(), error, reason));
     }
     return response;

@@ -88,15 +88,15 @@ public final class DescribeTopicPartitionsHandler implements ApiHandler {
       }
     }
     NavigableSet<String> left = names.tailSet(firstTopic, true);
-    List<String> refused =
+    List<String> rejected =
         left.stream()
             .filter(name -> !context.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, name))
             .toList();
-    refused.forEach(left::remove);
+    rejected.forEach(left::remove);
     DescribeTopicPartitionsResponseData response =
         page(context, image, left, firstTopic, firstPartition, limit(image, request));
     if (!everyTopic) {
-      for (String name : refused) {
+      for (String name : rejected) {
         response
             .topics()
             .add(

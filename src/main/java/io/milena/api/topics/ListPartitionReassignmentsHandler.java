@@ -95,11 +95,11 @@ public final class ListPartitionReassignmentsHandler implements ApiHandler {
 
   private static List<OngoingPartitionReassignment> inProgress(
       MetadataImage image, List<PartitionImage> partitions) {
-    List<OngoingPartitionReassignment> underWay = new ArrayList<>();
+    List<OngoingPartitionReassignment> inProgress = new ArrayList<>();
     for (PartitionImage partition : partitions) {
       ReplicaSetImage set = image.replicaSetOf(partition);
       if (set.isReassigning()) {
-        underWay.add(
+        inProgress.add(
             new OngoingPartitionReassignment()
                 .setPartitionIndex(partition.partition())
                 .setReplicas(set.replicas())
@@ -107,6 +107,6 @@ public final class ListPartitionReassignmentsHandler implements ApiHandler {
                 .setRemovingReplicas(set.removingReplicas()));
       }
     }
-    return underWay;
+    return inProgress;
   }
 }

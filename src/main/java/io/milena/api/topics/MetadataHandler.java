@@ -110,8 +110,8 @@ public final class MetadataHandler implements ApiHandler {
     Map<String, Errors> outcomes = new HashMap<>();
     if (!context.allowsOnCluster(AclOperation.CREATE)) {
       missing.removeIf(name -> {
-        Errors refusal = context.check(AclOperation.CREATE, ResourceType.TOPIC, name);
-        return refusal != Errors.NONE && outcomes.put(name, refusal) == null;
+        Errors error = context.check(AclOperation.CREATE, ResourceType.TOPIC, name);
+        return error != Errors.NONE && outcomes.put(name, error) == null;
       });
     }
     if (!missing.isEmpty()) {

@@ -68,8 +68,8 @@ public final class TopicAutoCreation {
   public CompletionStage<Map<String, Errors>> create(Collection<String> names) {
     MetadataImage image = metadata.image();
     Map<String, CompletableFuture<Errors>> outcomes = new HashMap<>();
-    List<NewTopic> asked = new ArrayList<>();
-    Map<String, CompletableFuture<Errors>> askedOutcomes = new HashMap<>();
+    List<NewTopic> requested = new ArrayList<>();
+    Map<String, CompletableFuture<Errors>> queriedOutcomes = new HashMap<>();
     for (String name : names) {
       if (!Topic.isValid(name) || name.equals(Topic.CLUSTER_METADATA_TOPIC_NAME)) {
         outcomes.put(name, CompletableFuture.completedFuture(Errors.INVALID_TOPIC_EXCEPTION));
@@ -79,14 +79,14 @@ public final class TopicAutoCreation {
       CompletableFuture<Errors> earlier = inCreation.putIfAbsent(name, mine);
       outcomes.put(name, earlier == null ? mine : earlier);
       if (earlier == null) {
-        askedOutcomes.put(name, mine);
-        asked.add(newTopic(image, name));
+        queriedOutcomes.put(name, mine);
+        requested.add(newTopic(image, name));
       }
     }
     if (inCreation.size() > IN_CREATION_COUNT_MAX) {
-      askedOutcomes.forEach((name, mine) -> settle(name, mine, Errors.LEADER_NOT_AVAILABLE));
-    } else if (!asked.isEmpty()) {
-      submit(asked, askedOutcomes);
+      queriedOutcomes.forEach((name, mine) -> settle(name, mine, Errors.LEADER_NOT_AVAILABLE));
+    } else if (!requested.isEmpty()) {
+      submit(requested, queriedOutcomes);
     }
     return CompletableFuture.allOf(outcomes.values().toArray(CompletableFuture[]::new))
         .thenApply(_ -> {
@@ -96,9 +96,9 @@ public final class TopicAutoCreation {
         });
   }
 
-  private void submit(List<NewTopic> asked, Map<String, CompletableFuture<Errors>> outcomes) {
+  private void submit(List<NewTopic> requested, Map<String, CompletableFuture<Errors>> outcomes) {
     metadata
-        .submit(new MetadataCommand.CreateTopics(asked, false))
+        .submit(new MetadataCommand.CreateTopics(requested, false))
         .whenComplete((reply, failure) -> {
           if (failure == null) {
             for (TopicCreated topic : reply.topics()) {

@@ -77,7 +77,7 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
   private CompletionStage<AddPartitionsToTxnResponseData> addOfClient(
       RequestContext context, AddPartitionsToTxnRequestData request, short version) {
     Set<TopicPartition> partitions = partitions(request.v3AndBelowTopics());
-    TransactionRequest.AddPartitions asked =
+    TransactionRequest.AddPartitions requested =
         new TransactionRequest.AddPartitions(
             request.v3AndBelowTransactionalId(),
             request.v3AndBelowProducerId(),
@@ -85,17 +85,17 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
             partitions,
             false,
             (short) 0);
-    AddPartitionsToTxnResult refused = asked.errorResponse(Errors.OPERATION_NOT_ATTEMPTED);
+    AddPartitionsToTxnResult rejected = requested.errorResponse(Errors.OPERATION_NOT_ATTEMPTED);
     boolean addable = true;
-    for (AddPartitionsToTxnTopicResult topic : refused.topicResults()) {
+    for (AddPartitionsToTxnTopicResult topic : rejected.topicResults()) {
       TopicImage image = metadata.image().topic(topic.name());
-      Errors refusal =
+      Errors error =
           Topic.isInternal(topic.name())
               ? Errors.TOPIC_AUTHORIZATION_FAILED
               : context.check(AclOperation.WRITE, ResourceType.TOPIC, topic.name());
       for (AddPartitionsToTxnPartitionResult each : topic.resultsByPartition()) {
-        if (refusal != Errors.NONE) {
-          each.setPartitionErrorCode(refusal.code());
+        if (error != Errors.NONE) {
+          each.setPartitionErrorCode(error.code());
           addable = false;
         } else if (image == null || !image.has(each.partitionIndex())) {
           each.setPartitionErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
@@ -104,7 +104,7 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
       }
     }
     CompletionStage<AddPartitionsToTxnResult> result =
-        addable ? coordinator.submit(asked) : CompletableFuture.completedFuture(refused);
+        addable ? coordinator.submit(requested) : CompletableFuture.completedFuture(rejected);
     return result.thenApply(added ->
         new AddPartitionsToTxnResponseData()
             .setResultsByTopicV3AndBelow(forVersion(added, version).topicResults().duplicate()));

@@ -50,17 +50,17 @@ public final class DescribeTransactionsHandler implements ApiHandler {
   private CompletableFuture<TransactionState> describe(
       RequestContext context, String transactionalId) {
     TransactionRequest.Describe request = new TransactionRequest.Describe(transactionalId);
-    Errors refusal =
+    Errors error =
         context.check(AclOperation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, transactionalId);
-    if (refusal == Errors.NONE && transactionalId.isEmpty()) {
-      refusal = Errors.INVALID_REQUEST;
+    if (error == Errors.NONE && transactionalId.isEmpty()) {
+      error = Errors.INVALID_REQUEST;
     }
-    return refusal == Errors.NONE
+    return error == Errors.NONE
         ? coordinator
             .submit(request)
             .thenApply(state -> withAuthorizedTopics(context, state))
             .toCompletableFuture()
-        : CompletableFuture.completedFuture(request.errorResponse(refusal));
+        : CompletableFuture.completedFuture(request.errorResponse(error));
   }
 
   private static TransactionState withAuthorizedTopics(

@@ -102,7 +102,7 @@ public final class MarkerSender {
     void attempt() {
       MetadataImage image = metadata.image();
       Map<Integer, List<TopicPartition>> elsewhere = new HashMap<>();
-      List<CompletableFuture<?>> answers = new ArrayList<>();
+      List<CompletableFuture<?>> responses = new ArrayList<>();
       for (TopicPartition each : List.copyOf(left)) {
         TopicImage topic = image.topic(each.topic());
         if (topic == null || !topic.has(each.partition())) {
@@ -111,7 +111,7 @@ public final class MarkerSender {
         }
         int leader = image.replicaSetOf(topic.partitions().get(each.partition())).leader();
         if (leader == nodeId) {
-          answers.add(
+          responses.add(
               here.write(each, marker)
                   .thenAccept(error -> onResult(each, error))
                   .toCompletableFuture());
@@ -121,10 +121,10 @@ public final class MarkerSender {
       }
       elsewhere.forEach((leader, partitions) -> {
         Part part = new Part(marker, partitions, new CompletableFuture<>());
-        answers.add(part.future().thenAccept(errors -> errors.forEach(this::onResult)));
+        responses.add(part.future().thenAccept(errors -> errors.forEach(this::onResult)));
         calls.send(leader, part);
       });
-      CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+      CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
           .whenComplete((_, _) -> onAttempted());
     }
 
@@ -185,8 +185,11 @@ public final class MarkerSender {
             PEER_TIMEOUT)
         .whenComplete((response, failure) -> {
           for (int i = 0; i < parts.size(); i++) {
-            boolean answered = failure == null && i < response.markers().size();
-            parts.get(i).future().complete(answered ? errors(response.markers().get(i)) : Map.of());
+            boolean responded = failure == null && i < response.markers().size();
+            parts
+                .get(i)
+                .future()
+                .complete(responded ? errors(response.markers().get(i)) : Map.of());
           }
         });
   }

@@ -101,17 +101,17 @@ public final class ProducerReportApi implements PrivateApi {
         behind.put(replica, view.lastStableOffset());
       }
     }
-    CompletableFuture<PrivateResponse> answer = new CompletableFuture<>();
+    CompletableFuture<PrivateResponse> response = new CompletableFuture<>();
     if (behind.isEmpty()) {
-      answer.complete(buildResponse(producers, List.of()));
+      response.complete(buildResponse(producers, List.of()));
     } else {
       context.schedule(
           STALL_THRESHOLD_MS,
           () ->
               queryLogs(behind)
-                  .thenAccept(heldBack -> answer.complete(buildResponse(producers, heldBack))));
+                  .thenAccept(heldBack -> response.complete(buildResponse(producers, heldBack))));
     }
-    return answer;
+    return response;
   }
 
   private static boolean isBehind(ReplicaView view) {
@@ -120,10 +120,10 @@ public final class ProducerReportApi implements PrivateApi {
 
   private static CompletionStage<List<ProducerReport.HeldBack>> queryLogs(
       Map<Replica, Long> behind) {
-    List<CompletableFuture<Optional<ProducerReport.HeldBack>>> asked = new ArrayList<>();
+    List<CompletableFuture<Optional<ProducerReport.HeldBack>>> requested = new ArrayList<>();
     behind.forEach((replica, offset) -> {
       if (isBehind(replica.view()) && replica.view().lastStableOffset() == offset) {
-        asked.add(
+        requested.add(
             replica
                 .producers()
                 .thenApply(producers -> heldBack(replica, offset, producers))
@@ -131,7 +131,8 @@ public final class ProducerReportApi implements PrivateApi {
                 .toCompletableFuture());
       }
     });
-    return Stages.all(asked).thenApply(found -> found.stream().flatMap(Optional::stream).toList());
+    return Stages.all(requested)
+        .thenApply(found -> found.stream().flatMap(Optional::stream).toList());
   }
 
   /**

@@ -37,9 +37,9 @@ public final class TransactionalClients {
 
   /** Returns the client that uses a transactional ID, or null if it is unknown. */
   synchronized ProducerReport.@Nullable Client of(String transactionalId) {
-    LastClient heard = byTransactionalId.get(transactionalId);
-    return heard == null
+    LastClient lastClient = byTransactionalId.get(transactionalId);
+    return lastClient == null
         ? null
-        : new ProducerReport.Client(heard.clientId(), heard.address().getHostAddress());
+        : new ProducerReport.Client(lastClient.clientId(), lastClient.address().getHostAddress());
   }
 }

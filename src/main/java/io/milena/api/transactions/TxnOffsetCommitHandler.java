@@ -171,7 +171,7 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
   }
 
   private static TxnOffsetCommitResponseData toResponse(OffsetCommitResponseData committed) {
-    TxnOffsetCommitResponseData answer = new TxnOffsetCommitResponseData();
+    TxnOffsetCommitResponseData response = new TxnOffsetCommitResponseData();
     for (OffsetCommitResponseTopic topic : committed.topics()) {
       TxnOffsetCommitResponseTopic copy =
           new TxnOffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
@@ -183,8 +183,8 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
                       new TxnOffsetCommitResponsePartition()
                           .setPartitionIndex(each.partitionIndex())
                           .setErrorCode(each.errorCode())));
-      answer.topics().add(copy);
+      response.topics().add(copy);
     }
-    return answer;
+    return response;
   }
 }

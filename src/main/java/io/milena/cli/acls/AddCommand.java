@@ -55,8 +55,8 @@ final class AddCommand implements Callable<Integer> {
         try {
           Failures.await(added.get(each.toBinding()), "add the ACL that " + name);
           several.done(name, "added");
-        } catch (CliException refusal) {
-          several.failed(name, refusal);
+        } catch (CliException e) {
+          several.failed(name, e);
         }
       }
     }

@@ -55,39 +55,39 @@ final class ExplainCommand implements Callable<Integer> {
       Collection<AclBinding> acls =
           Failures.await(admin.describeAcls(AclBindingFilter.ANY).values(), "read the ACLs");
       AclRules rules = rules(admin, acls.stream().map(Acl::of).toList());
-      for (Acl asked : rule.rules(false, false)) {
-        KafkaPrincipal principal = Principals.parse(asked.principal());
+      for (Acl requested : rule.rules(false, false)) {
+        KafkaPrincipal principal = Principals.parse(requested.principal());
         Explanation explanation =
             Explanation.of(
                 rules.decide(
                     principal,
-                    InetAddress.ofLiteral(asked.host().equals("*") ? NO_HOST : asked.host()),
-                    asked.operation(),
-                    asked.type(),
-                    asked.name()),
+                    InetAddress.ofLiteral(
+                        requested.host().equals("*") ? NO_HOST : requested.host()),
+                    requested.operation(),
+                    requested.type(),
+                    requested.name()),
                 principal,
-                asked.operation(),
-                asked.type(),
-                asked.name());
-        if (asked.host().equals("*")) {
+                requested.operation(),
+                requested.type(),
+                requested.name());
+        if (requested.host().equals("*")) {
           ResourcePatternFilter resource =
-              new ResourcePatternFilter(asked.type(), asked.name(), PatternType.MATCH);
+              new ResourcePatternFilter(requested.type(), requested.name(), PatternType.MATCH);
           explanation =
               explanation.forUnknownHost(
                   principal, acls.stream().filter(acl -> resource.matches(acl.pattern())).toList());
         }
-        String question = Explanation.describe(asked);
+        String query = Explanation.describe(requested);
         report
             .addObject()
-            .put("question", question)
+            .put("question", query)
             .put("allowed", explanation.isAllowed())
             .put("reason", explanation.reason())
             .put("remedy", explanation.remedy().orElse(null));
         if (!output.isJson()) {
           output.line(
               "%s: %s, as %s"
-                  .formatted(
-                      question, explanation.isAllowed() ? "yes" : "no", explanation.reason()));
+                  .formatted(query, explanation.isAllowed() ? "yes" : "no", explanation.reason()));
           explanation.remedy().ifPresent(remedy -> output.line("  to allow it: " + remedy));
         }
       }

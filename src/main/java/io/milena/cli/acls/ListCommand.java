@@ -96,7 +96,7 @@ final class ListCommand implements Callable<Integer> {
             .put("host", rule.host());
       }
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no ACLs");
+        output.note("no ACLs");
       } else {
         output.either(table, report);
       }

@@ -54,8 +54,8 @@ final class RemoveCommand implements Callable<Integer> {
                 "there is no ACL that " + name + ": see 'bin/milena acls list'");
           }
           several.done(name, "removed");
-        } catch (CliException refusal) {
-          several.failed(name, refusal);
+        } catch (CliException e) {
+          several.failed(name, e);
         }
       }
     }

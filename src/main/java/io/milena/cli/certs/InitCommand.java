@@ -52,7 +52,7 @@ final class InitCommand implements Callable<Integer> {
     } catch (IOException failure) {
       throw Failures.failed("create the CA", failure);
     }
-    output.remark(
+    output.note(
         "copy %s into the data directory of each other node, then start all with --secure"
             .formatted(SecuredDefaults.directory(data)));
     return ExitCode.OK;

@@ -78,7 +78,7 @@ final class UseCommand implements Callable<Integer> {
         }
         if (authority != null) {
           each.trust(authorities(authority));
-          output.remark("trusted: %s, in %s".formatted(authority, each.file(TRUSTED)));
+          output.note("trusted: %s, in %s".formatted(authority, each.file(TRUSTED)));
         }
         if (key != null && certificate != null) {
           String ownKey = Files.readString(key);
@@ -86,7 +86,7 @@ final class UseCommand implements Callable<Integer> {
           check(each, ownKey, chain);
 
           each.installListenerCertificate(ownKey, chain);
-          output.remark(
+          output.note(
               "installed "
                   + certificate
                   + "; a running node presents it to clients within seconds");
@@ -105,9 +105,9 @@ final class UseCommand implements Callable<Integer> {
         throw CliException.usage(file + " contains no PEM certificate");
       }
       return found;
-    } catch (GeneralSecurityException damaged) {
+    } catch (GeneralSecurityException e) {
       throw new CliException(
-          ExitCode.USAGE, file + " is not a valid certificate: " + damaged.getMessage(), damaged);
+          ExitCode.USAGE, file + " is not a valid certificate: " + e.getMessage(), e);
     }
   }
 
@@ -144,11 +144,9 @@ final class UseCommand implements Callable<Integer> {
                   "ssl.truststore.certificates",
                   Pem.of(node.certificates(TRUSTED))),
               true);
-    } catch (ConfigException refused) {
+    } catch (ConfigException e) {
       throw new CliException(
-          ExitCode.USAGE,
-          "%s. Use --authority to trust another CA".formatted(refused.getMessage()),
-          refused);
+          ExitCode.USAGE, "%s. Use --authority to trust another CA".formatted(e.getMessage()), e);
     }
   }
 }

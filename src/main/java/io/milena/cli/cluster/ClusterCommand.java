@@ -60,23 +60,26 @@ public final class ClusterCommand implements Callable<Integer> {
     try (Admin admin = connection.admin()) {
       ClusterView view = ClusterView.read(connection, admin);
       // If a node does not respond, the data from the standard Admin API is still shown.
-      NodeDiagnosticsClient.Diagnostics told =
+      NodeDiagnosticsClient.Diagnostics diagnostics =
           NodeDiagnosticsClient.query(
               connection.privateClient(), NodeDiagnosticsClient.addresses(view.running()));
-      List<ReplicaStallReason> hindrances = told.stallReasons();
-      List<PartitionHealthIssue> troubles =
+      List<ReplicaStallReason> stallReasons = diagnostics.stallReasons();
+      List<PartitionHealthIssue> issues =
           PartitionHealthIssue.find(
-              view.partitions(), view.nodeStates(), view.minInSync(admin, hindrances), hindrances);
+              view.partitions(),
+              view.nodeStates(),
+              view.minInSync(admin, stallReasons),
+              stallReasons);
       Map<Integer, List<String>> dead =
-          troubles.isEmpty()
+          issues.isEmpty()
               ? Map.of()
               : DeadDirectories.of(admin, view.running().stream().map(Node::id).toList());
       Optional<LoadInfo> load = ClusterLoads.fetch(connection.privateClient(), view.running());
       QuarantineReport quarantine = QuarantineReport.request(connection, view.running());
       if (output.isJson()) {
-        output.json(quarantine.addTo(json(view, troubles, told.transactions(), dead, load)));
+        output.json(quarantine.addTo(json(view, issues, diagnostics.transactions(), dead, load)));
       } else {
-        print(view, troubles, told.transactions(), dead, load);
+        print(view, issues, diagnostics.transactions(), dead, load);
         quarantine.lines().forEach(output::line);
       }
       return view.leaderless().isPresent() ? ExitCode.UNREACHABLE : ExitCode.OK;
@@ -85,7 +88,7 @@ public final class ClusterCommand implements Callable<Integer> {
 
   private void print(
       ClusterView view,
-      List<PartitionHealthIssue> troubles,
+      List<PartitionHealthIssue> issues,
       List<LongTransaction> transactions,
       Map<Integer, List<String>> dead,
       Optional<LoadInfo> load) {
@@ -133,10 +136,9 @@ public final class ClusterCommand implements Callable<Integer> {
     }
     nodes.lines().forEach(output::line);
     view.leaderless().ifPresent(leaderless -> leaderless.lines().forEach(output::line));
-    for (PartitionHealthIssue trouble : troubles) {
+    for (PartitionHealthIssue issue : issues) {
       output.line(
-          "%s: %s %s: %s"
-              .formatted(trouble.kind(), trouble.topic(), trouble.ranges(), trouble.reason()));
+          "%s: %s %s: %s".formatted(issue.kind(), issue.topic(), issue.ranges(), issue.reason()));
     }
     transactions.stream()
         .limit(LongTransaction.SHOWN_MAX)
@@ -221,14 +223,14 @@ public final class ClusterCommand implements Callable<Integer> {
           count(view, partition -> partition.inSync().contains(node)));
     }
 
-    private static long count(ClusterView view, Predicate<PartitionState> which) {
-      return view.partitions().stream().filter(which).count();
+    private static long count(ClusterView view, Predicate<PartitionState> filter) {
+      return view.partitions().stream().filter(filter).count();
     }
   }
 
   private static ObjectNode json(
       ClusterView view,
-      List<PartitionHealthIssue> troubles,
+      List<PartitionHealthIssue> issues,
       List<LongTransaction> transactions,
       Map<Integer, List<String>> dead,
       Optional<LoadInfo> load) {
@@ -271,14 +273,14 @@ public final class ClusterCommand implements Callable<Integer> {
         .put("partitionsWithoutLeader", view.withoutLeader())
         .put("partitionsUnderReplicated", view.underReplicated());
     ArrayNode found = report.putArray("troubles");
-    for (PartitionHealthIssue trouble : troubles) {
+    for (PartitionHealthIssue issue : issues) {
       ObjectNode node =
-          found.addObject().put("kind", trouble.kind().toString()).put("topic", trouble.topic());
-      trouble.partitions().forEach(node.putArray("partitions")::add);
-      trouble.state().replicas().forEach(node.putArray("replicas")::add);
-      trouble.state().inSync().forEach(node.putArray("inSync")::add);
-      trouble.state().missing().forEach(node.putArray("missing")::add);
-      node.put("minInSync", trouble.minInSync()).put("reason", trouble.reason());
+          found.addObject().put("kind", issue.kind().toString()).put("topic", issue.topic());
+      issue.partitions().forEach(node.putArray("partitions")::add);
+      issue.state().replicas().forEach(node.putArray("replicas")::add);
+      issue.state().inSync().forEach(node.putArray("inSync")::add);
+      issue.state().missing().forEach(node.putArray("missing")::add);
+      node.put("minInSync", issue.minInSync()).put("reason", issue.reason());
     }
     report.put("longTransactionsCount", transactions.size());
     ArrayNode open = report.putArray("longTransactions");

@@ -198,7 +198,7 @@ public record ClusterView(
    * leader.
    */
   boolean isUnresponsive(Node node) {
-    return leaderless.map(LeaderlessQuorum::silent).orElse(Set.of()).contains(node.id());
+    return leaderless.map(LeaderlessQuorum::unresponsive).orElse(Set.of()).contains(node.id());
   }
 
   Map<Integer, NodeState> nodeStates() {
@@ -217,23 +217,23 @@ public record ClusterView(
   }
 
   /** Returns {@code min.insync.replicas} for each topic that has a missing or stalled replica. */
-  Map<String, Integer> minInSync(Admin admin, List<ReplicaStallReason> hindrances) {
-    List<ConfigResource> asked =
+  Map<String, Integer> minInSync(Admin admin, List<ReplicaStallReason> stallReasons) {
+    List<ConfigResource> requested =
         Stream.concat(
                 partitions.stream()
                     .filter(partition -> !partition.missing().isEmpty())
                     .map(PartitionState::topic),
-                hindrances.stream().map(ReplicaStallReason::topic))
+                stallReasons.stream().map(ReplicaStallReason::topic))
             .distinct()
             .map(topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic))
             .toList();
     Map<String, Integer> minimums = new HashMap<>();
     admin
-        .describeConfigs(asked)
+        .describeConfigs(requested)
         .values()
-        .forEach((topic, answer) -> {
+        .forEach((topic, response) -> {
           try {
-            Config config = Failures.await(answer, "read the configuration of " + topic.name());
+            Config config = Failures.await(response, "read the configuration of " + topic.name());
             minimums.put(
                 topic.name(),
                 Integer.parseInt(config.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG).value()));

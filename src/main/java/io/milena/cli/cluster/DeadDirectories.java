@@ -24,8 +24,8 @@ final class DeadDirectories {
     admin
         .describeLogDirs(nodes)
         .descriptions()
-        .forEach((node, answer) -> {
-          List<String> paths = dead(node, answer);
+        .forEach((node, response) -> {
+          List<String> paths = dead(node, response);
           if (!paths.isEmpty()) {
             dead.put(node, paths);
           }
@@ -33,9 +33,9 @@ final class DeadDirectories {
     return dead;
   }
 
-  private static List<String> dead(int node, KafkaFuture<Map<String, LogDirDescription>> answer) {
+  private static List<String> dead(int node, KafkaFuture<Map<String, LogDirDescription>> future) {
     try {
-      return Failures.await(answer, "describe the log directories of node " + node)
+      return Failures.await(future, "describe the log directories of node " + node)
           .entrySet()
           .stream()
           .filter(directory -> directory.getValue().error() != null)

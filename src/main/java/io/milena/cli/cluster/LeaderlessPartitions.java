@@ -99,15 +99,15 @@ public record LeaderlessPartitions(String topic, List<Integer> partitions, Strin
   /**
    * Throws a {@link CliException} if any partition has no leader.
    *
-   * @param what the operation, phrased to follow "cannot"
+   * @param description the operation, phrased to follow "cannot"
    * @param hasOthers whether to suggest selecting the other partitions with {@code --partition}
    */
-  public void throwIfAny(String what, boolean hasOthers) {
+  public void throwIfAny(String description, boolean hasOthers) {
     if (!partitions.isEmpty()) {
       throw new CliException(
           ExitCode.UNREACHABLE,
           "cannot "
-              + what
+              + description
               + ": "
               + message()
               + (hasOthers ? "; use --partition to select the other partitions" : ""));

@@ -19,9 +19,9 @@ import org.apache.kafka.common.errors.LeaderNotAvailableException;
  * unavailable. The remaining nodes can report only the last known state of the cluster.
  *
  * @param reason the server's error message, which names the nodes that must be running
- * @param silent the IDs of the unresponsive nodes, in ascending order
+ * @param unresponsive the IDs of the unresponsive nodes, in ascending order
  */
-public record LeaderlessQuorum(String reason, Set<Integer> silent) {
+public record LeaderlessQuorum(String reason, Set<Integer> unresponsive) {
 
   /** How long to retry the request for the reason, since it may be sent to a node that is down. */
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(3);
@@ -36,7 +36,7 @@ public record LeaderlessQuorum(String reason, Set<Integer> silent) {
    */
   static Optional<LeaderlessQuorum> find(Connection connection, List<Node> nodes) {
     return reason(connection)
-        .map(reason -> new LeaderlessQuorum(reason, silent(connection, nodes)));
+        .map(reason -> new LeaderlessQuorum(reason, unresponsive(connection, nodes)));
   }
 
   /**
@@ -68,30 +68,30 @@ public record LeaderlessQuorum(String reason, Set<Integer> silent) {
     }
   }
 
-  private static Set<Integer> silent(Connection connection, List<Node> nodes) {
-    Set<Integer> silent = new ConcurrentSkipListSet<>();
+  private static Set<Integer> unresponsive(Connection connection, List<Node> nodes) {
+    Set<Integer> unresponsive = new ConcurrentSkipListSet<>();
     try (ExecutorService probes = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Node node : nodes) {
         probes.execute(() -> {
           if (!connection.isReachable(node.host(), node.port(), PROBE_TIMEOUT)) {
-            silent.add(node.id());
+            unresponsive.add(node.id());
           }
         });
       }
     }
-    return silent;
+    return unresponsive;
   }
 
   /** Returns output lines that describe the problem, the remedy and the impact. */
   public List<String> lines() {
     String missing =
-        silent.isEmpty()
+        unresponsive.isEmpty()
             ? "All nodes are responding, so a leader should be elected soon."
             : "No response from "
-                + (silent.size() == 1 ? "node " : "nodes ")
-                + String.join(", ", silent.stream().map(String::valueOf).toList())
+                + (unresponsive.size() == 1 ? "node " : "nodes ")
+                + String.join(", ", unresponsive.stream().map(String::valueOf).toList())
                 + ": start "
-                + (silent.size() == 1 ? "it" : "them")
+                + (unresponsive.size() == 1 ? "it" : "them")
                 + " again, each on its own data directory.";
     return List.of(
         reason + ".",

@@ -44,23 +44,23 @@ public final class ReadyCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     long deadlineNanos = System.nanoTime() + connection.timeout().toNanos();
     while (true) {
-      CliException obstacle;
+      CliException blocker;
       try (Admin admin = connection.admin()) {
         var nodes = Failures.await(admin.describeCluster().nodes(), "list the nodes");
         if (nodes.size() >= nodesMin) {
           show(nodes);
           return ExitCode.OK;
         }
-        obstacle =
+        blocker =
             new CliException(
                 ExitCode.UNREACHABLE,
                 "%d of %d nodes are available: use --timeout to wait longer"
                     .formatted(nodes.size(), nodesMin));
       } catch (CliException failure) {
-        obstacle = failure;
+        blocker = failure;
       }
-      if (obstacle.exitCode() != ExitCode.UNREACHABLE || System.nanoTime() > deadlineNanos) {
-        throw obstacle;
+      if (blocker.exitCode() != ExitCode.UNREACHABLE || System.nanoTime() > deadlineNanos) {
+        throw blocker;
       }
       Thread.sleep(PAUSE);
     }

@@ -68,7 +68,7 @@ final class ApplyCommand implements Callable<Integer> {
                 Files.isDirectory(path) ? PipelineFile.nameOf(path) : "",
                 PipelineFile.read(path)));
     if (verdicts.isEmpty()) {
-      output.remark(path + " contains no NAME.properties or NAME.json files");
+      output.note(path + " contains no NAME.properties or NAME.json files");
     }
     if (output.isJson()) {
       output.json(Messages.tree(verdicts));

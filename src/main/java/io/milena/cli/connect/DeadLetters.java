@@ -121,9 +121,9 @@ final class DeadLetters implements AutoCloseable {
     return new Key(letter.origin(), ByteBuffer.wrap(letter.record().key()));
   }
 
-  long count(Predicate<DeadLetterRecord> which) {
+  long count(Predicate<DeadLetterRecord> filter) {
     AtomicLong count = new AtomicLong();
-    forEach(letter -> count.addAndGet(which.test(letter) ? 1 : 0));
+    forEach(letter -> count.addAndGet(filter.test(letter) ? 1 : 0));
     return count.get();
   }
 

@@ -148,7 +148,7 @@ final class ErrorsCommand implements Callable<Integer> {
       }
     });
     if (others.get() > 0) {
-      output.remark("%d more have other causes: filter with --cause".formatted(others.get()));
+      output.note("%d more have other causes: filter with --cause".formatted(others.get()));
     }
     return causes.values().stream()
         .sorted(Comparator.comparingLong(Cause::count).reversed())
@@ -188,8 +188,7 @@ final class ErrorsCommand implements Callable<Integer> {
       output.line("    key    " + shown(record.key()));
       output.line("    value  " + shown(record.value()));
     }
-    output.remark(
-        causes.isEmpty() ? "no dead letters" : "--retry resends them, --drop deletes them");
+    output.note(causes.isEmpty() ? "no dead letters" : "--retry resends them, --drop deletes them");
   }
 
   /** Returns the letter's record with Avro, Protobuf and JSON Schema payloads as JSON. */

@@ -98,7 +98,7 @@ final class StatusCommand implements Callable<Integer> {
     table.lines().forEach(output::line);
     output.line("");
     pipeline.parts().forEach(part -> printCause(part.name(), part.cause()));
-    printCause(pipeline.name(), pipeline.remark());
+    printCause(pipeline.name(), pipeline.note());
     output.line(
         "topics: "
             + (pipeline.topics().isEmpty() ? "none yet" : String.join(", ", pipeline.topics())));

@@ -88,12 +88,12 @@ final class Workers {
                       Messages.bytes(request)))
               .get()
               .offset());
-      WorkerResponse answer = await(consumer, request, worker);
-      return switch (answer.status()) {
-        case 200 -> answer.pipelines();
-        case 404 -> throw new CliException(ExitCode.NOT_FOUND, answer.refusal());
-        case 409 -> throw new CliException(ExitCode.CONFLICT, answer.refusal());
-        default -> throw new CliException(ExitCode.FAILURE, answer.refusal());
+      WorkerResponse response = await(consumer, request, worker);
+      return switch (response.status()) {
+        case 200 -> response.pipelines();
+        case 404 -> throw new CliException(ExitCode.NOT_FOUND, response.refusal());
+        case 409 -> throw new CliException(ExitCode.CONFLICT, response.refusal());
+        default -> throw new CliException(ExitCode.FAILURE, response.refusal());
       };
     }
   }
@@ -104,9 +104,9 @@ final class Workers {
     while (System.nanoTime() - deadlineNanos < 0) {
       ConsumerRecords<byte[], byte[]> records = consumer.poll(WorkerReport.LIFETIME);
       for (ConsumerRecord<byte[], byte[]> record : records) {
-        Optional<WorkerResponse> answer = request.responseIn(record.key(), record.value());
-        if (answer.isPresent()) {
-          return answer.get();
+        Optional<WorkerResponse> response = request.responseIn(record.key(), record.value());
+        if (response.isPresent()) {
+          return response.get();
         }
       }
       if (records.isEmpty() && !overview().has(worker)) {

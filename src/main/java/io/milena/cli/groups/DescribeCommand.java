@@ -61,8 +61,8 @@ final class DescribeCommand implements Callable<Integer> {
         Consumer<ObjectNode> description;
         try {
           description = description(admin, group, Objects.requireNonNull(described.get(group)));
-        } catch (CliException refusal) {
-          several.failed(group, refusal);
+        } catch (CliException e) {
+          several.failed(group, e);
           continue;
         }
         if (!isFirst && !output.isJson()) {
@@ -77,11 +77,11 @@ final class DescribeCommand implements Callable<Integer> {
 
   /** Returns an action that prints a group of any protocol type and fills in its JSON report. */
   private Consumer<ObjectNode> description(
-      Admin admin, String id, KafkaFuture<ConsumerGroupDescription> asked) {
+      Admin admin, String id, KafkaFuture<ConsumerGroupDescription> pending) {
     String doing = "describe group '" + id + "'";
     // The admin client throws IllegalArgumentException if the group is not a consumer group.
     boolean isOther =
-        asked
+        pending
             .toCompletionStage()
             .handle((_, failure) -> failure instanceof IllegalArgumentException)
             .toCompletableFuture()
@@ -91,7 +91,7 @@ final class DescribeCommand implements Callable<Integer> {
           Failures.await(admin.describeClassicGroups(List.of(id)).describedGroups().get(id), doing);
       return report -> describeOther(group, report);
     }
-    ConsumerGroupDescription group = Failures.await(asked, doing);
+    ConsumerGroupDescription group = Failures.await(pending, doing);
     return report -> describe(admin, group, report);
   }
 
@@ -119,7 +119,7 @@ final class DescribeCommand implements Callable<Integer> {
     show(group.groupId(), report, "protocol " + group.protocol(), table);
   }
 
-  private void show(String id, ObjectNode report, String remark, Table table) {
+  private void show(String id, ObjectNode report, String note, Table table) {
     if (output.isJson()) {
       return;
     }
@@ -132,7 +132,7 @@ final class DescribeCommand implements Callable<Integer> {
                 members,
                 members == 1 ? "" : "s",
                 report.path("coordinator").asText(),
-                remark));
+                note));
     if (!table.isEmpty()) {
       table.lines().forEach(output::line);
     }

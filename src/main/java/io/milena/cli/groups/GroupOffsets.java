@@ -28,10 +28,10 @@ final class GroupOffsets {
   /** Returns the offset that matches {@code spec} in each partition, or -1 if there is none. */
   static Map<TopicPartition, Long> offsets(
       Admin admin, Collection<TopicPartition> partitions, OffsetSpec spec) {
-    Map<TopicPartition, OffsetSpec> question = HashMap.newHashMap(partitions.size());
-    partitions.forEach(partition -> question.put(partition, spec));
+    Map<TopicPartition, OffsetSpec> query = HashMap.newHashMap(partitions.size());
+    partitions.forEach(partition -> query.put(partition, spec));
     Map<TopicPartition, Long> offsets = HashMap.newHashMap(partitions.size());
-    Failures.await(admin.listOffsets(question).all(), "read the partitions' offsets")
+    Failures.await(admin.listOffsets(query).all(), "read the partitions' offsets")
         .forEach((partition, info) -> offsets.put(partition, info.offset()));
     return offsets;
   }

@@ -55,7 +55,7 @@ final class ListCommand implements Callable<Integer> {
             .put("state", state);
       }
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no groups: a group is created when a consumer with a group.id starts");
+        output.note("no groups: a group is created when a consumer with a group.id starts");
       } else {
         output.either(table, report);
       }

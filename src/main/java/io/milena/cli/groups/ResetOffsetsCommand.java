@@ -215,7 +215,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
     report.set("partitions", rows);
     output.either(table, report);
     if (!isExecuted) {
-      output.remark("dry run: add --execute to reset the offsets");
+      output.note("dry run: add --execute to reset the offsets");
     }
   }
 }

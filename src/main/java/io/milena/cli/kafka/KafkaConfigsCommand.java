@@ -231,8 +231,9 @@ public final class KafkaConfigsCommand implements Callable<Integer> {
     new TreeMap<>(entity)
         .reversed()
         .forEach((type, name) -> {
-          String shown = type.equals(ClientQuotaEntity.USER) ? userType : type;
-          parts.add(name == null ? "the default " + shown : String.format(format, shown, name));
+          String displayed = type.equals(ClientQuotaEntity.USER) ? userType : type;
+          parts.add(
+              name == null ? "the default " + displayed : String.format(format, displayed, name));
         });
     return String.join(", ", parts);
   }

@@ -287,9 +287,9 @@ public final class KafkaTools {
     }
   }
 
-  private CliException unknown(String what) {
+  private CliException unknown(String description) {
     return CliException.usage(
-        "%s: %s. Apache Kafka's own tools work with Milena, too".formatted(tool, what));
+        "%s: %s. Apache Kafka's own tools work with Milena, too".formatted(tool, description));
   }
 
   private boolean flag(String name) {

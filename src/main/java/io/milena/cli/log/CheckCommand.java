@@ -41,17 +41,17 @@ final class CheckCommand implements Callable<Integer> {
     var report = Output.array();
     found.forEach(log -> report.add(Findings.json(log)));
     if (found.isEmpty() && !output.isJson()) {
-      output.remark("there are no logs");
+      output.note("there are no logs");
       return ExitCode.OK;
     }
     output.either(Findings.table(found), report);
     if (!output.isJson()) {
       found.forEach(log -> Findings.lines(log).forEach(output::line));
     }
-    boolean sound = found.stream().allMatch(LogCondition::isValid);
-    if (!sound) {
-      output.remark("run 'bin/milena log repair PARTITION' to see the repair options");
+    boolean isValid = found.stream().allMatch(LogCondition::isValid);
+    if (!isValid) {
+      output.note("run 'bin/milena log repair PARTITION' to see the repair options");
     }
-    return sound ? ExitCode.OK : ExitCode.FAILURE;
+    return isValid ? ExitCode.OK : ExitCode.FAILURE;
   }
 }

@@ -16,7 +16,7 @@ final class Findings {
 
   /** Returns the overall state of a log, as shown in the table and the JSON report. */
   static String state(LogCondition log) {
-    if (log.has(Kind.DAMAGED)) {
+    if (log.has(Kind.CORRUPT)) {
       return "damaged";
     }
     if (log.has(Kind.LOST)) {

@@ -60,13 +60,13 @@ final class RepairCommand implements Callable<Integer> {
 
   private int repair(List<Path> logs) {
     var report = Output.array();
-    boolean sound = true;
+    boolean isValid = true;
     for (Path directory : logs) {
       LogCondition before = LogCheck.check(directory);
       List<String> done = LogRepair.repair(before, truncates);
       LogCondition after = done.isEmpty() ? before : LogCheck.check(directory);
-      sound &= after.isValid();
-      boolean hasLost = truncates && before.has(Kind.DAMAGED);
+      isValid &= after.isValid();
+      boolean hasLost = truncates && before.has(Kind.CORRUPT);
       if (output.isJson()) {
         var node = Findings.json(after);
         var steps = node.putArray("done");
@@ -82,7 +82,7 @@ final class RepairCommand implements Callable<Integer> {
     if (output.isJson()) {
       output.json(report);
     }
-    return sound ? ExitCode.OK : ExitCode.FAILURE;
+    return isValid ? ExitCode.OK : ExitCode.FAILURE;
   }
 
   private void printResult(
@@ -95,7 +95,7 @@ final class RepairCommand implements Callable<Integer> {
     if (!after.isValid()) {
       Findings.lines(after).forEach(output::line);
     }
-    if (after.has(Kind.DAMAGED)) {
+    if (after.has(Kind.CORRUPT)) {
       output.line(name + ": --cut would lose " + Findings.losses(after));
     } else if (after.isValid()) {
       output.line(name + ": sound, offsets " + after.startOffset() + " to " + after.endOffset());

@@ -82,14 +82,14 @@ final class ProduceCommand implements Callable<Integer> {
     PerfTopic.ensure(connection, topic, partitions);
     byte[] payload = PerfTopic.payload(sizeBytes);
     Recorder latencyNs = new Recorder(LATENCY_DIGITS);
-    AtomicReference<Exception> refusal = new AtomicReference<>();
+    AtomicReference<Exception> rejectionReason = new AtomicReference<>();
     Measurement measurement;
     try (KafkaProducer<byte[], byte[]> producer = connection.producer(producing.settings())) {
       // Fetch the metadata before the measurement starts.
       WritablePartitions.require(producer, connection, topic, null, output::warning);
       long start = System.nanoTime();
       Pacer pacer = new Pacer(rate, start);
-      for (long index = 0; index < records && refusal.get() == null; index++) {
+      for (long index = 0; index < records && rejectionReason.get() == null; index++) {
         long due = pacer.awaitTurn(index);
         producer.send(
             new ProducerRecord<>(topic, payload),
@@ -97,7 +97,7 @@ final class ProduceCommand implements Callable<Integer> {
               if (failure == null) {
                 latencyNs.recordValue(Math.max(0, System.nanoTime() - due));
               } else {
-                refusal.compareAndSet(null, failure);
+                rejectionReason.compareAndSet(null, failure);
               }
             });
       }
@@ -106,7 +106,7 @@ final class ProduceCommand implements Callable<Integer> {
     } catch (KafkaException e) {
       throw Failures.failed("produce to '" + topic + "'", e);
     }
-    Exception failure = refusal.get();
+    Exception failure = rejectionReason.get();
     if (failure != null) {
       throw Failures.failed("produce to '" + topic + "'", failure);
     }

@@ -41,16 +41,21 @@ final class ListCommand implements Callable<Integer> {
           .forEach((entity, quotas) ->
               new TreeMap<>(quotas)
                   .forEach((quota, value) -> {
-                    String shown = BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
+                    String displayed =
+                        BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
                     Map<String, String> names = entity.entries();
                     table.row(
-                        name(names, USER), name(names, CLIENT_ID), name(names, IP), quota, shown);
+                        name(names, USER),
+                        name(names, CLIENT_ID),
+                        name(names, IP),
+                        quota,
+                        displayed);
                     var entry = report.addObject();
                     names.forEach(entry::put);
                     entry.put("quota", quota).put("value", value);
                   }));
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no quotas: create one with 'bin/milena quotas set'");
+        output.note("no quotas: create one with 'bin/milena quotas set'");
       } else {
         output.either(table, report);
       }

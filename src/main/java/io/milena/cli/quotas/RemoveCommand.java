@@ -24,7 +24,7 @@ final class RemoveCommand implements Callable<Integer> {
   @Parameters(arity = "1..*", paramLabel = "QUOTA", description = "The quota names.")
   private List<String> quotas = List.of();
 
-  @Mixin private QuotaEntityOptions whose = new QuotaEntityOptions();
+  @Mixin private QuotaEntityOptions entity = new QuotaEntityOptions();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
@@ -32,7 +32,7 @@ final class RemoveCommand implements Callable<Integer> {
   public Integer call() {
     BulkOperation several = new BulkOperation(output, "quota");
     try (Admin admin = connection.admin()) {
-      whose.change(
+      entity.change(
           admin, quotas.stream().map(quota -> new ClientQuotaAlteration.Op(quota, null)).toList());
       quotas.forEach(quota -> several.done(quota, "removed"));
     }

@@ -33,7 +33,7 @@ final class SetCommand implements Callable<Integer> {
   @Parameters(arity = "1..*", paramLabel = "QUOTA=VALUE", description = "The quotas.")
   private Map<String, Double> quotas = new LinkedHashMap<>();
 
-  @Mixin private QuotaEntityOptions whose = new QuotaEntityOptions();
+  @Mixin private QuotaEntityOptions entity = new QuotaEntityOptions();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
@@ -41,7 +41,7 @@ final class SetCommand implements Callable<Integer> {
   public Integer call() {
     BulkOperation several = new BulkOperation(output, "quota");
     try (Admin admin = connection.admin()) {
-      whose.change(
+      entity.change(
           admin,
           quotas.entrySet().stream()
               .map(quota -> new ClientQuotaAlteration.Op(quota.getKey(), quota.getValue()))

@@ -59,7 +59,7 @@ final class UsageCommand implements Callable<Integer> {
             }
           });
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no recent quota usage");
+        output.note("no recent quota usage");
       } else {
         output.either(table, report);
       }

@@ -160,7 +160,7 @@ public final class ConsumeCommand implements Callable<Integer> {
       description =
           "Comma-separated fields to print before each value, separated by tabs:"
               + " ${COMPLETION-CANDIDATES}.")
-  private List<Field> shown = List.of();
+  private List<Field> displayed = List.of();
 
   @Option(
       names = {"-K", "--key-separator"},
@@ -251,7 +251,7 @@ public final class ConsumeCommand implements Callable<Integer> {
               idleTimeout);
       long printed = group == null ? loop.read(topic, partitions, start) : loop.readInGroup(topic);
       if (printed == 0 && !output.isJson()) {
-        output.remark(
+        output.note(
             group == null
                 ? "no records in that range of '" + topic + "'"
                 : "no new records in '%s' for group '%s'".formatted(topic, group));
@@ -299,12 +299,12 @@ public final class ConsumeCommand implements Callable<Integer> {
     if (count < 1) {
       throw CliException.usage("--count must be at least 1");
     }
-    if (template != null && (output.isJson() || keySeparator != null || !shown.isEmpty())) {
+    if (template != null && (output.isJson() || keySeparator != null || !displayed.isEmpty())) {
       throw CliException.usage(
           "--format cannot be combined with --output json, --show or --key-separator");
     }
     if (isCsv
-        && (template != null || output.isJson() || keySeparator != null || !shown.isEmpty())) {
+        && (template != null || output.isJson() || keySeparator != null || !displayed.isEmpty())) {
       throw CliException.usage(
           "--csv cannot be combined with --output json, --format, --show or --key-separator");
     }
@@ -330,7 +330,11 @@ public final class ConsumeCommand implements Callable<Integer> {
         isRaw || (output.isJson() && !isDecoded) ? DataFormat.STRING : DataFormat.AUTO;
     // A guess about keys that are not printed would only cause a confusing warning.
     boolean printsKeys =
-        isCsv || output.isJson() || template != null || keySeparator != null || !shown.isEmpty();
+        isCsv
+            || output.isJson()
+            || template != null
+            || keySeparator != null
+            || !displayed.isEmpty();
     DataFormat keys =
         printsKeys ? Objects.requireNonNullElse(keyFormat, fallback) : DataFormat.STRING;
     DataFormat values = Objects.requireNonNullElse(valueFormat, fallback);
@@ -352,9 +356,9 @@ public final class ConsumeCommand implements Callable<Integer> {
       return RecordFormat.template(template, nullMarker);
     }
     StringBuilder fields = new StringBuilder();
-    boolean isEachShown = shown.contains(Field.ALL);
+    boolean isEachShown = displayed.contains(Field.ALL);
     for (Field field : Field.values()) {
-      if (field != Field.ALL && (isEachShown || shown.contains(field))) {
+      if (field != Field.ALL && (isEachShown || displayed.contains(field))) {
         fields.append(field.template).append(FIELD_SEPARATOR);
       }
     }

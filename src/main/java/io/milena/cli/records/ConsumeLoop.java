@@ -90,12 +90,12 @@ final class ConsumeLoop {
     Map<TopicPartition, Long> ends = consumer.endOffsets(partitions, timeout);
     Map<TopicPartition, Long> found = new HashMap<>();
     if (start instanceof StartOffset.AtTime time) {
-      Map<TopicPartition, Long> question = new HashMap<>();
-      partitions.forEach(partition -> question.put(partition, time.timestampMs()));
+      Map<TopicPartition, Long> query = new HashMap<>();
+      partitions.forEach(partition -> query.put(partition, time.timestampMs()));
       consumer
-          .offsetsForTimes(question, timeout)
-          .forEach(
-              (partition, answer) -> found.put(partition, answer == null ? -1L : answer.offset()));
+          .offsetsForTimes(query, timeout)
+          .forEach((partition, response) ->
+              found.put(partition, response == null ? -1L : response.offset()));
     }
     Map<TopicPartition, Long> starts = consumer.beginningOffsets(partitions, timeout);
     if (start instanceof StartOffset.At at) {
@@ -211,18 +211,18 @@ final class ConsumeLoop {
   }
 
   private void warnAboutLeaderless(String topic, List<Integer> assigned) {
-    String trouble;
+    String problem;
     try {
       LeaderlessPartitions without = LeaderlessPartitions.await(connection, topic, assigned);
       if (without.partitions().isEmpty()) {
         return;
       }
-      trouble = without.message();
+      problem = without.message();
     } catch (CliException unanswered) {
-      trouble = String.valueOf(unanswered.getMessage());
+      problem = String.valueOf(unanswered.getMessage());
     }
     isLeaderlessReported = true;
-    warnings.accept(trouble + ". Waiting for recovery");
+    warnings.accept(problem + ". Waiting for recovery");
   }
 
   private void write(ConsumerRecords<byte[], byte[]> records) throws IOException {

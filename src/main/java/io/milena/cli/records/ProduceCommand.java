@@ -190,7 +190,7 @@ public final class ProduceCommand implements Callable<Integer> {
             nullMarker,
             partition,
             key);
-    Callback onAnswer =
+    Callback onResponse =
         (_, failure) -> {
           if (failure == null) {
             acknowledged.increment();
@@ -221,14 +221,14 @@ public final class ProduceCommand implements Callable<Integer> {
           record = encoder.apply(read);
         } catch (CliException | InputException | IllegalArgumentException e) {
           throw new CliException(
-              e instanceof CliException told ? told.exitCode() : ExitCode.USAGE,
+              e instanceof CliException reported ? reported.exitCode() : ExitCode.USAGE,
               "%s, line %d: %s"
                   .formatted(
                       file.equals("-") ? "standard input" : file, lineNumber, e.getMessage()));
         }
         fixedHeaders.forEach(
             (name, value) -> record.headers().add(name, value.getBytes(StandardCharsets.UTF_8)));
-        producer.send(record, onAnswer);
+        producer.send(record, onResponse);
         checkSendFailure();
       }
     }
@@ -281,7 +281,7 @@ public final class ProduceCommand implements Callable<Integer> {
     if (output.isJson()) {
       output.json(Output.object().put("topic", topic).put("records", count));
     } else {
-      output.remark("produced %d record%s to %s".formatted(count, count == 1 ? "" : "s", topic));
+      output.note("produced %d record%s to %s".formatted(count, count == 1 ? "" : "s", topic));
     }
   }
 }

@@ -74,11 +74,11 @@ final class RecordJson {
     NewRecord record;
     try {
       record = JsonRecord.read(line, "it", fields);
-    } catch (InputException refused) {
+    } catch (InputException e) {
       if (fields.error != null && fields.names.contains("error_code")) {
         throw new CliException(ExitCode.FAILURE, "the stream ended: " + fields.error);
       }
-      throw refused;
+      throw e;
     }
     if (fields.names.equals(Set.of(POSITION))) {
       return null;

@@ -88,21 +88,21 @@ public final class WritablePartitions {
    */
   private static List<PartitionInfo> known(
       Producer<?, ?> producer, Connection connection, String topic) {
-    CompletableFuture<List<PartitionInfo>> answer = new CompletableFuture<>();
+    CompletableFuture<List<PartitionInfo>> response = new CompletableFuture<>();
     Thread.ofVirtual()
         .start(() -> {
           try {
-            answer.complete(producer.partitionsFor(topic));
+            response.complete(producer.partitionsFor(topic));
           } catch (RuntimeException failure) {
-            answer.completeExceptionally(failure);
+            response.completeExceptionally(failure);
           }
         });
     try {
       try {
-        return answer.get(METADATA_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+        return response.get(METADATA_WAIT.toMillis(), TimeUnit.MILLISECONDS);
       } catch (java.util.concurrent.TimeoutException late) {
         requireTopic(connection, topic);
-        return answer.join();
+        return response.join();
       }
     } catch (ExecutionException | CompletionException failure) {
       throw Failures.failed("produce to '" + topic + "'", failure);

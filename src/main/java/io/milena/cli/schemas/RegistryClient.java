@@ -31,16 +31,16 @@ record RegistryClient(Connection connection, String topic) {
     List<String> reasons = new ArrayList<>();
     for (InetSocketAddress each : connection.addresses()) {
       try {
-        SchemaApi.SchemaResponse answer =
+        SchemaApi.SchemaResponse response =
             SchemaApi.call(
                 connection.privateClient(),
                 each,
                 new SchemaApi.SchemaRequest(topic, choice, guid),
                 (int) connection.timeout().toMillis());
-        if (answer.refusal() != null) {
-          throw new CliException(ExitCode.FAILURE, answer.refusal());
+        if (response.refusal() != null) {
+          throw new CliException(ExitCode.FAILURE, response.refusal());
         }
-        return answer;
+        return response;
       } catch (IOException failure) {
         reasons.add(String.valueOf(failure.getMessage()));
       }

@@ -63,8 +63,8 @@ final class DescribeCommand implements Callable<Integer> {
         TopicDescription topic;
         try {
           topic = Failures.await(described.get(name), "describe topic '" + name + "'");
-        } catch (CliException refusal) {
-          several.failed(name, refusal);
+        } catch (CliException e) {
+          several.failed(name, e);
           continue;
         }
         if (!isFirst && !output.isJson()) {

@@ -65,7 +65,7 @@ final class ListCommand implements Callable<Integer> {
                 .put("internal", topic.isInternal());
           });
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no topics yet: create one with 'bin/milena topics create NAME'");
+        output.note("no topics yet: create one with 'bin/milena topics create NAME'");
       } else {
         output.either(table, report);
       }

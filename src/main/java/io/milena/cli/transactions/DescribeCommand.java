@@ -47,8 +47,8 @@ final class DescribeCommand implements Callable<Integer> {
               Failures.await(described.description(id), "describe transactional id '" + id + "'"),
               clients,
               several.entry(id));
-        } catch (CliException refusal) {
-          several.failed(id, refusal);
+        } catch (CliException e) {
+          several.failed(id, e);
         }
       }
     }

@@ -72,7 +72,7 @@ final class FindHangingCommand implements Callable<Integer> {
                 .put("last", last));
       }
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no hanging transactions; " + open.size() + " are open");
+        output.note("no hanging transactions; " + open.size() + " are open");
       } else {
         output.either(table, report);
       }

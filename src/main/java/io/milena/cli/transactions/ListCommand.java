@@ -59,7 +59,7 @@ final class ListCommand implements Callable<Integer> {
                 .put("state", each.state().toString()));
       }
       if (table.isEmpty() && !output.isJson()) {
-        output.remark(
+        output.note(
             "no transactional ids: one is created when a producer with a transactional.id starts");
       } else {
         output.either(table, report);

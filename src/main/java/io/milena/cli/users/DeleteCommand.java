@@ -51,11 +51,11 @@ final class DeleteCommand implements Callable<Integer> {
           Failures.await(
               admin.alterUserScramCredentials(deletions).all(), "delete user '" + user + "'");
           several.done(user, "deleted");
-        } catch (CliException refusal) {
-          if (refusal.exitCode() == ExitCode.NOT_FOUND && isMissingAccepted) {
+        } catch (CliException e) {
+          if (e.exitCode() == ExitCode.NOT_FOUND && isMissingAccepted) {
             several.done(user, "did not exist");
           } else {
-            several.failed(user, refusal);
+            several.failed(user, e);
           }
         }
       }

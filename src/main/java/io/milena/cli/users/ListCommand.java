@@ -40,7 +40,7 @@ final class ListCommand implements Callable<Integer> {
             report.addObject().put("user", name).put("mechanisms", mechanisms);
           });
       if (table.isEmpty() && !output.isJson()) {
-        output.remark("no users: create one with 'bin/milena users create'");
+        output.note("no users: create one with 'bin/milena users create'");
       } else {
         output.either(table, report);
       }

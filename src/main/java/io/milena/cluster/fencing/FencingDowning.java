@@ -49,7 +49,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
     /** A member has joined, left or changed its status. */
     MOVED,
     /** Triggers the next accelerated round. */
-    HURRY
+    EXPEDITE
   }
 
   /** The internal tick messages of Akka 2.8.5, the last version under its licence. */
@@ -136,7 +136,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
       case Provided(MetadataService service) -> onProvided(service);
       case Check.INSTANCE -> onCheck();
       case Check.MOVED -> accelerate();
-      case Check.HURRY -> runAcceleratedRound();
+      case Check.EXPEDITE -> runAcceleratedRound();
     }
     return this;
   }
@@ -220,7 +220,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
       for (Object round : ROUNDS) {
         core.tell(round, akka.actor.ActorRef.noSender());
       }
-      timers.startSingleTimer(Check.HURRY, ROUND_INTERVAL);
+      timers.startSingleTimer(Check.EXPEDITE, ROUND_INTERVAL);
     }
   }
 }

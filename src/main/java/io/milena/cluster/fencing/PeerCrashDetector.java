@@ -90,9 +90,9 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
         before.end();
       }
       if (node != null) {
-        Watched begun = new Watched(node);
-        watched.put(nodeId, begun);
-        Thread.ofVirtual().name("milena-watch-" + nodeId).start(begun::run);
+        Watched started = new Watched(node);
+        watched.put(nodeId, started);
+        Thread.ofVirtual().name("milena-watch-" + nodeId).start(started::run);
       }
     }
   }
@@ -138,7 +138,7 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
       boolean wasConnected = false;
       int retries = 0;
       while (!ended) {
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         try (Socket socket = new Socket()) {
           open = socket;
           InetSocketAddress node = new InetSocketAddress(host, port);
@@ -153,7 +153,7 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
         } catch (IOException unreachable) {
           // The heartbeat timeout handles unreachable nodes.
         }
-        boolean lasted = System.nanoTime() - begunNanos > TimeUnit.SECONDS.toNanos(1);
+        boolean lasted = System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(1);
         retries = lasted && wasConnected ? 0 : retries + 1;
         if (retries > 0) {
           pause(retries > QUICK_RETRIES ? RETRY_MS : QUICK_RETRY_MS);

@@ -42,9 +42,9 @@ public final class HostLookup implements DnsProvider {
       return receiveBuilder()
           .match(
               DnsProtocol.Resolve.class,
-              asked ->
+              requested ->
                   ofAkka.forward(
-                      DnsProtocol.resolve(AkkaHost.read(asked.name()), asked.requestType()),
+                      DnsProtocol.resolve(AkkaHost.read(requested.name()), requested.requestType()),
                       getContext()))
           .build();
     }

@@ -15,7 +15,7 @@ public final class LazyJacksonSerializer extends SerializerWithStringManifest {
   private final ExtendedActorSystem system;
   private final String name;
   private final int identifier;
-  private volatile @Nullable JacksonCborSerializer made;
+  private volatile @Nullable JacksonCborSerializer created;
 
   /**
    * Called by Akka through reflection.
@@ -50,13 +50,13 @@ public final class LazyJacksonSerializer extends SerializerWithStringManifest {
   }
 
   private JacksonCborSerializer jackson() {
-    JacksonCborSerializer serializer = made;
+    JacksonCborSerializer serializer = created;
     if (serializer == null) {
       synchronized (this) {
-        serializer = made;
+        serializer = created;
         if (serializer == null) {
           serializer = new JacksonCborSerializer(system, name);
-          made = serializer;
+          created = serializer;
         }
       }
     }

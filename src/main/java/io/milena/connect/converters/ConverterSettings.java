@@ -77,7 +77,7 @@ final class ConverterSettings extends AbstractConfig {
                 .formatted(
                     name,
                     Spelling.nearest(name, definition.names(), MISSPELLED_LETTERS_MAX)
-                        .map(meant -> "did you mean " + meant + "?")
+                        .map(intended -> "did you mean " + intended + "?")
                         .orElse("remove it; docs/guides/connect.md lists the supported settings")));
       }
     }

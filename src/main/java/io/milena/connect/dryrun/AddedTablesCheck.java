@@ -52,7 +52,7 @@ final class AddedTablesCheck {
           Finding.Step.LOGIN,
           Finding.Severity.WARNING,
           "table.include.list",
-          ConnectorSettings.uncopiedRemark(trial.pipeline.name(), String.join(", ", added)));
+          ConnectorSettings.uncopiedNote(trial.pipeline.name(), String.join(", ", added)));
     }
   }
 

@@ -37,8 +37,8 @@ final class ConnectionStep {
     this.trial = trial;
   }
 
-  static boolean isConnectionError(String complaint) {
-    return DENIED.matcher(complaint).find() || UNREACHED.matcher(complaint).find();
+  static boolean isConnectionError(String problem) {
+    return DENIED.matcher(problem).find() || UNREACHED.matcher(problem).find();
   }
 
   static boolean isConnectionSetting(String setting) {
@@ -46,32 +46,32 @@ final class ConnectionStep {
   }
 
   /** Reports a connection or authentication failure at the setting that is most likely wrong. */
-  static void reportFailure(PipelineDryRun trial, String blamed, String complaint) {
-    String said =
+  static void reportFailure(PipelineDryRun trial, String culprit, String problem) {
+    String message =
         Causes.summary(
-            complaint.replaceAll("\\s+", " ").replaceFirst("^Error [^:]*validat[^:]*: ", ""));
-    if (DENIED.matcher(complaint).find()) {
+            problem.replaceAll("\\s+", " ").replaceFirst("^Error [^:]*validat[^:]*: ", ""));
+    if (DENIED.matcher(problem).find()) {
       String secret =
           trial.pipeline.settings().keySet().stream()
               .filter(Pipeline::isSecret)
               .findFirst()
-              .orElse(blamed);
+              .orElse(culprit);
       trial.fault(
           LOGIN,
           secret,
           "%s: check the user and %s"
-              .formatted(said, secret.equals(blamed) ? "the password" : secret));
-    } else if (complaint.matches("(?s).*MySQL version \\S*MariaDB.*")) {
+              .formatted(message, secret.equals(culprit) ? "the password" : secret));
+    } else if (problem.matches("(?s).*MySQL version \\S*MariaDB.*")) {
       trial.fault(
           LOGIN,
           Pipeline.CONNECTOR,
           "the server is MariaDB, which has its own connector since Debezium 2.7: set"
               + " connector.class = io.debezium.connector.mariadb.MariaDbConnector and run"
               + " 'bin/milena connect install debezium-mariadb'");
-    } else if (complaint.contains("PKIX path building failed")) {
+    } else if (problem.contains("PKIX path building failed")) {
       trial.fault(
           LOGIN,
-          blamed,
+          culprit,
           "the worker does not trust the certificate of the external system: specify its CA"
               + " certificate in "
               + (trial.connector() instanceof SearchSinkConnector
@@ -80,8 +80,8 @@ final class ConnectionStep {
     } else {
       trial.fault(
           LOGIN,
-          blamed,
-          said + ": check the address and the database, and that the worker can reach them");
+          culprit,
+          message + ": check the address and the database, and that the worker can reach them");
     }
   }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param settings the worker's configuration
  * @param client the settings with which its clients connect to the cluster
- * @param login the names of the client settings that are used for authentication
+ * @param credentials the names of the client settings that are used for authentication
  */
 public record DryRunContext(
     Herder herder,
@@ -35,7 +35,7 @@ public record DryRunContext(
     WorkerGroup group,
     Admin admin,
     Map<String, Object> client,
-    Set<String> login) {
+    Set<String> credentials) {
 
   /** Returns the worker ID, which is the HOST:PORT of its REST API. */
   public String id() {

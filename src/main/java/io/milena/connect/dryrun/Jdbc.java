@@ -61,16 +61,16 @@ final class Jdbc {
   }
 
   private static Optional<Connection> connect(
-      PipelineDryRun trial, String url, String prefix, Properties login) throws SQLException {
+      PipelineDryRun trial, String url, String prefix, Properties credentials) throws SQLException {
     Map.of("user", "user", "username", "user", "password", "password")
         .forEach((setting, property) -> {
           if (trial.settings.containsKey(prefix + setting)) {
-            login.setProperty(property, trial.setting(prefix + setting));
+            credentials.setProperty(property, trial.setting(prefix + setting));
           }
         });
     for (Driver driver : ServiceLoader.load(Driver.class, trial.loader())) {
       if (driver.acceptsURL(url)) {
-        return Optional.of(driver.connect(url, login));
+        return Optional.of(driver.connect(url, credentials));
       }
     }
     return Optional.empty();

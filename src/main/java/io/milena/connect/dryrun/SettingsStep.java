@@ -202,7 +202,7 @@ final class SettingsStep {
                   name,
                   nearest(name, classes)
                       .or(() -> nearest(name + "$Value", classes))
-                      .map(meant -> "did you mean " + meant + "?")
+                      .map(intended -> "did you mean " + intended + "?")
                       .orElse(
                           "run 'bin/milena connect install GROUP:ARTIFACT:VERSION' or 'bin/milena"
                               + " connect install FILE.jar', and restart the worker")));
@@ -231,7 +231,7 @@ final class SettingsStep {
     Optional<String> installed =
         nearest(
             name, trial.worker.plugins().connectors().stream().map(PluginDesc::className).toList());
-    Optional<String> meant =
+    Optional<String> suggestion =
         KnownConnector.named(name)
             .map(each -> each.classes().getFirst())
             .or(() ->
@@ -243,13 +243,13 @@ final class SettingsStep {
       return missing + "Did you mean " + installed.get() + "?";
     }
     return missing
-        + meant
+        + suggestion
             .filter(each -> !name.endsWith(each))
             .map(each -> "Did you mean " + each + "? ")
             .orElse("")
         + "Run 'bin/milena connect install %s' and restart the worker"
             .formatted(
-                meant
+                suggestion
                     .flatMap(KnownConnector::ofClass)
                     .map(KnownConnector::name)
                     .orElse("GROUP:ARTIFACT:VERSION"));
@@ -265,15 +265,15 @@ final class SettingsStep {
 
   private void unknown(String setting) {
     String[] words = setting.split("\\.");
-    Optional<String> meant = Spelling.nearest(setting, known, MISSPELT_LETTERS_MAX);
-    if (meant.isPresent()) {
+    Optional<String> suggestion = Spelling.nearest(setting, known, MISSPELT_LETTERS_MAX);
+    if (suggestion.isPresent()) {
       trial.fault(
           SETTINGS,
           setting,
           "unknown setting %s: did you mean %s? (If it is correct, list it in %s)"
-              .formatted(setting, meant.get(), UNCHECKED));
+              .formatted(setting, suggestion.get(), UNCHECKED));
       // Apply the likely correction, so that the other steps can find further errors.
-      trial.settings.putIfAbsent(meant.get(), trial.setting(setting));
+      trial.settings.putIfAbsent(suggestion.get(), trial.setting(setting));
     } else if (setting.matches("(transforms|predicates)\\..+\\..+")
         && !Pipeline.items(written, words[0]).contains(words[1])) {
       trial.add(

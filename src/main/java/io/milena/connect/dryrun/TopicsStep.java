@@ -190,14 +190,14 @@ final class TopicsStep {
     String topic = need.resource().name();
     Set<String> topics = new TreeSet<>(existing);
     wouldBeWritten.forEach(record -> topics.add(record.topic()));
-    Optional<String> meant =
+    Optional<String> suggestion =
         Spelling.nearest(topic, topics, 2).or(() -> ofSameTable(topic, topics));
-    boolean mayBeMade =
+    boolean mayBeCreated =
         needsOfSources.stream()
             .anyMatch(each ->
                 new ResourcePatternFilter(ResourceType.TOPIC, topic, PatternType.MATCH)
                     .matches(each.resource()));
-    if (topics.contains(topic) || (mayBeMade && meant.isEmpty())) {
+    if (topics.contains(topic) || (mayBeCreated && suggestion.isEmpty())) {
       trial.add(
           TOPICS,
           Severity.NOTE,
@@ -207,12 +207,12 @@ final class TopicsStep {
     } else {
       trial.add(
           TOPICS,
-          mayBeMade ? Severity.WARNING : ofMissingTopic,
+          mayBeCreated ? Severity.WARNING : ofMissingTopic,
           need.setting(),
           "topic %s does not exist: %s"
               .formatted(
                   topic,
-                  meant
+                  suggestion
                       .map(each -> "did you mean " + each + "?")
                       .orElse(
                           "apply its source first, or run 'bin/milena topics create "

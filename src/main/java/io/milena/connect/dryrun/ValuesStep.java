@@ -107,15 +107,15 @@ final class ValuesStep {
   /** Returns the first validation error of each setting. */
   private Map<String, String> validate(Map<String, String> settings)
       throws ExecutionException, InterruptedException {
-    FutureCallback<ConfigInfos> answer = new FutureCallback<>();
-    trial.worker.herder().validateConnectorConfig(settings, answer, false);
-    Map<String, String> complaints = new TreeMap<>();
-    for (ConfigInfo each : trial.<ConfigInfos>inConnector(answer::get).configs()) {
+    FutureCallback<ConfigInfos> callback = new FutureCallback<>();
+    trial.worker.herder().validateConnectorConfig(settings, callback, false);
+    Map<String, String> problems = new TreeMap<>();
+    for (ConfigInfo each : trial.<ConfigInfos>inConnector(callback::get).configs()) {
       ConfigValueInfo value = each.configValue();
       if (value != null && !value.errors().isEmpty()) {
-        complaints.put(value.name(), String.valueOf(value.errors().getFirst()));
+        problems.put(value.name(), String.valueOf(value.errors().getFirst()));
       }
     }
-    return complaints;
+    return problems;
   }
 }

@@ -95,13 +95,13 @@ public final class Causes {
               .getLast()
               .replaceFirst("^(\\w+\\.)+", ""); // Keep the class name: the message is only a name.
     }
-    String said = shortened(UrlPasswords.hidden(innermost.replaceFirst("[.:]$", "")), LENGTH_MAX);
+    String text = shortened(UrlPasswords.hidden(innermost.replaceFirst("[.:]$", "")), LENGTH_MAX);
     String all = String.join("\n", causes);
     return REMEDIES.stream()
         .filter(remedy -> remedy.sign.matcher(all).find())
         .findFirst()
-        .map(remedy -> said + ". " + remedy.text)
-        .orElse(said);
+        .map(remedy -> text + ". " + remedy.text)
+        .orElse(text);
   }
 
   /**

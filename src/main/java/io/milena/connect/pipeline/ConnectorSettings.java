@@ -77,9 +77,10 @@ public final class ConnectorSettings {
   /**
    * Returns the complete configuration of a pipeline's connector.
    *
-   * @param login the names of the settings with which the worker authenticates to the cluster
+   * @param credentials the names of the settings with which the worker authenticates to the cluster
    */
-  public static Map<String, String> of(Pipeline pipeline, WorkerGroup group, Set<String> login) {
+  public static Map<String, String> of(
+      Pipeline pipeline, WorkerGroup group, Set<String> credentials) {
     Map<String, String> own = pipeline.settings();
     Map<String, String> all = new TreeMap<>();
     String qualified = group.qualified(pipeline.name());
@@ -114,7 +115,7 @@ public final class ConnectorSettings {
       all.put("topic.creation.default.replication.factor", "-1");
     }
     debeziumDatabase(own)
-        .ifPresent(database -> addForDebezium(all, database, pipeline, group, login));
+        .ifPresent(database -> addForDebezium(all, database, pipeline, group, credentials));
     all.putAll(own);
     qualifyConverters(all);
     all.put("name", pipeline.name());
@@ -126,7 +127,8 @@ public final class ConnectorSettings {
     // those that connect to its own cluster.
     for (String client : List.of("iceberg.kafka.", "source.cluster.", "target.cluster.")) {
       if (OWN_CLUSTER.equals(all.get(client + "bootstrap.servers"))) {
-        login.forEach(setting -> all.putIfAbsent(client + setting, "${worker:" + setting + "}"));
+        credentials.forEach(
+            setting -> all.putIfAbsent(client + setting, "${worker:" + setting + "}"));
       }
     }
     all.put(DIRECTORY, pipeline.file().directory());
@@ -152,7 +154,7 @@ public final class ConnectorSettings {
   }
 
   /** Returns the warning about {@link #UNCOPIED_TABLES}. */
-  public static String uncopiedRemark(String pipeline, String tables) {
+  public static String uncopiedNote(String pipeline, String tables) {
     return "the existing rows of %s are not copied, because a source takes its snapshot only once: after the file is applied, 'bin/milena connect reset %s' copies all tables again"
         .formatted(Causes.shortened(tables, 300), pipeline);
   }
@@ -194,7 +196,7 @@ public final class ConnectorSettings {
       String database,
       Pipeline pipeline,
       WorkerGroup group,
-      Set<String> login) {
+      Set<String> credentials) {
     String own = group.qualified(pipeline.name());
     all.put("poll.interval.ms", "50");
     if (database.equals("Postgres")) {
@@ -215,7 +217,7 @@ public final class ConnectorSettings {
         && !pipeline.settings().containsKey(HISTORY + ".kafka.bootstrap.servers")) {
       all.put(HISTORY_TOPIC, own + "-schema-history");
       all.put(HISTORY + ".kafka.bootstrap.servers", OWN_CLUSTER);
-      for (String setting : login) {
+      for (String setting : credentials) {
         all.put(HISTORY + ".producer." + setting, "${worker:" + setting + "}");
         all.put(HISTORY + ".consumer." + setting, "${worker:" + setting + "}");
       }

@@ -96,12 +96,13 @@ final class SearchEngine implements AutoCloseable {
    * permission for the request that is used.
    */
   void checkConnection() {
-    HttpResponse<String> answer = send(request("/").timeout(CONNECT_TIMEOUT));
+    HttpResponse<String> response = send(request("/").timeout(CONNECT_TIMEOUT));
     // Elasticsearch sends this header to authenticated clients, even if it serves nothing at its
     // root.
     boolean isKnown =
-        answer.statusCode() != 401 && answer.headers().firstValue("X-Elastic-Product").isPresent();
-    if (!isKnown && answer.statusCode() != 403 && !read(answer).path("version").has("number")) {
+        response.statusCode() != 401
+            && response.headers().firstValue("X-Elastic-Product").isPresent();
+    if (!isKnown && response.statusCode() != 403 && !read(response).path("version").has("number")) {
       throw unexpectedServer();
     }
   }
@@ -168,9 +169,10 @@ final class SearchEngine implements AutoCloseable {
     if (!key.isEmpty()) {
       request.header("Authorization", "ApiKey " + key);
     } else if (!user.isEmpty()) {
-      String login = user + ":" + settings.getPassword(SearchSettings.PASSWORD).value();
+      String credentials = user + ":" + settings.getPassword(SearchSettings.PASSWORD).value();
       request.header(
-          "Authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
+          "Authorization",
+          "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(UTF_8)));
     }
     return request;
   }
@@ -191,21 +193,21 @@ final class SearchEngine implements AutoCloseable {
     }
   }
 
-  private JsonNode read(HttpResponse<String> answer) {
-    int status = answer.statusCode();
+  private JsonNode read(HttpResponse<String> response) {
+    int status = response.statusCode();
     if (status == 401) {
       throw new RetriableException("authentication failed at " + url);
     }
     if (status != 200) {
-      String said =
+      String message =
           "%s responded with status %d: %s"
-              .formatted(url, status, Causes.shortened(answer.body(), 300));
+              .formatted(url, status, Causes.shortened(response.body(), 300));
       throw status == 400 || status == 413
-          ? new ConnectException(said)
-          : new RetriableException(said);
+          ? new ConnectException(message)
+          : new RetriableException(message);
     }
     try {
-      return JSON.readTree(answer.body());
+      return JSON.readTree(response.body());
     } catch (JsonProcessingException _) {
       throw unexpectedServer();
     }

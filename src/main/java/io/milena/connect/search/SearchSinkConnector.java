@@ -32,9 +32,9 @@ public final class SearchSinkConnector extends SinkConnector {
     Map<String, ConfigValue> values = config().validateAll(given);
     ConfigValue url = requireNonNull(values.get(SearchSettings.URL));
     if (url.errorMessages().isEmpty()) {
-      Map<String, String> login = new HashMap<>(given);
-      login.keySet().removeIf(setting -> !setting.startsWith("connection."));
-      try (SearchEngine engine = new SearchEngine(new SearchSettings(login))) {
+      Map<String, String> credentials = new HashMap<>(given);
+      credentials.keySet().removeIf(setting -> !setting.startsWith("connection."));
+      try (SearchEngine engine = new SearchEngine(new SearchSettings(credentials))) {
         engine.checkConnection();
       } catch (ConnectException | IllegalArgumentException failure) {
         url.addErrorMessage(failure.getMessage());

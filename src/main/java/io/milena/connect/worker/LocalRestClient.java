@@ -58,12 +58,11 @@ final class LocalRestClient {
       try {
         client.httpRequest(url.toString(), method, headers, body, new TypeReference<JsonNode>() {});
         return;
-      } catch (ConnectRestException refusal) {
+      } catch (ConnectRestException e) {
         boolean isPassing =
-            refusal.statusCode() == 409
-                || TRANSIENT.matcher(String.valueOf(refusal.getMessage())).find();
+            e.statusCode() == 409 || TRANSIENT.matcher(String.valueOf(e.getMessage())).find();
         if (!isPassing || System.nanoTime() - deadlineNanos > 0) {
-          throw refusal;
+          throw e;
         }
       }
       Thread.sleep(PAUSE);

@@ -65,8 +65,8 @@ final class Operations {
       }
       log(name, request.action() + " was requested");
       return WorkerResponse.success(List.of());
-    } catch (ConnectRestException refusal) {
-      return WorkerResponse.error(refusal.statusCode(), Causes.summary(refusal));
+    } catch (ConnectRestException e) {
+      return WorkerResponse.error(e.statusCode(), Causes.summary(e));
     } catch (RuntimeException failure) {
       LOG.warn("{} of {} failed", request.action(), name, failure);
       return WorkerResponse.error(500, Causes.summary(failure));
@@ -111,7 +111,8 @@ final class Operations {
           "a pipeline named '%s' is running, and this file would start a second one: rename the file, or remove its 'name'"
               .formatted(pipeline.declaredName()));
     }
-    Map<String, String> wanted = ConnectorSettings.of(pipeline, worker.group(), worker.login());
+    Map<String, String> wanted =
+        ConnectorSettings.of(pipeline, worker.group(), worker.credentials());
     addUncopied(wanted, Pipeline.items(running, ConnectorSettings.UNCOPIED_TABLES));
     boolean isSame = running.equals(wanted) && pipeline.faults().isEmpty();
     DryRun.Result result = isSame && !isDryRun ? DryRun.Result.NONE : dryRun.of(pipeline, running);
@@ -125,8 +126,8 @@ final class Operations {
       try {
         createSchemaHistory(wanted);
         rest.call("PUT", pipeline.name(), "/config", wanted);
-      } catch (ConnectRestException refusal) {
-        return rejected(pipeline, String.valueOf(refusal.getMessage()).replace('\n', ' '));
+      } catch (ConnectRestException e) {
+        return rejected(pipeline, String.valueOf(e.getMessage()).replace('\n', ' '));
       }
       log(pipeline.name(), "Applied " + pipeline.file().fileName());
     }

@@ -30,7 +30,7 @@ final class PipelineDirectoryWatcher {
    * The pseudo-pipeline that is reported while the directory is unreadable. No pipeline can have
    * this name.
    */
-  private static final String ITSELF = "_directory";
+  private static final String DIRECTORY_KEY = "_directory";
 
   private record Rejection(String faults, RestartBackoff tries) {}
 
@@ -62,7 +62,7 @@ final class PipelineDirectoryWatcher {
       noteUnreadable(failure);
       return;
     }
-    rejections.remove(ITSELF);
+    rejections.remove(DIRECTORY_KEY);
     if (!files.equals(seen)) {
       seen = files;
       return;
@@ -79,18 +79,18 @@ final class PipelineDirectoryWatcher {
     String fault =
         "no change is applied until all of %s can be read: %s"
             .formatted(directory, Causes.summary(failure));
-    if (rejections.put(ITSELF, new Rejection(fault, RestartBackoff.NONE)) == null) {
+    if (rejections.put(DIRECTORY_KEY, new Rejection(fault, RestartBackoff.NONE)) == null) {
       LOG.warn("{}", fault);
     }
   }
 
   private boolean isDue(PipelineFile file) {
-    Rejection refusal = rejections.get(file.name());
+    Rejection rejection = rejections.get(file.name());
     return applied == null
         || !applied.contains(file)
-        || (refusal == null
+        || (rejection == null
             ? operations.running(file.name()).isEmpty()
-            : nowMs() >= refusal.tries.dueMs());
+            : nowMs() >= rejection.tries.dueMs());
   }
 
   private void note(Verdict verdict) {

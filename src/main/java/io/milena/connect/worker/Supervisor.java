@@ -41,28 +41,28 @@ final class Supervisor {
 
   private final DryRunContext worker;
   private final Herder herder;
-  private final TaskErrorAppender troubles;
+  private final TaskErrorAppender taskErrors;
   private final SkippedRecords skipped;
   private final Map<Origin, TaskMonitor> watches = new HashMap<>();
 
-  Supervisor(DryRunContext worker, TaskErrorAppender troubles, SkippedRecords skipped) {
+  Supervisor(DryRunContext worker, TaskErrorAppender taskErrors, SkippedRecords skipped) {
     this.skipped = skipped;
     this.worker = worker;
     this.herder = worker.herder();
-    this.troubles = troubles;
+    this.taskErrors = taskErrors;
   }
 
   /**
    * Performs the restarts that are due and returns the status of all pipelines. This method is not
    * thread-safe.
    *
-   * @param refused the errors of files that were not applied, by pipeline name
+   * @param rejected the errors of files that were not applied, by pipeline name
    */
-  List<PipelineStatus> round(Map<String, String> refused) {
+  List<PipelineStatus> round(Map<String, String> rejected) {
     Map<String, ConnectorInfo> connectors = new TreeMap<>();
     herder.connectors().forEach(name -> connectors.computeIfAbsent(name, herder::connectorInfo));
     watches.keySet().removeIf(origin -> !connectors.containsKey(origin.pipeline()));
-    troubles.retain(connectors.keySet());
+    taskErrors.retain(connectors.keySet());
     skipped.update(connectors.keySet());
     Map<String, Long> letters =
         count(
@@ -72,7 +72,7 @@ final class Supervisor {
                 .collect(Collectors.toSet()));
     Map<String, PipelineStatus> all = new TreeMap<>();
     connectors.forEach((name, connector) -> all.put(name, status(connector, letters)));
-    refused.forEach((name, fault) -> {
+    rejected.forEach((name, fault) -> {
       PipelineStatus status =
           all.getOrDefault(
               name, new PipelineStatus(name, "", "", List.of(), "", 0, Map.of(), "", List.of()));
@@ -115,36 +115,36 @@ final class Supervisor {
         skipped.of(name),
         withLoss(
             connector,
-            remark(connector, topics.isEmpty() && deadLetters == 0 && skipped.of(name).isEmpty())),
+            note(connector, topics.isEmpty() && deadLetters == 0 && skipped.of(name).isEmpty())),
         parts);
   }
 
   /** Prefixes a remark with a warning if skipped records are not in a dead-letter topic. */
-  private String withLoss(ConnectorInfo connector, String remark) {
+  private String withLoss(ConnectorInfo connector, String note) {
     if (skipped.of(connector.name()).isEmpty()) {
-      return remark;
+      return note;
     }
-    List<String> remarks = new ArrayList<>();
+    List<String> notes = new ArrayList<>();
     boolean ignoresTombstones =
         "ignore".equalsIgnoreCase(connector.config().get("behavior.on.null.values"));
     if (ignoresTombstones) {
-      remarks.add(
+      notes.add(
           "behavior.on.null.values = ignore skips tombstones, and they do not become dead letters");
     }
     if (deadLetterTopic(connector).isEmpty()
         && (!ignoresTombstones
             || "all".equalsIgnoreCase(connector.config().get("errors.tolerance")))) {
-      remarks.add(
+      notes.add(
           "records were skipped because of errors.tolerance = all, and are not in a dead-letter topic: 'bin/milena connect logs %s' lists them"
               .formatted(connector.name()));
     }
-    if (!remark.isEmpty()) {
-      remarks.add(remark);
+    if (!note.isEmpty()) {
+      notes.add(note);
     }
-    return String.join("; ", remarks);
+    return String.join("; ", notes);
   }
 
-  private static String remark(ConnectorInfo connector, boolean hasSeenNothing) {
+  private static String note(ConnectorInfo connector, boolean hasSeenNothing) {
     Map<String, String> settings = connector.config();
     if (!ConnectorSettings.isAsApplied(settings)) {
       return "created or changed through the REST API: 'bin/milena connect apply FILE --dry-run'"
@@ -152,7 +152,7 @@ final class Supervisor {
     }
     String uncopied = settings.get(ConnectorSettings.UNCOPIED_TABLES);
     if (uncopied != null) {
-      return ConnectorSettings.uncopiedRemark(connector.name(), uncopied);
+      return ConnectorSettings.uncopiedNote(connector.name(), uncopied);
     }
     return hasSeenNothing && connector.type() == ConnectorType.SINK
         ? "no records received from %s yet"
@@ -167,7 +167,7 @@ final class Supervisor {
     }
     long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     return watches
-        .computeIfAbsent(origin, _ -> new TaskMonitor(herder, troubles, origin, nowMs))
+        .computeIfAbsent(origin, _ -> new TaskMonitor(herder, taskErrors, origin, nowMs))
         .poll(status, nowMs);
   }
 
@@ -180,24 +180,24 @@ final class Supervisor {
    * whose offsets are unavailable counts as empty.
    */
   private Map<String, Long> count(Set<String> topics) {
-    Map<String, CompletableFuture<Long>> asked = new HashMap<>();
+    Map<String, CompletableFuture<Long>> requests = new HashMap<>();
     for (String topic : topics) {
-      asked.put(
+      requests.put(
           topic,
           offset(topic, OffsetSpec.latest())
               .thenCombine(
                   offset(topic, OffsetSpec.earliest()), (end, start) -> Math.max(0, end - start))
               .exceptionally(_ -> 0L));
     }
-    return asked.entrySet().stream()
+    return requests.entrySet().stream()
         .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().join()));
   }
 
-  private CompletableFuture<Long> offset(String topic, OffsetSpec which) {
+  private CompletableFuture<Long> offset(String topic, OffsetSpec spec) {
     TopicPartition partition = new TopicPartition(topic, 0);
     return worker
         .admin()
-        .listOffsets(Map.of(partition, which), new ListOffsetsOptions().timeoutMs(COUNT_WAIT_MS))
+        .listOffsets(Map.of(partition, spec), new ListOffsetsOptions().timeoutMs(COUNT_WAIT_MS))
         .partitionResult(partition)
         .toCompletionStage()
         .thenApply(ListOffsetsResult.ListOffsetsResultInfo::offset)

@@ -43,7 +43,7 @@ final class TaskErrorAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
   private record RecentError(String cause, long atNanos) {}
 
   private final Map<Origin, String> records = new ConcurrentHashMap<>();
-  private final Map<Origin, RecentError> troubles = new ConcurrentHashMap<>();
+  private final Map<Origin, RecentError> errors = new ConcurrentHashMap<>();
 
   @Override
   protected void append(ILoggingEvent event) {
@@ -58,7 +58,7 @@ final class TaskErrorAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
       records.put(origin, record);
       LOG.warn("Failed at {}: {}", record.isEmpty() ? "a record" : record, Causes.summary(trace));
     } else if (Causes.isTransient(trace)) {
-      troubles.put(origin, new RecentError(Causes.summary(trace), System.nanoTime()));
+      errors.put(origin, new RecentError(Causes.summary(trace), System.nanoTime()));
     }
   }
 
@@ -76,11 +76,11 @@ final class TaskErrorAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
 
   private static String sourceRecord(String topic, String key, String offset) {
     // Snapshot offsets and the identity hashes printed for byte arrays differ between runs.
-    String which =
+    String label =
         key.equals("null")
             ? "from " + offset
             : "with key " + key.replaceAll("\\[B@\\w+|java\\.nio\\.\\w+\\[.*?]", "(bytes)");
-    return "the record for %s %s".formatted(topic, Causes.shortened(which, 200));
+    return "the record for %s %s".formatted(topic, Causes.shortened(label, 200));
   }
 
   /** Makes a record that is too large to send the {@link #lastRecord} of its task. */
@@ -103,19 +103,19 @@ final class TaskErrorAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
 
   /** Returns the recent transient error of a connector or task, if any. */
   Optional<String> recent(Origin origin) {
-    return Optional.ofNullable(troubles.get(origin))
-        .filter(trouble -> System.nanoTime() - trouble.atNanos < RECENT.toNanos())
+    return Optional.ofNullable(errors.get(origin))
+        .filter(issue -> System.nanoTime() - issue.atNanos < RECENT.toNanos())
         .map(RecentError::cause);
   }
 
   /** Clears the recent error once records flow again. */
   void clear(Origin origin) {
-    troubles.remove(origin);
+    errors.remove(origin);
   }
 
   /** Discards the state of all pipelines except the given ones. */
   void retain(Collection<String> pipelines) {
     records.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
-    troubles.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
+    errors.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
   }
 }

@@ -34,7 +34,7 @@ final class TaskMonitor {
   private static final int OFFSETS_WAIT_SECONDS = 2;
 
   private final Herder herder;
-  private final TaskErrorAppender troubles;
+  private final TaskErrorAppender taskErrors;
   private final Origin origin;
 
   private RestartBackoff restarts = RestartBackoff.NONE;
@@ -51,9 +51,9 @@ final class TaskMonitor {
   private long recordsAtMs;
   private double rate;
 
-  TaskMonitor(Herder herder, TaskErrorAppender troubles, Origin origin, long nowMs) {
+  TaskMonitor(Herder herder, TaskErrorAppender taskErrors, Origin origin, long nowMs) {
     this.herder = herder;
-    this.troubles = troubles;
+    this.taskErrors = taskErrors;
     this.origin = origin;
     recordsAtMs = nowMs;
   }
@@ -87,7 +87,7 @@ final class TaskMonitor {
       cause = handleFailure(status, nowMs);
       state = restarts.isGivenUp() ? State.FAILED : State.RETRYING;
     } else if (state == State.RUNNING) {
-      cause = troubles.recent(origin).orElse("");
+      cause = taskErrors.recent(origin).orElse("");
       state = cause.isEmpty() ? state : State.RETRYING;
     }
     return new Part(plain.name(), plain.worker(), state, total, rate, cause);
@@ -102,8 +102,8 @@ final class TaskMonitor {
       boolean mayBeRecord = !Causes.isTransient(trace);
       restarts =
           restarts.failed(
-              (mayBeRecord && isIntolerance(trace)) || Causes.isTooLarge(trace)
-                  ? troubles.lastRecord(origin)
+              (mayBeRecord && isToleranceExceeded(trace)) || Causes.isTooLarge(trace)
+                  ? taskErrors.lastRecord(origin)
                   : "",
               nowMs);
       near =
@@ -156,7 +156,7 @@ final class TaskMonitor {
                 : "");
   }
 
-  private static boolean isIntolerance(String trace) {
+  private static boolean isToleranceExceeded(String trace) {
     return trace.contains("Tolerance exceeded");
   }
 
@@ -168,7 +168,7 @@ final class TaskMonitor {
     FutureCallback<ConnectorOffsets> offsets = new FutureCallback<>();
     herder.connectorOffsets(origin.pipeline(), offsets);
     try {
-      String places =
+      String locations =
           offsets.get(OFFSETS_WAIT_SECONDS, TimeUnit.SECONDS).offsets().stream()
               .map(each ->
                   "offset %s of %s-%s"
@@ -178,9 +178,9 @@ final class TaskMonitor {
                           each.partition().get(SinkUtils.KAFKA_PARTITION_KEY)))
               .sorted()
               .collect(Collectors.joining(", "));
-      return places.isEmpty()
+      return locations.isEmpty()
           ? "its first records"
-          : "the records from " + Causes.shortened(places, 300) + " on";
+          : "the records from " + Causes.shortened(locations, 300) + " on";
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return "";
@@ -194,7 +194,7 @@ final class TaskMonitor {
         metric("source-task-metrics", "source-record-write-total")
             + metric("sink-task-metrics", "sink-record-send-total");
     if (total > records) {
-      troubles.clear(origin);
+      taskErrors.clear(origin);
     }
     if (nowMs - recordsAtMs >= RATE_MS_MIN) {
       rate = (total < records ? total : total - records) * 1_000.0 / (nowMs - recordsAtMs);

@@ -50,14 +50,14 @@ final class WorkerBackgroundTasks {
       DryRunContext worker,
       WorkerTopics topics,
       Operations operations,
-      TaskErrorAppender troubles,
+      TaskErrorAppender taskErrors,
       SkippedRecords skipped) {
     this.skipped = skipped;
     worker.herder().connectMetrics().metrics().addReporter(skipped);
     this.worker = worker;
     this.topics = topics;
     this.operations = operations;
-    supervisor = new Supervisor(worker, troubles, skipped);
+    supervisor = new Supervisor(worker, taskErrors, skipped);
     String followed = worker.settings().originalsStrings().get(WorkerDirectory.PIPELINES);
     directory =
         followed == null
@@ -97,9 +97,9 @@ final class WorkerBackgroundTasks {
         .name("milena-request")
         .start(() -> {
           try {
-            WorkerResponse answer = operations.handle(request);
+            WorkerResponse response = operations.handle(request);
             report(); // Clients read the status right after the response.
-            topics.respond(request, answer);
+            topics.respond(request, response);
           } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
           } finally {
@@ -140,14 +140,14 @@ final class WorkerBackgroundTasks {
             pipelines));
   }
 
-  private void repeat(String name, Duration pause, BackgroundTask duty) {
+  private void repeat(String name, Duration pause, BackgroundTask task) {
     Thread.ofPlatform()
         .daemon()
         .name("milena-" + name)
         .start(() -> {
           try {
             while (!isLeaving) {
-              Thread.sleep(succeeds(name, duty) ? pause : FAILURE_PAUSE);
+              Thread.sleep(succeeds(name, task) ? pause : FAILURE_PAUSE);
             }
           } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -155,9 +155,9 @@ final class WorkerBackgroundTasks {
         });
   }
 
-  private static boolean succeeds(String name, BackgroundTask duty) throws InterruptedException {
+  private static boolean succeeds(String name, BackgroundTask task) throws InterruptedException {
     try {
-      duty.run();
+      task.run();
       return true;
     } catch (IOException | RuntimeException failure) {
       LOG.warn("Background task '{}' failed and will be retried", name, failure);

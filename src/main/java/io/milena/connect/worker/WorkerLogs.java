@@ -83,8 +83,8 @@ final class WorkerLogs {
 
   private WorkerLogs() {}
 
-  /** Configures logging, and attaches {@code troubles} as an additional appender. */
-  static void open(WorkerDirectory directory, TaskErrorAppender troubles, boolean isDebug) {
+  /** Configures logging, and attaches {@code taskErrors} as an additional appender. */
+  static void open(WorkerDirectory directory, TaskErrorAppender taskErrors, boolean isDebug) {
     INHERITED.set("");
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();
@@ -94,13 +94,13 @@ final class WorkerLogs {
     var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.INFO);
     root.addAppender(started(files, context));
-    root.addAppender(started(troubles, context));
+    root.addAppender(started(taskErrors, context));
     // This logger would write entire records to the log. The error appender logs only their
     // position.
     var records = context.getLogger(LogReporter.class);
     records.setAdditive(false);
-    records.addAppender(troubles);
-    context.addTurboFilter(started(new OversizedRecords(troubles::noteOversized), context));
+    records.addAppender(taskErrors);
+    context.addTurboFilter(started(new OversizedRecords(taskErrors::noteOversized), context));
     if (!isDebug) {
       Stream.of("org.apache.kafka", "org.eclipse.jetty", "org.hibernate", "com.mchange")
           .forEach(name -> context.getLogger(name).setLevel(Level.WARN));

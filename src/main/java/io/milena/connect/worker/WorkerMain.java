@@ -64,11 +64,11 @@ public final class WorkerMain {
   public static void main(String[] arguments) {
     ProcessLocale.useEnglish();
     WorkerDirectory directory = new WorkerDirectory(Path.of(arguments[0]));
-    TaskErrorAppender troubles = new TaskErrorAppender();
-    WorkerLogs.open(directory, troubles, Boolean.getBoolean("milena.debug"));
+    TaskErrorAppender taskErrors = new TaskErrorAppender();
+    WorkerLogs.open(directory, taskErrors, Boolean.getBoolean("milena.debug"));
     try {
       lockDirectory(directory);
-      run(directory, troubles);
+      run(directory, taskErrors);
     } catch (IOException | ExecutionException | InterruptedException | RuntimeException failure) {
       LOG.error("The worker cannot start", failure);
       String cause = Causes.summary(failure);
@@ -88,7 +88,7 @@ public final class WorkerMain {
     pid.truncate(0).write(UTF_8.encode(ProcessHandle.current().pid() + "\n"));
   }
 
-  private static void run(WorkerDirectory directory, TaskErrorAppender troubles)
+  private static void run(WorkerDirectory directory, TaskErrorAppender taskErrors)
       throws IOException, ExecutionException, InterruptedException {
     Map<String, String> given =
         WorkerSettings.of(WorkerDirectory.read(directory.settings()), directory);
@@ -124,7 +124,7 @@ public final class WorkerMain {
                 worker,
                 topics,
                 new Operations(worker, new LocalRestClient(settings, address)),
-                troubles,
+                taskErrors,
                 new SkippedRecords(worker.id(), directory.skippedRecords()))
             .begin();
     LOG.info("Worker {} of group {} is ready", worker.id(), group.name());
@@ -148,7 +148,7 @@ public final class WorkerMain {
   private static String banner(
       WorkerDirectory directory, URI address, List<PipelineStatus> pipelines) {
     String names = pipelines.stream().map(PipelineStatus::name).collect(Collectors.joining(", "));
-    String refusals =
+    String rejections =
         pipelines.stream()
             .filter(each -> each.state() == PipelineStatus.State.REFUSED)
             .map(each -> "Not applied: " + each.cause() + "\n")
@@ -165,6 +165,6 @@ public final class WorkerMain {
             address,
             directory.path(),
             names.isEmpty() ? "none yet: 'bin/milena connect apply FILE'" : names,
-            refusals);
+            rejections);
   }
 }

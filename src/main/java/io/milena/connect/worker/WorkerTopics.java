@@ -67,9 +67,9 @@ final class WorkerTopics {
             .map(each ->
                 new NewTopic(each.topic(), Optional.of(1), Optional.empty()).configs(shortLived))
             .toList();
-    for (KafkaFuture<Void> made : admin.createTopics(topics).values().values()) {
+    for (KafkaFuture<Void> created : admin.createTopics(topics).values().values()) {
       try {
-        made.get();
+        created.get();
       } catch (ExecutionException failure) {
         if (!(failure.getCause() instanceof TopicExistsException)) {
           throw failure;
@@ -118,8 +118,8 @@ final class WorkerTopics {
     send(group.reports(), report.worker(), report);
   }
 
-  void respond(WorkerRequest request, WorkerResponse answer) {
-    send(group.requests(), request.id(), answer);
+  void respond(WorkerRequest request, WorkerResponse response) {
+    send(group.requests(), request.id(), response);
   }
 
   private void send(TopicPartition to, String key, Object message) {

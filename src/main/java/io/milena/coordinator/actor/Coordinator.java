@@ -76,18 +76,18 @@ public final class Coordinator {
    *     and may complete on the thread of the entity's actor.
    */
   public <A extends Message> CompletionStage<A> submit(CoordinatorRequest<A> request) {
-    CompletableFuture<A> answer = new CompletableFuture<>();
-    StateMachineActor.Serve<A> serve = new StateMachineActor.Serve<>(request, answer);
+    CompletableFuture<A> response = new CompletableFuture<>();
+    StateMachineActor.Serve<A> serve = new StateMachineActor.Serve<>(request, response);
     if (pendingRequests.incrementAndGet() > PENDING_REQUESTS_MAX) {
       pendingRequests.decrementAndGet();
       serve.reject(Errors.COORDINATOR_LOAD_IN_PROGRESS);
-      return answer;
+      return response;
     }
-    answer.whenComplete((_, _) -> pendingRequests.decrementAndGet());
+    response.whenComplete((_, _) -> pendingRequests.decrementAndGet());
     ActorRef<StateMachineActor.Command> actor = routes.actor(request.key());
     if (actor != null) {
       actor.tell(serve);
-      return answer;
+      return response;
     }
     int partition = topic.partitionOf(request.key());
     ActorRef<PartitionActor.Command> owner = partition < 0 ? null : routes.partition(partition);
@@ -96,16 +96,16 @@ public final class Coordinator {
     } else {
       submitEarly(partition, serve);
     }
-    return answer;
+    return response;
   }
 
   private void submitEarly(int partition, StateMachineActor.Serve<?> serve) {
     ActorRef<LeadershipActor.Command> leaderships = routes.leaderships();
-    Errors refusal = unavailableError(partition);
-    if (refusal == Errors.COORDINATOR_LOAD_IN_PROGRESS && leaderships != null) {
+    Errors error = unavailableError(partition);
+    if (error == Errors.COORDINATOR_LOAD_IN_PROGRESS && leaderships != null) {
       leaderships.tell(new LeadershipActor.Early(partition, serve));
     } else {
-      serve.reject(refusal);
+      serve.reject(error);
     }
   }
 

@@ -172,14 +172,14 @@ final class CoordinatorLog {
    * Skips a corrupt batch and reports it to the replica. If another replica is in sync, it becomes
    * the leader. Otherwise the coordinator continues with the valid records.
    */
-  private void skipCorruptBatch(MutableRecordBatch damaged) {
-    replica.suspect(damaged.baseOffset());
+  private void skipCorruptBatch(MutableRecordBatch corrupt) {
+    replica.suspect(corrupt.baseOffset());
     LOG.error(
         "Skipping corrupt batch in {} at offsets {} to {}: its records are lost, and the"
             + " coordinator continues from the preceding state",
         replica.partition(),
-        damaged.baseOffset(),
-        damaged.lastOffset());
+        corrupt.baseOffset(),
+        corrupt.lastOffset());
   }
 
   /** Rebuilds state machines from their records. */

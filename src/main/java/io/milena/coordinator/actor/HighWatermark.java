@@ -15,15 +15,15 @@ final class HighWatermark {
    */
   static CompletableFuture<Void> reaches(Replica replica, long offset) {
     CompletableFuture<Void> reached = new CompletableFuture<>();
-    Runnable look =
+    Runnable check =
         () -> {
           if (replica.view().highWatermark() >= offset) {
             reached.complete(null);
           }
         };
-    replica.addListener(look);
-    reached.whenComplete((_, _) -> replica.removeListener(look));
-    look.run();
+    replica.addListener(check);
+    reached.whenComplete((_, _) -> replica.removeListener(check));
+    check.run();
     return reached;
   }
 }

@@ -48,7 +48,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   /** A request for an entity whose partition this node is about to lead. */
   record Early(int partition, StateMachineActor.Serve<?> serve) implements Command {}
 
-  private enum EarlyOver implements Command {
+  private enum EarlyTimeout implements Command {
     INSTANCE
   }
 
@@ -115,7 +115,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     return switch (command) {
       case ImageChanged changed -> onImageChanged(changed);
       case Early(int partition, StateMachineActor.Serve<?> serve) -> onEarly(partition, serve);
-      case EarlyOver _ -> onEarlyOver();
+      case EarlyTimeout _ -> onEarlyOver();
       case Reconcile _ -> reconcile();
       case PartitionEnded ended -> onPartitionEnded(ended);
     };
@@ -148,14 +148,15 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   }
 
   private Behavior<Command> onEarly(int partition, StateMachineActor.Serve<?> serve) {
-    Leadership begun = leaderships.get(partition);
-    if (begun != null) {
-      begun.actor().tell(new PartitionActor.Route(serve));
+    Leadership started = leaderships.get(partition);
+    if (started != null) {
+      started.actor().tell(new PartitionActor.Route(serve));
       return this;
     }
     early.computeIfAbsent(partition, _ -> new EarlyRequests()).hold(serve);
-    if (!timers.isTimerActive(EarlyOver.INSTANCE)) {
-      timers.startSingleTimer(EarlyOver.INSTANCE, EarlyOver.INSTANCE, EarlyRequests.HELD_MAX_TIME);
+    if (!timers.isTimerActive(EarlyTimeout.INSTANCE)) {
+      timers.startSingleTimer(
+          EarlyTimeout.INSTANCE, EarlyTimeout.INSTANCE, EarlyRequests.HELD_MAX_TIME);
     }
     return this;
   }

@@ -53,7 +53,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   record Route(StateMachineActor.Serve<?> serve) implements Command {}
 
   /** A cluster event that may affect the entities in this partition. */
-  record DeliverEvent(CoordinatorEvent notice) implements Command {}
+  record DeliverEvent(CoordinatorEvent event) implements Command {}
 
   /**
    * Ends a transaction in this partition.
@@ -79,7 +79,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   record Parked(CoordinatorStateMachine owned) implements Command {}
 
   /** An actor received an event after it had retired or failed, and could not process it. */
-  record Missed(String key, ActorRef<StateMachineActor.Command> actor, CoordinatorEvent notice)
+  record Missed(String key, ActorRef<StateMachineActor.Command> actor, CoordinatorEvent event)
       implements Command {}
 
   /** An entity's state machine threw an exception, which indicates a violated invariant. */
@@ -108,7 +108,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     INSTANCE
   }
 
-  private enum EarlyOver implements Command {
+  private enum EarlyTimeout implements Command {
     INSTANCE
   }
 
@@ -120,7 +120,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     INSTANCE
   }
 
-  private enum GraceOver implements Command {
+  private enum GraceExpired implements Command {
     INSTANCE
   }
 
@@ -193,15 +193,15 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       case ReloadFailed failed -> onReloadFailed(failed);
       case Reloaded reloaded -> onReloaded(reloaded);
       case Ended ended -> onEnded(ended);
-      case EarlyOver _ -> {
+      case EarlyTimeout _ -> {
         early.reject(Errors.COORDINATOR_LOAD_IN_PROGRESS);
         yield this;
       }
       case HeapWarningTimer _ -> this;
       case ExpiryTick _ -> onExpiryTick();
-      case DeliverEvent heed -> onEvent(heed.notice());
+      case DeliverEvent delivery -> onEvent(delivery.event());
       case Stop _ -> onStop();
-      case GraceOver _ -> onGraceOver();
+      case GraceExpired _ -> onGraceOver();
     };
   }
 
@@ -211,9 +211,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       serve.reject(Errors.NOT_COORDINATOR);
     } else if (!loaded) {
       early.hold(serve);
-      if (!timers.isTimerActive(EarlyOver.INSTANCE)) {
+      if (!timers.isTimerActive(EarlyTimeout.INSTANCE)) {
         timers.startSingleTimer(
-            EarlyOver.INSTANCE, EarlyOver.INSTANCE, EarlyRequests.HELD_MAX_TIME);
+            EarlyTimeout.INSTANCE, EarlyTimeout.INSTANCE, EarlyRequests.HELD_MAX_TIME);
       }
     } else if (unavailable.containsKey(key)) {
       serve.reject(Errors.COORDINATOR_LOAD_IN_PROGRESS);
@@ -243,8 +243,8 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     if (actor != null) {
       return actor;
     }
-    CoordinatorStateMachine rester = dormant.remove(key);
-    return spawn(rester == null ? log.kind().create(key) : rester, false);
+    CoordinatorStateMachine restorer = dormant.remove(key);
+    return spawn(restorer == null ? log.kind().create(key) : restorer, false);
   }
 
   private ActorRef<StateMachineActor.Command> spawn(
@@ -345,9 +345,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     String key = owned.key();
     Set<CoordinatorEvent> missed = unavailable.remove(key);
     if (missed != null && (live.containsKey(key) || dormant.containsKey(key))) {
-      for (CoordinatorEvent notice : missed) {
-        if (owned.isAffectedBy(notice)) {
-          actorOf(key).tell(new StateMachineActor.DeliverEvent(notice));
+      for (CoordinatorEvent event : missed) {
+        if (owned.isAffectedBy(event)) {
+          actorOf(key).tell(new StateMachineActor.DeliverEvent(event));
         }
       }
     }
@@ -382,24 +382,24 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   private Behavior<Command> onMissed(Missed missed) {
     String key = missed.key();
-    CoordinatorEvent notice = missed.notice();
+    CoordinatorEvent event = missed.event();
     Set<CoordinatorEvent> remembered = unavailable.get(key);
     if (remembered != null) {
-      remembered.add(notice);
+      remembered.add(event);
       return this;
     }
-    if (notice instanceof CoordinatorEvent.TransactionEnded) {
+    if (event instanceof CoordinatorEvent.TransactionEnded) {
       // An entity that has become available since then already knows of this event, either from
       // this actor or from the marker that it replayed. The producer may have started another
       // transaction, which this event must not end.
       return this;
     }
     ActorRef<StateMachineActor.Command> successor = live.get(key);
-    CoordinatorStateMachine rester = dormant.get(key);
+    CoordinatorStateMachine restorer = dormant.get(key);
     if (!stopping
         && ((successor != null && !successor.equals(missed.actor()))
-            || (rester != null && rester.isAffectedBy(notice)))) {
-      actorOf(key).tell(new StateMachineActor.DeliverEvent(notice));
+            || (restorer != null && restorer.isAffectedBy(event)))) {
+      actorOf(key).tell(new StateMachineActor.DeliverEvent(event));
     }
     return this;
   }
@@ -485,20 +485,20 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     return this;
   }
 
-  private Behavior<Command> onEvent(CoordinatorEvent notice) {
+  private Behavior<Command> onEvent(CoordinatorEvent event) {
     if (!loaded) {
-      eventsWhileLoading.add(notice);
+      eventsWhileLoading.add(event);
       return this;
     }
-    unavailable.values().forEach(missed -> missed.add(notice));
-    StateMachineActor.DeliverEvent heed = new StateMachineActor.DeliverEvent(notice);
-    live.values().forEach(actor -> actor.tell(heed));
-    List<String> concerned =
+    unavailable.values().forEach(missed -> missed.add(event));
+    StateMachineActor.DeliverEvent delivery = new StateMachineActor.DeliverEvent(event);
+    live.values().forEach(actor -> actor.tell(delivery));
+    List<String> affected =
         dormant.values().stream()
-            .filter(each -> each.isAffectedBy(notice))
+            .filter(each -> each.isAffectedBy(event))
             .map(CoordinatorStateMachine::key)
             .toList();
-    concerned.forEach(key -> actorOf(key).tell(heed));
+    affected.forEach(key -> actorOf(key).tell(delivery));
     return this;
   }
 
@@ -536,7 +536,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       actor.tell(StateMachineActor.Stop.INSTANCE);
     });
     timers.startSingleTimer(
-        GraceOver.INSTANCE, GraceOver.INSTANCE, StateMachineActor.RETIRED_GRACE);
+        GraceExpired.INSTANCE, GraceExpired.INSTANCE, StateMachineActor.RETIRED_GRACE);
     return this;
   }
 

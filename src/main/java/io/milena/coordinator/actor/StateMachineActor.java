@@ -75,7 +75,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
   }
 
   /** Delivers a cluster event to the state machine. */
-  record DeliverEvent(CoordinatorEvent notice) implements Command {}
+  record DeliverEvent(CoordinatorEvent event) implements Command {}
 
   /** Returns the state machine to the partition actor if it is still dormant. */
   enum Retire implements Command {
@@ -89,7 +89,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
 
   private record Appended(long appendId, Errors error) implements Command {}
 
-  private record TaskCompleted(CoordinatorTask errand) implements Command {}
+  private record TaskCompleted(CoordinatorTask task) implements Command {}
 
   private enum WakeUp implements Command {
     INSTANCE
@@ -99,7 +99,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
     INSTANCE
   }
 
-  private enum GraceOver implements Command {
+  private enum GraceExpired implements Command {
     INSTANCE
   }
 
@@ -162,14 +162,14 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
       return switch (command) {
         case Serve<?> serve -> onServe(serve);
         case Appended appended -> onAppended(appended);
-        case TaskCompleted done -> onTaskCompleted(done.errand());
+        case TaskCompleted done -> onTaskCompleted(done.task());
         case WakeUp _ -> onWakeUp();
         case Expire _ -> run(stateMachine.expire(log.now()));
-        case DeliverEvent heed -> run(stateMachine.onEvent(heed.notice(), log.now()));
+        case DeliverEvent delivery -> run(stateMachine.onEvent(delivery.event(), log.now()));
         case Idle _ -> onIdle();
         case Retire _ -> onRetire();
         case Stop _ -> onStop();
-        case GraceOver _ -> this;
+        case GraceExpired _ -> this;
       };
     } catch (RuntimeException broken) {
       // The in-memory state can no longer be trusted, so it is reloaded from the log.
@@ -184,7 +184,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
   @Override
   public Behavior<Command> onSignal(Signal signal) throws Exception {
     if (signal instanceof PostStop) {
-      tasks.values().forEach(errand -> errand.cancel(false));
+      tasks.values().forEach(task -> task.cancel(false));
       return this;
     }
     return super.onSignal(signal);
@@ -206,9 +206,9 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
     return run(stateMachine.appended(appended.appendId(), appended.error(), log.now()));
   }
 
-  private Behavior<Command> onTaskCompleted(CoordinatorTask errand) {
-    tasks.remove(errand);
-    return run(stateMachine.onTaskCompleted(errand, log.now()));
+  private Behavior<Command> onTaskCompleted(CoordinatorTask task) {
+    tasks.remove(task);
+    return run(stateMachine.onTaskCompleted(task, log.now()));
   }
 
   private Behavior<Command> onWakeUp() {
@@ -223,10 +223,10 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
       appends.put(append.appendId(), written);
       written.thenAccept(error -> self.tell(new Appended(append.appendId(), error)));
     }
-    for (CoordinatorTask errand : effects.tasks()) {
-      CompletableFuture<Void> done = log.kind().run(errand, log.leaderEpoch());
-      tasks.put(errand, done);
-      done.thenRun(() -> self.tell(new TaskCompleted(errand)));
+    for (CoordinatorTask task : effects.tasks()) {
+      CompletableFuture<Void> done = log.kind().run(task, log.leaderEpoch());
+      tasks.put(task, done);
+      done.thenRun(() -> self.tell(new TaskCompleted(task)));
     }
     list(); // Update first, so that a client with a response sees the change in a listing.
     for (Effects.Reply reply : effects.replies()) {
@@ -280,22 +280,22 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
    * Returns a behavior that rejects requests that are still arriving, and stops after the grace
    * period.
    */
-  private Behavior<Command> retired(Errors refusal) {
+  private Behavior<Command> retired(Errors error) {
     getContext().cancelReceiveTimeout();
     timers.cancelAll();
-    tasks.values().forEach(errand -> errand.cancel(false));
-    timers.startSingleTimer(GraceOver.INSTANCE, GraceOver.INSTANCE, RETIRED_GRACE);
+    tasks.values().forEach(task -> task.cancel(false));
+    timers.startSingleTimer(GraceExpired.INSTANCE, GraceExpired.INSTANCE, RETIRED_GRACE);
     return Behaviors.receiveMessage(late ->
         switch (late) {
           case Serve<?> serve -> {
-            serve.reject(refusal);
+            serve.reject(error);
             yield Behaviors.same();
           }
-          case GraceOver _ -> Behaviors.stopped();
-          case DeliverEvent heed -> {
+          case GraceExpired _ -> Behaviors.stopped();
+          case DeliverEvent delivery -> {
             partition.tell(
                 new PartitionActor.Missed(
-                    stateMachine.key(), getContext().getSelf(), heed.notice()));
+                    stateMachine.key(), getContext().getSelf(), delivery.event()));
             yield Behaviors.same();
           }
           case Appended _, TaskCompleted _, WakeUp _, Expire _, Idle _, Retire _, Stop _ ->

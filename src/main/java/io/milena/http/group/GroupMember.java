@@ -161,12 +161,12 @@ public final class GroupMember {
   }
 
   private interface Step<T> {
-    void take(T answer);
+    void take(T response);
   }
 
   /** Passes the response to the next step, or retries a failed call. Does nothing once closed. */
   private <T> void then(CompletionStage<T> call, Step<T> step, Runnable again) {
-    call.whenComplete((answer, failure) -> {
+    call.whenComplete((response, failure) -> {
       synchronized (this) {
         if (closed) {
           return;
@@ -175,7 +175,7 @@ public final class GroupMember {
           LOG.debug("Request for group {} failed, will retry: {}", group, failure.toString());
           later(RETRY, again);
         } else {
-          step.take(answer);
+          step.take(response);
         }
       }
     });

@@ -165,7 +165,7 @@ public final class Groups {
 
   private CompletionStage<Map<TopicPartition, Committed>> committed(
       String group, @Nullable List<TopicPartition> partitions, boolean requireStable) {
-    OffsetFetchRequestData.OffsetFetchRequestGroup asked =
+    OffsetFetchRequestData.OffsetFetchRequestGroup requested =
         new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId(group).setTopics(null);
     if (partitions != null) {
       Map<String, OffsetFetchRequestData.OffsetFetchRequestTopics> topics = new HashMap<>();
@@ -177,11 +177,11 @@ public final class Groups {
             .partitionIndexes()
             .add(partition.partition());
       }
-      asked.setTopics(List.copyOf(topics.values()));
+      requested.setTopics(List.copyOf(topics.values()));
     }
     return apis.retrying(() ->
         apis.coordinator(group)
-            .thenCompose(coordinator -> fetch(coordinator, asked, requireStable)));
+            .thenCompose(coordinator -> fetch(coordinator, requested, requireStable)));
   }
 
   /** Returns all committed offsets. Fails immediately if this node is not the coordinator. */
@@ -194,19 +194,21 @@ public final class Groups {
 
   private CompletionStage<Map<TopicPartition, Committed>> fetch(
       int coordinator,
-      OffsetFetchRequestData.OffsetFetchRequestGroup asked,
+      OffsetFetchRequestData.OffsetFetchRequestGroup requested,
       boolean requireStable) {
     return apis.callAt(
             coordinator,
             ApiKeys.OFFSET_FETCH,
             VERSION_WITH_NAMES,
-            new OffsetFetchRequestData().setGroups(List.of(asked)).setRequireStable(requireStable),
+            new OffsetFetchRequestData()
+                .setGroups(List.of(requested))
+                .setRequireStable(requireStable),
             OffsetFetchResponseData.class)
         .thenApply(response -> {
-          var answer = response.groups().getFirst();
-          check(Errors.forCode(answer.errorCode()), "");
+          var result = response.groups().getFirst();
+          check(Errors.forCode(result.errorCode()), "");
           Map<TopicPartition, Committed> committed = new TreeMap<>(ORDER);
-          answer
+          result
               .topics()
               .forEach(topic ->
                   topic

@@ -34,8 +34,8 @@ record ClusterView(Client client) implements View {
   @Override
   public ObjectNode of(ViewContext observation) {
     client.requireOnCluster(AclOperation.DESCRIBE);
-    ClusterSnapshot survey = observation.survey();
-    MetadataImage image = survey.image();
+    ClusterSnapshot snapshot = observation.snapshot();
+    MetadataImage image = snapshot.image();
     List<Finding> serious =
         observation.findings().stream()
             .takeWhile(each -> each.severity() != Finding.Severity.NOTE)
@@ -49,28 +49,28 @@ record ClusterView(Client client) implements View {
                 partitions(image, set -> set.leader() != set.replicas().getFirst()))
             .put(
                 "groups",
-                survey.reports().values().stream().mapToInt(each -> each.groups().size()).sum())
+                snapshot.reports().values().stream().mapToInt(each -> each.groups().size()).sum())
             .put("findings_count", serious.size())
             .put("notes_count", observation.findings().size() - serious.size());
     FindingsView.put(view, serious.stream().limit(FINDINGS_MAX));
     ArrayNode nodes = view.putArray("nodes");
     new TreeMap<>(image.nodes()).values().forEach(node -> nodes.add(node(observation, node)));
     view.putArray("reassignments").addAll(reassignments(image));
-    return view.set("history", history(survey));
+    return view.set("history", history(snapshot));
   }
 
-  private static long partitions(MetadataImage image, Predicate<ReplicaSetImage> which) {
+  private static long partitions(MetadataImage image, Predicate<ReplicaSetImage> filter) {
     return image.replicaSets().values().stream()
-        .filter(which)
+        .filter(filter)
         .mapToLong(set -> image.topics().partitionsBySet().getOrDefault(set.id(), 0))
         .sum();
   }
 
   private static ObjectNode node(ViewContext observation, NodeImage node) {
-    ClusterSnapshot survey = observation.survey();
+    ClusterSnapshot snapshot = observation.snapshot();
     int id = node.id();
-    NodeReport report = survey.reports().get(id);
-    Load load = survey.load(id);
+    NodeReport report = snapshot.reports().get(id);
+    Load load = snapshot.load(id);
     NodeImage.Endpoint endpoint = node.endpoint(observation.listener());
     NodeState state =
         node.fenced() ? NodeState.FENCED : report == null ? NodeState.SILENT : NodeState.LIVE;
@@ -80,9 +80,9 @@ record ClusterView(Client client) implements View {
             .put("state", state.toString())
             .put("address", endpoint == null ? null : endpoint.host() + ":" + endpoint.port())
             .put("rack", node.rack().orElse(null))
-            .put("leads", partitions(survey.image(), set -> set.leader() == id))
-            .put("replicas", partitions(survey.image(), set -> set.replicas().contains(id)))
-            .put("in_sync", partitions(survey.image(), set -> set.isr().contains(id)));
+            .put("leads", partitions(snapshot.image(), set -> set.leader() == id))
+            .put("replicas", partitions(snapshot.image(), set -> set.replicas().contains(id)))
+            .put("in_sync", partitions(snapshot.image(), set -> set.isr().contains(id)));
     if (report != null && load != null) {
       NodeReport.Machine machine = report.machine();
       json.put("started_ms", machine.startedMs())
@@ -122,9 +122,9 @@ record ClusterView(Client client) implements View {
   }
 
   /** Returns the load history in columns, the format that charts use. */
-  private static ObjectNode history(ClusterSnapshot survey) {
+  private static ObjectNode history(ClusterSnapshot snapshot) {
     SortedMap<Long, Load> loads =
-        Load.overTime(survey.reports().values().stream().map(NodeReport::history).toList());
+        Load.overTime(snapshot.reports().values().stream().map(NodeReport::history).toList());
     ObjectNode json = Responses.object();
     loads.keySet().forEach(json.putArray("at_ms")::add);
     loads.values().stream().mapToDouble(Load::cores).forEach(json.putArray("cores")::add);

@@ -30,14 +30,14 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
 
   private static final int TOPICS_MAX = 3;
 
-  static GroupRow of(ClusterSnapshot survey, GroupStatus group, Predicate<String> topics) {
-    return new GroupRow(group.within(topics), topics, survey.lag(group, topics, Map.of()));
+  static GroupRow of(ClusterSnapshot snapshot, GroupStatus group, Predicate<String> topics) {
+    return new GroupRow(group.within(topics), topics, snapshot.lag(group, topics, Map.of()));
   }
 
   /** Returns the row restricted to the topics that the client may describe. */
-  static GroupRow of(ClusterSnapshot survey, GroupStatus group, Client client) {
+  static GroupRow of(ClusterSnapshot snapshot, GroupStatus group, Client client) {
     return of(
-        survey,
+        snapshot,
         group,
         (String topic) -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic));
   }
@@ -55,7 +55,7 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
   }
 
   private ObjectNode json(ViewContext observation, Map<Position, Backlog> backlogs) {
-    GroupLag exact = observation.survey().lag(group, topics, backlogs);
+    GroupLag exact = observation.snapshot().lag(group, topics, backlogs);
     List<String> read =
         Stream.concat(
                 group.offsets().keySet().stream(),
@@ -85,8 +85,8 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
   /**
    * Returns the time of the oldest unconsumed batch at these positions, or null if there is none.
    */
-  static @Nullable Long oldestMs(Stream<Position> places, Map<Position, Backlog> backlogs) {
-    return places
+  static @Nullable Long oldestMs(Stream<Position> positions, Map<Position, Backlog> backlogs) {
+    return positions
         .flatMap(place -> Stream.ofNullable(backlogs.get(place)))
         .map(Backlog::oldestMs)
         .filter(ms -> ms != Backlog.NONE)

@@ -48,19 +48,19 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
       return committed == null || led == null ? null : led.lag(committed.offset());
     }
 
-    Stream<Position> place() {
+    Stream<Position> position() {
       return Stream.ofNullable(committed).map(each -> new Position(partition, each.offset()));
     }
 
-    ObjectNode json(ClusterSnapshot survey, GroupStatus group, Map<Position, Backlog> backlogs) {
+    ObjectNode json(ClusterSnapshot snapshot, GroupStatus group, Map<Position, Backlog> backlogs) {
       return Responses.object()
           .put("topic", partition.topic())
           .put("partition", partition.partition())
           .put("offset", committed == null ? null : committed.offset())
           .put("committed_ms", committed == null ? null : committed.commitTimestampMs())
           .put("end_offset", led == null ? null : led.highWatermark())
-          .put("lag", survey.lag(group, partition, backlogs))
-          .put("oldest_ms", GroupRow.oldestMs(place(), backlogs))
+          .put("lag", snapshot.lag(group, partition, backlogs))
+          .put("oldest_ms", GroupRow.oldestMs(position(), backlogs))
           .put("client_id", member == null ? null : member.clientId());
     }
   }
@@ -78,16 +78,16 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
   @Override
   public ObjectNode of(ViewContext observation) {
     client.require(AclOperation.DESCRIBE, ResourceType.GROUP, name);
-    ClusterSnapshot survey = observation.survey();
-    GroupRow row = GroupRow.of(survey, find(survey), client);
+    ClusterSnapshot snapshot = observation.snapshot();
+    GroupRow row = GroupRow.of(snapshot, find(snapshot), client);
     GroupStatus group = row.group();
-    List<PartitionRow> readings = readings(survey, group);
+    List<PartitionRow> readings = readings(snapshot, group);
     Paging.Page<PartitionRow> page = paging.page(readings.stream());
     Map<Position, Backlog> backlogs =
-        observation.backlogs(page.rows().stream().flatMap(PartitionRow::place).toList());
+        observation.backlogs(page.rows().stream().flatMap(PartitionRow::position).toList());
     ObjectNode view = Responses.object();
     view.set("group", GroupRow.json(observation, List.of(row)).apply(row));
-    view.set("partitions", page.json(each -> each.json(survey, group, backlogs)));
+    view.set("partitions", page.json(each -> each.json(snapshot, group, backlogs)));
     view.putArray("members").addAll(members(group, readings));
     ArrayNode rebalances = view.putArray("rebalances");
     group
@@ -97,13 +97,13 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
     return view;
   }
 
-  private GroupStatus find(ClusterSnapshot survey) {
-    return survey
+  private GroupStatus find(ClusterSnapshot snapshot) {
+    return snapshot
         .groups()
         .filter(each -> each.groupId().equals(name))
         .findAny()
         .orElseThrow(() ->
-            survey.isComplete()
+            snapshot.isComplete()
                 ? new HttpFailure(404, 404, "there is no group " + name)
                 : new HttpFailure(
                     503,
@@ -113,16 +113,16 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
                         + " was not found, but some coordinators did not respond: try again"));
   }
 
-  private List<PartitionRow> readings(ClusterSnapshot survey, GroupStatus group) {
+  private List<PartitionRow> readings(ClusterSnapshot snapshot, GroupStatus group) {
     Map<TopicPartition, MemberStatus> readers = group.readers();
-    return GroupLag.partitions(group, survey.image()).stream()
+    return GroupLag.partitions(group, snapshot.image()).stream()
         .filter(each -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, each.topic()))
         .sorted(Groups.ORDER)
         .map(each ->
             new PartitionRow(
                 each,
                 group.committed(each),
-                survey.partition(each.topic(), each.partition()),
+                snapshot.partition(each.topic(), each.partition()),
                 readers.get(each)))
         .toList();
   }

@@ -29,15 +29,15 @@ record GroupsView(Client client, Paging<GroupRow> paging) implements View {
 
   @Override
   public ObjectNode of(ViewContext observation) {
-    ClusterSnapshot survey = observation.survey();
+    ClusterSnapshot snapshot = observation.snapshot();
     Paging.Page<GroupRow> page =
         paging.page(
-            survey
+            snapshot
                 .groups()
                 .filter(group -> paging.matches(group.groupId()))
                 .filter(group ->
                     client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
-                .map(group -> GroupRow.of(survey, group, client)));
+                .map(group -> GroupRow.of(snapshot, group, client)));
     return Responses.object().set("groups", page.json(GroupRow.json(observation, page.rows())));
   }
 }

@@ -38,11 +38,11 @@ public final class LiveEndpoints {
   private static final ContentType NDJSON = ContentTypes.parse("application/x-ndjson");
   private static final int OPEN_MAX = 100;
 
-  private final ClusterSnapshotCollector surveyor;
+  private final ClusterSnapshotCollector collector;
   private final AtomicInteger open = new AtomicInteger();
 
   public LiveEndpoints(HttpNode node) {
-    this.surveyor = new ClusterSnapshotCollector(node);
+    this.collector = new ClusterSnapshotCollector(node);
   }
 
   /** Returns the endpoints. */
@@ -59,7 +59,7 @@ public final class LiveEndpoints {
 
   /** Returns change indicators that tell pages when to reload data from other endpoints. */
   private static ObjectNode changes(ViewContext observation) {
-    NodeReport.Partition schemas = observation.survey().partition(SchemaValidation.TOPIC, 0);
+    NodeReport.Partition schemas = observation.snapshot().partition(SchemaValidation.TOPIC, 0);
     return Responses.object().put("schemas_offset", schemas == null ? 0 : schemas.highWatermark());
   }
 
@@ -80,7 +80,7 @@ public final class LiveEndpoints {
                     + " views are open on this node, which is the maximum: close some, or use"
                     + " another node");
           }
-          return surveyor
+          return collector
               .now(observation -> whole(view, observation))
               .thenApply(
                   first -> follows ? following(exchange, view, first) : Responses.json(200, first))
@@ -90,11 +90,11 @@ public final class LiveEndpoints {
   }
 
   private static ObjectNode whole(View view, ViewContext observation) {
-    ClusterSnapshot survey = observation.survey();
+    ClusterSnapshot snapshot = observation.snapshot();
     return view.of(observation)
-        .put("at_ms", survey.atMs())
-        .put("metadata_index", survey.image().appliedIndex())
-        .put("complete", survey.isComplete());
+        .put("at_ms", snapshot.atMs())
+        .put("metadata_index", snapshot.image().appliedIndex())
+        .put("complete", snapshot.isComplete());
   }
 
   private HttpResponse following(Exchange exchange, View view, ObjectNode first) {
@@ -102,11 +102,11 @@ public final class LiveEndpoints {
         Source.unfoldAsync(
             first,
             sent ->
-                surveyor.next(observation -> {
+                collector.next(observation -> {
                   ObjectNode next = whole(view, observation);
                   return Optional.of(Pair.create(next, line(changed(sent, next))));
                 }));
-    exchange.socket().endless();
+    exchange.socket().streaming();
     return StreamingResponse.response(
             NDJSON,
             Source.single(line(first))

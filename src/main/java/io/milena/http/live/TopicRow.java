@@ -30,15 +30,15 @@ record TopicRow(
     @Nullable Double bytesIn,
     @Nullable Double bytesOut) {
 
-  static TopicRow of(ClusterSnapshot survey, TopicImage topic, List<Traffic.Use> uses) {
-    List<NodeReport.Partition> told = new ArrayList<>(topic.partitions().size());
+  static TopicRow of(ClusterSnapshot snapshot, TopicImage topic, List<Traffic.Use> uses) {
+    List<NodeReport.Partition> reported = new ArrayList<>(topic.partitions().size());
     long records = 0;
     long written = 0;
     long sizeBytes = 0;
     for (int partition = 0; partition < topic.partitions().size(); partition++) {
-      NodeReport.Partition led = survey.partition(topic.name(), partition);
+      NodeReport.Partition led = snapshot.partition(topic.name(), partition);
       if (led != null) {
-        told.add(led);
+        reported.add(led);
         records += led.lag(0);
         written += led.highWatermark();
         sizeBytes += led.sizeBytes();
@@ -49,10 +49,10 @@ record TopicRow(
         records,
         written,
         sizeBytes,
-        !told.isEmpty(),
-        survey.recordsIn(told),
-        survey.bytes(uses, true),
-        survey.bytes(uses, false));
+        !reported.isEmpty(),
+        snapshot.recordsIn(reported),
+        snapshot.bytes(uses, true),
+        snapshot.bytes(uses, false));
   }
 
   String name() {

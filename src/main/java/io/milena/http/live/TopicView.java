@@ -36,21 +36,21 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
   @Override
   public ObjectNode of(ViewContext observation) {
     client.require(AclOperation.DESCRIBE, ResourceType.TOPIC, name);
-    ClusterSnapshot survey = observation.survey();
-    TopicImage topic = survey.image().topic(name);
+    ClusterSnapshot snapshot = observation.snapshot();
+    TopicImage topic = snapshot.image().topic(name);
     if (topic == null) {
       throw HttpFailure.of(Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic " + name);
     }
     boolean seesOthers = client.allowsOnCluster(AclOperation.DESCRIBE);
     List<Traffic.Use> uses =
-        survey.uses().stream().filter(use -> use.user().topic().equals(name)).toList();
+        snapshot.uses().stream().filter(use -> use.user().topic().equals(name)).toList();
     ObjectNode view = Responses.object();
-    view.set("topic", TopicRow.of(survey, topic, uses).json(survey.image()));
+    view.set("topic", TopicRow.of(snapshot, topic, uses).json(snapshot.image()));
     view.set(
         "partitions",
-        paging.page(topic.partitions().stream()).json(each -> partition(survey, each)));
+        paging.page(topic.partitions().stream()).json(each -> partition(snapshot, each)));
     view.putArray("groups").addAll(groups(observation));
-    view.putArray("clients").addAll(seesOthers ? clients(survey, uses) : List.of());
+    view.putArray("clients").addAll(seesOthers ? clients(snapshot, uses) : List.of());
     FindingsView.put(view, observation.findings(topic, seesOthers).stream());
     return view;
   }
@@ -67,21 +67,21 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
     return json;
   }
 
-  private ObjectNode partition(ClusterSnapshot survey, PartitionImage partition) {
-    ObjectNode json = placement(survey.image(), partition);
-    NodeReport.Partition led = survey.partition(name, partition.partition());
+  private ObjectNode partition(ClusterSnapshot snapshot, PartitionImage partition) {
+    ObjectNode json = placement(snapshot.image(), partition);
+    NodeReport.Partition led = snapshot.partition(name, partition.partition());
     return led == null
         ? json
         : json.put("start_offset", led.logStartOffset())
             .put("end_offset", led.highWatermark())
             .put("size_bytes", led.sizeBytes())
-            .put("records_in", survey.recordsIn(List.of(led)));
+            .put("records_in", snapshot.recordsIn(List.of(led)));
   }
 
   private List<ObjectNode> groups(ViewContext observation) {
     List<GroupRow> rows =
         observation
-            .survey()
+            .snapshot()
             .groups()
             .filter(group ->
                 (group.offsets().containsKey(name)
@@ -90,13 +90,13 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
                     && client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
             .sorted(Comparator.comparing(GroupStatus::groupId))
             .limit(LISTED_MAX)
-            .map(group -> GroupRow.of(observation.survey(), group, name::equals))
+            .map(group -> GroupRow.of(observation.snapshot(), group, name::equals))
             .toList();
     return rows.stream().map(GroupRow.json(observation, rows)).toList();
   }
 
   /** Returns the most recently seen clients, in an order that is stable between their requests. */
-  private static List<ObjectNode> clients(ClusterSnapshot survey, List<Traffic.Use> uses) {
+  private static List<ObjectNode> clients(ClusterSnapshot snapshot, List<Traffic.Use> uses) {
     return uses.stream()
         .sorted(Comparator.comparingLong(Traffic.Use::lastMs).reversed())
         .limit(LISTED_MAX)
@@ -109,7 +109,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
                 .put("user", use.user().principal())
                 .put("host", use.user().host().getHostAddress())
                 .put("writes", use.user().writes())
-                .put("bytes", survey.bytes(List.of(use), use.user().writes()))
+                .put("bytes", snapshot.bytes(List.of(use), use.user().writes()))
                 .put("last_ms", use.lastMs()))
         .toList();
   }

@@ -41,24 +41,24 @@ record TopicsView(Client client, boolean withInternal, Paging<TopicRow> paging) 
 
   @Override
   public ObjectNode of(ViewContext observation) {
-    ClusterSnapshot survey = observation.survey();
+    ClusterSnapshot snapshot = observation.snapshot();
     Map<String, List<Traffic.Use>> uses =
-        survey.uses().stream().collect(Collectors.groupingBy(use -> use.user().topic()));
+        snapshot.uses().stream().collect(Collectors.groupingBy(use -> use.user().topic()));
     Paging.Page<TopicRow> page =
         paging.page(
-            survey.image().topicsByName().values().stream()
+            snapshot.image().topicsByName().values().stream()
                 .filter(topic -> isWanted(topic.name()))
                 .map(topic ->
-                    TopicRow.of(survey, topic, uses.getOrDefault(topic.name(), List.of()))));
+                    TopicRow.of(snapshot, topic, uses.getOrDefault(topic.name(), List.of()))));
     Map<String, String> worst = new HashMap<>();
     observation
         .partitions()
         .issues(page.rows().stream().map(TopicRow::topic).toList())
-        .forEach(trouble -> worst.putIfAbsent(trouble.topic(), trouble.kind().toString()));
+        .forEach(issue -> worst.putIfAbsent(issue.topic(), issue.kind().toString()));
     return Responses.object()
         .set(
             "topics",
-            page.json(row -> row.json(survey.image()).put("trouble", worst.get(row.name()))));
+            page.json(row -> row.json(snapshot.image()).put("trouble", worst.get(row.name()))));
   }
 
   private boolean isWanted(String topic) {

@@ -45,8 +45,8 @@ final class ViewContext implements AutoCloseable {
 
   private final HttpNode node;
   private final ReportClient client;
-  private ClusterSnapshot survey;
-  private long surveyedNanos;
+  private ClusterSnapshot snapshot;
+  private long collectedNanos;
   private StalledGroupTracker stalledGroups = StalledGroupTracker.NONE;
   private CompletableFuture<NodeDiagnosticsClient.Diagnostics> pendingDiagnostics =
       CompletableFuture.completedFuture(NO_STALLS);
@@ -55,19 +55,19 @@ final class ViewContext implements AutoCloseable {
   private @Nullable List<Finding> findings;
 
   /** A batch's timestamp never changes, so it is cached as long as each snapshot uses it. */
-  private Carried<Position, Measured> backlogs = new Carried<>(Map.of());
+  private SnapshotCache<Position, Measured> backlogs = new SnapshotCache<>(Map.of());
 
   private int agesRead;
 
   /** When each finding without a time of its own was first seen, by title. */
-  private Carried<String, Long> firstSeenMs = new Carried<>(Map.of());
+  private SnapshotCache<String, Long> firstSeenMs = new SnapshotCache<>(Map.of());
 
   /** A backlog, and the lag in offsets when it was requested. */
   private record Measured(Backlog backlog, long offsets) {}
 
   /** A cache whose entries survive only if they are used for consecutive snapshots. */
-  private record Carried<K, V>(Map<K, V> last, Map<K, V> now) {
-    Carried(Map<K, V> last) {
+  private record SnapshotCache<K, V>(Map<K, V> last, Map<K, V> now) {
+    SnapshotCache(Map<K, V> last) {
       this(last, new HashMap<>());
     }
 
@@ -79,49 +79,49 @@ final class ViewContext implements AutoCloseable {
   ViewContext(HttpNode node) {
     this.node = node;
     this.client = node.reporter().client(node.nodes());
-    this.survey = surveyAfter(null);
+    this.snapshot = snapshotAfter(null);
     begin();
   }
 
   /** Returns whether the snapshot is old or metadata has changed, so new topics appear at once. */
   boolean isStale() {
-    return node.clock().monotonicNanos() - surveyedNanos > FRESH.toNanos()
-        || survey.image().appliedIndex() != node.metadata().image().appliedIndex();
+    return node.clock().monotonicNanos() - collectedNanos > FRESH.toNanos()
+        || snapshot.image().appliedIndex() != node.metadata().image().appliedIndex();
   }
 
   /** Takes a new snapshot. */
   void advance() {
-    survey = surveyAfter(survey);
+    snapshot = snapshotAfter(snapshot);
     begin();
   }
 
-  private ClusterSnapshot surveyAfter(@Nullable ClusterSnapshot previous) {
+  private ClusterSnapshot snapshotAfter(@Nullable ClusterSnapshot previous) {
     return new ClusterSnapshot(
         node.clock().wallClockMs(), node.metadata().image(), client.reports(), previous);
   }
 
   private void begin() {
-    surveyedNanos = node.clock().monotonicNanos();
-    stalledGroups = stalledGroups.next(survey);
-    backlogs = new Carried<>(backlogs.now());
-    firstSeenMs = new Carried<>(firstSeenMs.now());
+    collectedNanos = node.clock().monotonicNanos();
+    stalledGroups = stalledGroups.next(snapshot);
+    backlogs = new SnapshotCache<>(backlogs.now());
+    firstSeenMs = new SnapshotCache<>(firstSeenMs.now());
     agesRead = 0;
     findings = null;
     // Nodes need half a second to detect stalls, so a later snapshot uses their response.
-    if (!survey.suspectsStalls()) {
+    if (!snapshot.suspectsStalls()) {
       pendingDiagnostics = CompletableFuture.completedFuture(NO_STALLS);
       diagnostics = NO_STALLS;
     } else if (pendingDiagnostics.isDone()) {
       diagnostics = pendingDiagnostics.join();
-      if (Math.abs(survey.atMs() - requestedAtMs) >= DIAGNOSTICS_INTERVAL_MS) {
-        requestedAtMs = survey.atMs();
-        pendingDiagnostics = NodeDiagnosticsClient.queryAll(node.nodes(), survey.image());
+      if (Math.abs(snapshot.atMs() - requestedAtMs) >= DIAGNOSTICS_INTERVAL_MS) {
+        requestedAtMs = snapshot.atMs();
+        pendingDiagnostics = NodeDiagnosticsClient.queryAll(node.nodes(), snapshot.image());
       }
     }
   }
 
-  ClusterSnapshot survey() {
-    return survey;
+  ClusterSnapshot snapshot() {
+    return snapshot;
   }
 
   /** Returns the name of the Kafka listener whose addresses are shown. */
@@ -133,48 +133,48 @@ final class ViewContext implements AutoCloseable {
    * Returns the backlogs of the positions that have unconsumed records, as far as their leaders
    * report them. Only the timestamps in the result are guaranteed to be current.
    */
-  Map<Position, Backlog> backlogs(List<Position> places) {
+  Map<Position, Backlog> backlogs(List<Position> positions) {
     Map<Position, Backlog> found = new HashMap<>();
     Map<Position, Long> unknown = new HashMap<>();
-    for (Position place : places) {
+    for (Position position : positions) {
       NodeReport.Partition led =
-          survey.partition(place.partition().topic(), place.partition().partition());
+          snapshot.partition(position.partition().topic(), position.partition().partition());
       // An offset beyond the surveyed end may just be newer than the survey: the leader knows.
       if (led == null
-          || (led.lag(place.committed()) == 0 && place.committed() <= led.logEndOffset())) {
+          || (led.lag(position.committed()) == 0 && position.committed() <= led.logEndOffset())) {
         continue;
       }
-      Measured known = backlogs.get(place);
-      if (known != null && isCurrent(known, place, led)) {
-        found.put(place, known.backlog());
+      Measured known = backlogs.get(position);
+      if (known != null && isCurrent(known, position, led)) {
+        found.put(position, known.backlog());
       } else if (agesRead++ < AGES_READ_MAX) {
-        unknown.put(place, led.lag(place.committed()));
+        unknown.put(position, led.lag(position.committed()));
       }
     }
     if (!unknown.isEmpty()) {
       Map<Position, Backlog> read = client.backlogs(unknown.keySet());
-      read.forEach((place, backlog) ->
-          backlogs.now().put(place, new Measured(backlog, unknown.getOrDefault(place, 0L))));
+      read.forEach((position, backlog) ->
+          backlogs.now().put(position, new Measured(backlog, unknown.getOrDefault(position, 0L))));
       found.putAll(read);
     }
     return found;
   }
 
   /** Returns whether the oldest unconsumed batch is still the same. */
-  private static boolean isCurrent(Measured known, Position place, NodeReport.Partition led) {
-    return known.offsets() == led.lag(place.committed())
+  private static boolean isCurrent(Measured known, Position position, NodeReport.Partition led) {
+    return known.offsets() == led.lag(position.committed())
         || (known.backlog().oldestMs() != Backlog.NONE
-            && place.committed() >= led.logStartOffset());
+            && position.committed() >= led.logStartOffset());
   }
 
   PartitionDiagnosis partitions() {
     return new PartitionDiagnosis(
-        survey.image(), node.identity().staticConfig(), diagnostics.stallReasons());
+        snapshot.image(), node.identity().staticConfig(), diagnostics.stallReasons());
   }
 
   /** Returns the finding for a group, if it has a problem. */
   Optional<Finding> finding(GroupStatus group, Predicate<String> topics) {
-    return new GroupDiagnosis(survey, stalledGroups, this::backlogs).of(group, topics);
+    return new GroupDiagnosis(snapshot, stalledGroups, this::backlogs).of(group, topics);
   }
 
   /**
@@ -195,13 +195,13 @@ final class ViewContext implements AutoCloseable {
   List<Finding> findings() {
     if (findings == null) {
       ChangeTimes times = node.reporter().changeTimes();
-      List<Finding> all = new ArrayList<>(NodeDiagnosis.of(survey, times));
+      List<Finding> all = new ArrayList<>(NodeDiagnosis.of(snapshot, times));
       if (node.reporter().isIsolated()) {
         all.add(NodeDiagnosis.quorumLost(node.identity().nodeId()));
       }
-      all.addAll(partitions().findings(survey.image().topicsByName().values(), times));
+      all.addAll(partitions().findings(snapshot.image().topicsByName().values(), times));
       transactions().forEach(all::add);
-      survey.groups().forEach(group -> finding(group, _ -> true).ifPresent(all::add));
+      snapshot.groups().forEach(group -> finding(group, _ -> true).ifPresent(all::add));
       findings = dated(all.stream());
     }
     return findings;
@@ -221,7 +221,7 @@ final class ViewContext implements AutoCloseable {
   private long firstSeenMs(String title) {
     return firstSeenMs
         .now()
-        .computeIfAbsent(title, _ -> firstSeenMs.last().getOrDefault(title, survey.atMs()));
+        .computeIfAbsent(title, _ -> firstSeenMs.last().getOrDefault(title, snapshot.atMs()));
   }
 
   @Override

@@ -32,12 +32,12 @@ public final class HostNames {
    * TLS already blocks such pages, or when remote clients may use names that the node cannot know.
    */
   public static HostNames of(
-      HttpSettings settings, InetSocketAddress address, boolean isLoginRequired) {
+      HttpSettings settings, InetSocketAddress address, boolean isAuthenticationRequired) {
     HostNames known = new HostNames();
     known.names.addAll(settings.ownHosts());
     known.names.addAll(settings.hosts());
     if (settings.hosts().isEmpty()
-        && (isLoginRequired
+        && (isAuthenticationRequired
             || settings.tls() != null
             || !address.getAddress().isLoopbackAddress())) {
       known.names.add(ANY);

@@ -87,11 +87,11 @@ public final class HttpAuthenticator {
   }
 
   /** Returns the 401 error that tells a client to authenticate. */
-  public HttpFailure unauthorized(String why) {
+  public HttpFailure unauthorized(String reason) {
     return new HttpFailure(
         401,
         NOT_LOGGED_IN,
-        why
+        reason
             + ": authenticate with a username and password (curl -u NAME)"
             + (users != null && users.takesTokens() ? " or with an OAuth token" : ""));
   }
@@ -135,10 +135,11 @@ public final class HttpAuthenticator {
      *     missing or, after a delay, if they are invalid
      */
     public CompletableFuture<KafkaPrincipal> of(HttpRequest request) {
-      String login = request.getHeader("Authorization").map(HttpHeader::value).orElse("");
+      String credentials = request.getHeader("Authorization").map(HttpHeader::value).orElse("");
       KafkaPrincipal certified = socket.principal();
       if (users == null
-          || (login.isEmpty() && (!isRequired || !certified.equals(KafkaPrincipal.ANONYMOUS)))) {
+          || (credentials.isEmpty()
+              && (!isRequired || !certified.equals(KafkaPrincipal.ANONYMOUS)))) {
         known = NO_LOGIN;
         socket.authenticatedFor(Long.MAX_VALUE);
         socket.admitted();
@@ -151,15 +152,15 @@ public final class HttpAuthenticator {
               "principal.builder.class rejected it: " + rejected.getMessage());
         }
       }
-      if (login.isEmpty()) {
+      if (credentials.isEmpty()) {
         return CompletableFuture.failedFuture(unauthorized("authentication is required"));
       }
-      byte[] digest = digest(login);
+      byte[] digest = digest(credentials);
       if (MessageDigest.isEqual(digest, known) && clock.monotonicNanos() - knownUntilNanos < 0) {
         return CompletableFuture.completedFuture(principal);
       }
       try {
-        return check(users, login)
+        return check(users, credentials)
             .thenCompose(verdict -> {
               if (verdict.principal() == null) {
                 return reject(users, verdict.failureReason());
@@ -193,19 +194,20 @@ public final class HttpAuthenticator {
       return new ClientEndpoint(peer.getAddress(), socket.session());
     }
 
-    private CompletableFuture<Verdict> check(RequestAuthenticator users, String login) {
-      if (login.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
+    private CompletableFuture<Verdict> check(RequestAuthenticator users, String credentials) {
+      if (credentials.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
         warnOfPasswords();
-        String pair = decoded(login.substring(BASIC.length()).trim());
+        String pair = decoded(credentials.substring(BASIC.length()).trim());
         int colon = pair.indexOf(':');
         if (colon > 0) {
           return users
               .byPassword(endpoint(), pair.substring(0, colon), pair.substring(colon + 1))
               .toCompletableFuture();
         }
-      } else if (users.takesTokens() && login.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+      } else if (users.takesTokens()
+          && credentials.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
         return users
-            .byToken(endpoint(), login.substring(BEARER.length()).trim())
+            .byToken(endpoint(), credentials.substring(BEARER.length()).trim())
             .toCompletableFuture();
       }
       return CompletableFuture.completedFuture(
@@ -220,8 +222,8 @@ public final class HttpAuthenticator {
     }
 
     /** Fails the authentication after a delay, to slow down password guessing. */
-    private CompletableFuture<KafkaPrincipal> reject(RequestAuthenticator users, String why) {
-      log.warn(peer.getHostString(), "Rejected HTTP client at %s: %s".formatted(peer, why));
+    private CompletableFuture<KafkaPrincipal> reject(RequestAuthenticator users, String reason) {
+      log.warn(peer.getHostString(), "Rejected HTTP client at %s: %s".formatted(peer, reason));
       Executor late =
           CompletableFuture.delayedExecutor(users.failureDelayMs(), TimeUnit.MILLISECONDS);
       return CompletableFuture.supplyAsync(
@@ -251,9 +253,10 @@ public final class HttpAuthenticator {
     }
   }
 
-  private static byte[] digest(String login) {
+  private static byte[] digest(String credentials) {
     try {
-      return MessageDigest.getInstance("SHA-256").digest(login.getBytes(StandardCharsets.UTF_8));
+      return MessageDigest.getInstance("SHA-256")
+          .digest(credentials.getBytes(StandardCharsets.UTF_8));
     } catch (NoSuchAlgorithmException impossible) {
       throw new IllegalStateException("SHA-256 is not available", impossible);
     }

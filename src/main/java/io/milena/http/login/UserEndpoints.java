@@ -54,8 +54,8 @@ public final class UserEndpoints {
             DescribeUserScramCredentialsResponseData.class)
         .thenApply(response -> {
           HttpFailure.check(response.errorCode(), response.errorMessage());
-          ObjectNode answer = Responses.object();
-          ArrayNode users = answer.putArray("users");
+          ObjectNode result = Responses.object();
+          ArrayNode users = result.putArray("users");
           for (var user : response.results()) {
             ArrayNode mechanisms =
                 users.addObject().put("name", user.user()).putArray("mechanisms");
@@ -63,7 +63,7 @@ public final class UserEndpoints {
               mechanisms.add(ScramMechanism.fromType(credential.mechanism()).mechanismName());
             }
           }
-          return Responses.json(200, answer);
+          return Responses.json(200, result);
         });
   }
 

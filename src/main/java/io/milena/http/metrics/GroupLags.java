@@ -109,11 +109,12 @@ final class GroupLags implements MultiCollector {
         listed.stream().map(ListedGroup::groupId).sorted().limit(GROUPS_MAX).toList();
     return committed(measured)
         .thenAcceptAsync(
-            places -> {
+            positions -> {
               try (ReportClient leaders = node.reporter().client(node.nodes())) {
-                Set<GroupPartition> uncommitted = addUncommitted(measured, places);
-                Map<Position, Backlog> backlogs = leaders.backlogs(new HashSet<>(places.values()));
-                learn(measured, places, uncommitted, backlogs);
+                Set<GroupPartition> uncommitted = addUncommitted(measured, positions);
+                Map<Position, Backlog> backlogs =
+                    leaders.backlogs(new HashSet<>(positions.values()));
+                learn(measured, positions, uncommitted, backlogs);
               }
             },
             task -> Thread.ofVirtual().name("milena-http-lags").start(task));
@@ -124,31 +125,31 @@ final class GroupLags implements MultiCollector {
         CompletableFuture.completedFuture(new HashMap<>());
     for (String group : measured) {
       // Query sequentially, to limit the load on the coordinator.
-      all = all.thenCompose(places -> add(group, places));
+      all = all.thenCompose(positions -> add(group, positions));
     }
     return all;
   }
 
   private CompletionStage<Map<GroupPartition, Position>> add(
-      String group, Map<GroupPartition, Position> places) {
+      String group, Map<GroupPartition, Position> positions) {
     return groups
         .committedHere(group)
         .handle((offsets, failure) -> {
           if (failure == null) {
             offsets.forEach((partition, committed) ->
-                places.put(
+                positions.put(
                     new GroupPartition(group, partition),
                     new Position(partition, committed.offset())));
           } else {
             LOG.debug("Failed to fetch the offsets of group {}: {}", group, failure.toString());
           }
-          return places;
+          return positions;
         });
   }
 
   /** Adds the partitions without a committed offset, at offset 0, and returns them. */
   private Set<GroupPartition> addUncommitted(
-      List<String> measured, Map<GroupPartition, Position> places) {
+      List<String> measured, Map<GroupPartition, Position> positions) {
     Set<String> wanted = new HashSet<>(measured);
     Map<String, Set<TopicPartition>> partitions = new HashMap<>();
     Set<GroupPartition> uncommitted = new HashSet<>();
@@ -159,7 +160,7 @@ final class GroupLags implements MultiCollector {
         for (TopicPartition partition : counted) {
           GroupPartition reading = new GroupPartition(group.groupId(), partition);
           if (group.committed(partition) == null
-              && places.putIfAbsent(reading, new Position(partition, 0)) == null) {
+              && positions.putIfAbsent(reading, new Position(partition, 0)) == null) {
             uncommitted.add(reading);
           }
         }
@@ -171,26 +172,26 @@ final class GroupLags implements MultiCollector {
 
   private void learn(
       List<String> measured,
-      Map<GroupPartition, Position> places,
+      Map<GroupPartition, Position> positions,
       Set<GroupPartition> uncommitted,
       Map<Position, Backlog> backlogs) {
     long now = node.clock().monotonicNanos();
     HashSet<String> present = new HashSet<>(measured);
-    Map<GroupPartition, Lag> learnt = new HashMap<>();
+    Map<GroupPartition, Lag> discovered = new HashMap<>();
     lags.forEach((reading, lag) -> {
       if (lag.isRetained(now) && present.contains(reading.group())) {
-        learnt.put(reading, lag);
+        discovered.put(reading, lag);
       }
     });
-    places.forEach((reading, place) -> {
+    positions.forEach((reading, place) -> {
       Backlog backlog = backlogs.get(place);
       if (backlog != null && backlog.records() > 0 && uncommitted.contains(reading)) {
-        learnt.remove(reading);
+        discovered.remove(reading);
       } else if (backlog != null) {
-        learnt.put(reading, new Lag(backlog, now));
+        discovered.put(reading, new Lag(backlog, now));
       }
     });
-    lags = learnt;
+    lags = discovered;
   }
 
   @Override

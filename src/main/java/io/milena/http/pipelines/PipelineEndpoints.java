@@ -62,8 +62,8 @@ public final class PipelineEndpoints {
     return workers
         .overview(exchange)
         .thenApply(overview -> {
-          ObjectNode answer = Responses.object();
-          ArrayNode examples = answer.putArray("examples");
+          ObjectNode response = Responses.object();
+          ArrayNode examples = response.putArray("examples");
           for (KnownConnector known : KnownConnector.ALL) {
             examples
                 .addObject()
@@ -76,7 +76,7 @@ public final class PipelineEndpoints {
                             worker -> worker.connectors().contains(known.classes().getFirst())))
                 .put("text", known.example());
           }
-          return Responses.json(200, answer);
+          return Responses.json(200, response);
         });
   }
 

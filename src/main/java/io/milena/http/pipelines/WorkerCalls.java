@@ -167,12 +167,12 @@ final class WorkerCalls {
     }
   }
 
-  private static List<Verdict> verdicts(WorkerResponse answer) {
-    return switch (answer.status()) {
-      case 200 -> answer.pipelines();
+  private static List<Verdict> verdicts(WorkerResponse response) {
+    return switch (response.status()) {
+      case 200 -> response.pipelines();
       case 400, 404, 409, 503 ->
-          throw new HttpFailure(answer.status(), answer.status(), answer.refusal());
-      default -> throw new HttpFailure(502, 502, answer.refusal());
+          throw new HttpFailure(response.status(), response.status(), response.refusal());
+      default -> throw new HttpFailure(502, 502, response.refusal());
     };
   }
 }

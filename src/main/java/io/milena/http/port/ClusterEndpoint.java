@@ -69,7 +69,8 @@ final class ClusterEndpoint {
   }
 
   private ObjectNode report(
-      DescribeQuorumResponseData.PartitionData group, NodeDiagnosticsClient.Diagnostics told) {
+      DescribeQuorumResponseData.PartitionData group,
+      NodeDiagnosticsClient.Diagnostics diagnostics) {
     MetadataImage image = node.metadata().image();
     LoadInfo load = node.load().get();
     List<PartitionState> partitions = partitions(image);
@@ -88,19 +89,19 @@ final class ClusterEndpoint {
         .forEach(each ->
             nodes.add(
                 node(each, node.listener(), partitions, load)
-                    .put("silent", told.unresponsive().contains(each.id()))));
+                    .put("silent", diagnostics.unresponsive().contains(each.id()))));
     report
         .put("topics", image.topicsById().size())
         .put("partitions", partitions.size())
         .put("partitions_without_leader", count(partitions, each -> !each.hasLeader()))
         .put("partitions_under_replicated", count(partitions, PartitionState::isUnderReplicated));
-    ArrayNode troubles = report.putArray("troubles");
-    new PartitionDiagnosis(image, node.identity().staticConfig(), told.stallReasons())
+    ArrayNode issues = report.putArray("troubles");
+    new PartitionDiagnosis(image, node.identity().staticConfig(), diagnostics.stallReasons())
         .issues(image.topicsByName().values())
-        .forEach(trouble -> troubles.add(trouble(trouble)));
-    report.put("long_transactions_count", told.transactions().size());
+        .forEach(issue -> issues.add(issue(issue)));
+    report.put("long_transactions_count", diagnostics.transactions().size());
     ArrayNode transactions = report.putArray("long_transactions");
-    told.transactions().stream()
+    diagnostics.transactions().stream()
         .limit(LongTransaction.SHOWN_MAX)
         .forEach(each -> transactions.add(transaction(each)));
     ArrayNode placed = report.putArray("placed_by_load");
@@ -119,13 +120,13 @@ final class ClusterEndpoint {
   private static ObjectNode node(
       NodeImage node, String listener, List<PartitionState> partitions, LoadInfo load) {
     int id = node.id();
-    ObjectNode answer = Responses.object().put("node", id);
+    ObjectNode response = Responses.object().put("node", id);
     NodeImage.Endpoint endpoint = node.endpoint(listener);
     if (endpoint != null) {
-      answer.put("address", endpoint.host() + ":" + endpoint.port());
+      response.put("address", endpoint.host() + ":" + endpoint.port());
     }
     Long micros = load.byNode().get(id);
-    return answer
+    return response
         .put("rack", node.rack().orElse(null))
         .put("fenced", node.fenced())
         .put("load_cores", micros == null ? null : Double.valueOf(micros / MICROS_A_CORE))
@@ -135,8 +136,8 @@ final class ClusterEndpoint {
         .put("in_sync", count(partitions, each -> each.inSync().contains(id)));
   }
 
-  private static long count(List<PartitionState> partitions, Predicate<PartitionState> which) {
-    return partitions.stream().filter(which).count();
+  private static long count(List<PartitionState> partitions, Predicate<PartitionState> filter) {
+    return partitions.stream().filter(filter).count();
   }
 
   private static List<PartitionState> partitions(MetadataImage image) {
@@ -151,19 +152,19 @@ final class ClusterEndpoint {
         .toList();
   }
 
-  private static ObjectNode trouble(PartitionHealthIssue trouble) {
-    ObjectNode answer =
-        Responses.object().put("kind", trouble.kind().toString()).put("topic", trouble.topic());
-    trouble.partitions().forEach(answer.putArray("partitions")::add);
-    trouble.state().replicas().forEach(answer.putArray("replicas")::add);
-    trouble.state().inSync().forEach(answer.putArray("in_sync")::add);
-    trouble.state().missing().forEach(answer.putArray("missing")::add);
-    return answer.put("min_in_sync", trouble.minInSync()).put("reason", trouble.reason());
+  private static ObjectNode issue(PartitionHealthIssue issue) {
+    ObjectNode response =
+        Responses.object().put("kind", issue.kind().toString()).put("topic", issue.topic());
+    issue.partitions().forEach(response.putArray("partitions")::add);
+    issue.state().replicas().forEach(response.putArray("replicas")::add);
+    issue.state().inSync().forEach(response.putArray("in_sync")::add);
+    issue.state().missing().forEach(response.putArray("missing")::add);
+    return response.put("min_in_sync", issue.minInSync()).put("reason", issue.reason());
   }
 
   private static ObjectNode transaction(LongTransaction transaction) {
     ProducerReport.Client client = transaction.client();
-    ObjectNode answer =
+    ObjectNode response =
         Responses.object()
             .put("transactional_id", transaction.transactionalId())
             .put("hanging", transaction.isHanging())
@@ -173,8 +174,8 @@ final class ClusterEndpoint {
             .put("client_host", client == null ? null : client.host())
             .put("since", Instant.ofEpochMilli(transaction.sinceMs()).toString())
             .put("partitions_count", transaction.partitions().size());
-    transaction.firstPartitions().forEach(answer.putArray("partitions")::add);
-    return answer.put("reason", transaction.reason());
+    transaction.firstPartitions().forEach(response.putArray("partitions")::add);
+    return response.put("reason", transaction.reason());
   }
 
   private static ObjectNode placed(LoadInfo.PlacedSet set) {

@@ -27,18 +27,18 @@ final class Cors {
   private static final Pattern ORIGIN = Pattern.compile("https?://[^/?#]+");
 
   private final Set<String> origins;
-  private final boolean hasLogins;
+  private final boolean hasAuthentication;
 
   /**
    * Creates the policy.
    *
-   * @param hasLogins whether authentication is enabled. Browsers attach cached credentials to
-   *     requests from any page, so credentials are accepted only from explicitly listed origins,
+   * @param hasAuthentication whether authentication is enabled. Browsers attach cached credentials
+   *     to requests from any page, so credentials are accepted only from explicitly listed origins,
    *     not "*"
    */
-  Cors(Set<String> origins, boolean hasLogins) {
+  Cors(Set<String> origins, boolean hasAuthentication) {
     this.origins = Set.copyOf(origins);
-    this.hasLogins = hasLogins;
+    this.hasAuthentication = hasAuthentication;
   }
 
   /**
@@ -171,6 +171,6 @@ final class Cors {
   }
 
   private boolean allowsCredentials(String origin) {
-    return hasLogins && origins.contains(origin);
+    return hasAuthentication && origins.contains(origin);
   }
 }

@@ -52,8 +52,8 @@ final class DeadLogDirectories {
     return apis.callAt(node, ApiKeys.DESCRIBE_LOG_DIRS, request, DescribeLogDirsResponseData.class)
         .toCompletableFuture()
         .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .thenApply(answer ->
-            answer.results().stream()
+        .thenApply(response ->
+            response.results().stream()
                 .filter(each -> each.errorCode() != Errors.NONE.code())
                 .map(DescribeLogDirsResult::logDir)
                 .sorted()

@@ -14,11 +14,11 @@ final class HeadResponse {
 
   private HeadResponse() {}
 
-  static HttpResponse of(HttpResponse answer) {
-    OptionalLong length = answer.entity().getContentLengthOption();
+  static HttpResponse of(HttpResponse response) {
+    OptionalLong length = response.entity().getContentLengthOption();
     HttpResponse head =
-        StreamingResponse.without(answer)
-            .withEntity(HttpEntities.create(answer.entity().getContentType(), new byte[0]));
+        StreamingResponse.without(response)
+            .withEntity(HttpEntities.create(response.entity().getContentType(), new byte[0]));
     return length.isPresent() && length.getAsLong() > 0
         ? head.addHeader(new ContentLength(length.getAsLong()))
         : head;

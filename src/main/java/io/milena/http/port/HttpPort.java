@@ -172,15 +172,16 @@ public final class HttpPort {
     whenReady.forEach(endpoint -> endpoints.add(onceReady(endpoint, ready)));
     PeerLog log =
         new PeerLog(node.clock(), tell -> apis.after(Duration.ofMillis(PeerLog.INTERVAL_MS), tell));
-    HttpAuthenticator logins =
-        new HttpAuthenticator(node.logins(), node.isLoginRequired(), node.clock(), log);
+    HttpAuthenticator authenticator =
+        new HttpAuthenticator(
+            node.authenticator(), node.isAuthenticationRequired(), node.clock(), log);
     Router router =
         new Router(
             endpoints,
             metrics,
-            HostNames.of(settings, listening.address(), node.isLoginRequired()),
-            new Cors(settings.corsOrigins(), logins.isEnabled()),
-            logins,
+            HostNames.of(settings, listening.address(), node.isAuthenticationRequired()),
+            new Cors(settings.corsOrigins(), authenticator.isEnabled()),
+            authenticator,
             node.authorizer(),
             apis,
             materializer);
@@ -194,7 +195,7 @@ public final class HttpPort {
             node.quotas(),
             node.clock(),
             executor,
-            socket -> serve(socket, logins, router, layer, materializer));
+            socket -> serve(socket, authenticator, router, layer, materializer));
     metrics.connections(loop::connections, loop.traffic());
     loop.start();
     return new HttpPort(loop, peers, router);
@@ -233,21 +234,21 @@ public final class HttpPort {
 
   private static void serve(
       HttpSocket socket,
-      HttpAuthenticator logins,
+      HttpAuthenticator authenticator,
       Router router,
       BidiFlow<HttpResponse, ByteString, ByteString, HttpRequest, NotUsed> layer,
       Materializer materializer) {
-    HttpAuthenticator.ConnectionState login = logins.begin(socket);
+    HttpAuthenticator.ConnectionState authentication = authenticator.begin(socket);
     Flow.fromGraph(
             new RequestStage(
                 request ->
                     Router.isOpen(request) || socket.isBeyondQuota()
                         ? ANONYMOUS
-                        : login.of(request),
+                        : authentication.of(request),
                 (request, principal, connection) ->
                     router.handle(request, socket, principal, connection),
-                (endless, response) ->
-                    endless.takeOver(socket, response, DISPATCHER, materializer)))
+                (isStreaming, response) ->
+                    isStreaming.takeOver(socket, response, DISPATCHER, materializer)))
         .join(layer)
         .join(Flow.fromGraph(new SocketStage(socket)))
         .withAttributes(ActorAttributes.dispatcher(DISPATCHER))

@@ -53,7 +53,7 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
   /** Takes over the connection for a streaming response. */
   @FunctionalInterface
   interface TakeoverHandler {
-    void takeOver(StreamingResponse endless, HttpResponse response);
+    void takeOver(StreamingResponse streaming, HttpResponse response);
   }
 
   private final Authenticator identifying;
@@ -139,30 +139,30 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
     }
 
     private void handle(HttpRequest request, CompletableFuture<KafkaPrincipal> principal) {
-      CompletableFuture<HttpResponse> answer =
+      CompletableFuture<HttpResponse> response =
           handler
               .handle(request, principal, subFusingMaterializer())
               .exceptionally(RequestStage::broken)
               .toCompletableFuture();
       AsyncCallback<HttpResponse> later = responses;
-      if (answer.isDone()) {
-        respond(answer.join());
+      if (response.isDone()) {
+        respond(response.join());
       } else if (later != null) {
-        answer.thenAccept(later::invoke);
+        response.thenAccept(later::invoke);
       }
     }
 
     private void respond(HttpResponse response) {
       handling = false;
-      StreamingResponse endless = StreamingResponse.of(response).orElse(null);
-      if (endless == null) {
+      StreamingResponse streaming = StreamingResponse.of(response).orElse(null);
+      if (streaming == null) {
         push(out, response);
         if (isClosed(in)) {
           completeStage();
         }
       } else {
         takenOver = true;
-        takingOver.takeOver(endless, response);
+        takingOver.takeOver(streaming, response);
       }
     }
   }

@@ -59,7 +59,7 @@ final class Router {
   private final RequestMeter meter;
   private final HostNames hosts;
   private final Cors cors;
-  private final HttpAuthenticator logins;
+  private final HttpAuthenticator authenticator;
   private final Authorizer authorizer;
   private final KafkaApis apis;
   private final Materializer materializer;
@@ -90,7 +90,7 @@ final class Router {
       RequestMeter meter,
       HostNames hosts,
       Cors cors,
-      HttpAuthenticator logins,
+      HttpAuthenticator authenticator,
       Authorizer authorizer,
       KafkaApis apis,
       Materializer materializer) {
@@ -98,7 +98,7 @@ final class Router {
     this.meter = meter;
     this.hosts = hosts;
     this.cors = cors;
-    this.logins = logins;
+    this.authenticator = authenticator;
     this.authorizer = authorizer;
     this.apis = apis;
     this.materializer = materializer;
@@ -140,28 +140,28 @@ final class Router {
     if (preflight != null) {
       return Responses.now(preflight);
     }
-    boolean hasLogin = logins.isUsed(request, socket);
+    boolean hasLogin = authenticator.isUsed(request, socket);
     @Nullable Exchange exchange = null;
-    CompletionStage<HttpResponse> answer;
+    CompletionStage<HttpResponse> result;
     try {
       checkConnection(request, socket);
       hosts.check(request);
       cors.check(request, hasLogin);
       checkEncoding(request);
       if (method.equals("OPTIONS")) {
-        answer = Responses.now(options(request));
+        result = Responses.now(options(request));
       } else {
         Client client = new Client(principal.join(), socket.peer(), authorizer);
         exchange = find(request, method, socket, apis.as(client), connection);
         cors.checkReader(exchange, hasLogin);
-        answer = exchange.endpoint().handler().handle(exchange);
+        result = exchange.endpoint().handler().handle(exchange);
       }
     } catch (Exception failure) {
-      answer = Responses.now(failed(request, principal, failure));
+      result = Responses.now(failed(request, principal, failure));
     }
     Exchange found = exchange;
     String pattern = found == null ? UNMATCHED : found.endpoint().pattern();
-    return answer
+    return result
         .exceptionally(failure -> failed(request, principal, failure))
         .thenApply(response -> socket.isLastResponse() ? Responses.closing(response) : response)
         .thenApply(response -> {
@@ -284,19 +284,19 @@ final class Router {
   private HttpFailure challengeIfAnonymous(
       HttpFailure failure, CompletableFuture<KafkaPrincipal> principal) {
     return failure.code() == HttpFailure.NOT_AUTHORIZED
-            && logins.isEnabled()
+            && authenticator.isEnabled()
             && principal.join().equals(KafkaPrincipal.ANONYMOUS)
-        ? logins.unauthorized(String.valueOf(failure.getMessage()))
+        ? authenticator.unauthorized(String.valueOf(failure.getMessage()))
         : failure;
   }
 
   private HttpResponse failed(
       HttpRequest request, CompletableFuture<KafkaPrincipal> principal, Throwable thrown) {
     Throwable failure = unwrapped(thrown);
-    HttpFailure why =
+    HttpFailure cause =
         switch (failure) {
           case HttpFailure known -> known;
-          case InputException refused -> HttpFailure.of(refused);
+          case InputException rejected -> HttpFailure.of(rejected);
           case ApiException kafka ->
               HttpFailure.of(Errors.forException(kafka), String.valueOf(kafka.getMessage()));
           case akka.http.scaladsl.model.EntityStreamException broken ->
@@ -307,15 +307,15 @@ final class Router {
                 500, 500, "internal server error: see the node's log (" + failure + ")");
           }
         };
-    HttpFailure answer = challengeIfAnonymous(why, principal);
-    HttpResponse response = Responses.error(answer, errorType(request));
+    HttpFailure result = challengeIfAnonymous(cause, principal);
+    HttpResponse response = Responses.error(result, errorType(request));
     // A page with its own login form sets this header to suppress the browser's login dialog.
-    if (answer.status() == UNAUTHORIZED && request.getHeader("X-Requested-With").isEmpty()) {
-      for (String challenge : logins.challenges().reversed()) {
+    if (result.status() == UNAUTHORIZED && request.getHeader("X-Requested-With").isEmpty()) {
+      for (String challenge : authenticator.challenges().reversed()) {
         response = response.addHeader(RawHeader.create("WWW-Authenticate", challenge));
       }
     }
-    if (answer.status() == METHOD_NOT_ALLOWED) {
+    if (result.status() == METHOD_NOT_ALLOWED) {
       response = response.addHeader(allow(methods(segments(request))));
     }
     if (!request.entity().isStrict()) {

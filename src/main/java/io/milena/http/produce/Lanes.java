@@ -32,7 +32,7 @@ interface Lanes {
   @Nullable String transactionalId();
 
   /** Acquires a lane for one batch. Release it afterward, unless the batch's outcome is unknown. */
-  CompletionStage<Lane> take(PartitionKey place);
+  CompletionStage<Lane> take(PartitionKey key);
 
   /** Releases a lane for use by the next batch. */
   void release(Lane lane);

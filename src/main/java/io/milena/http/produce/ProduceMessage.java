@@ -34,8 +34,8 @@ record ProduceMessage(
     try {
       NewRecord record = JsonRecord.read(source, "the message", id);
       return new ProduceMessage(id.value, record, null);
-    } catch (InputException refused) {
-      return new ProduceMessage(id.value, null, HttpFailure.of(refused));
+    } catch (InputException e) {
+      return new ProduceMessage(id.value, null, HttpFailure.of(e));
     }
   }
 

@@ -38,18 +38,18 @@ final class ProducerLanes implements Lanes {
   }
 
   @Override
-  public CompletionStage<Lane> take(PartitionKey place) {
+  public CompletionStage<Lane> take(PartitionKey key) {
     synchronized (free) {
-      ArrayDeque<Lane> waiting = free.get(place);
+      ArrayDeque<Lane> waiting = free.get(key);
       if (waiting != null && !waiting.isEmpty()) {
         // Reuse the most recent lane, so that as few as possible are active.
         return CompletableFuture.completedFuture(waiting.removeLast());
       }
     }
-    return apis.retrying(() -> begin(place));
+    return apis.retrying(() -> begin(key));
   }
 
-  private CompletionStage<Lane> begin(PartitionKey place) {
+  private CompletionStage<Lane> begin(PartitionKey key) {
     InitProducerIdRequestData request =
         new InitProducerIdRequestData()
             .setTransactionalId(null)
@@ -60,7 +60,7 @@ final class ProducerLanes implements Lanes {
           if (error != Errors.NONE) {
             throw HttpFailure.of(error, "failed to obtain a producer ID: " + error.message());
           }
-          return new Lane(place, response.producerId(), response.producerEpoch());
+          return new Lane(key, response.producerId(), response.producerEpoch());
         });
   }
 

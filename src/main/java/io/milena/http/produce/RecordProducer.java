@@ -180,7 +180,7 @@ public final class RecordProducer {
       int round,
       ProduceResult[] outcomes) {
     long now = clock.wallClockMs();
-    Map<Integer, InFlightBatch> sendings = new TreeMap<>();
+    Map<Integer, InFlightBatch> pendingSends = new TreeMap<>();
     CompletionStage<?> prepared = CompletableFuture.completedFuture(null);
     for (Map.Entry<Integer, PartitionBatches> each : lots.entrySet()) {
       if (round < each.getValue().batches.size()) {
@@ -190,21 +190,21 @@ public final class RecordProducer {
             prepared.thenCombine(
                 lanes.take(new Lanes.PartitionKey(topic.id(), partition)),
                 (_, lane) ->
-                    sendings.put(partition, sending(partition, indexes, lane, records, now)));
+                    pendingSends.put(partition, sending(partition, indexes, lane, records, now)));
       }
     }
     long deadlineNanos = clock.monotonicNanos() + RETRY.toNanos();
     return prepared
-        .thenCompose(_ -> send(topic.name(), sendings, deadlineNanos))
+        .thenCompose(_ -> send(topic.name(), pendingSends, deadlineNanos))
         .handle((_, failure) -> {
           lots.forEach((partition, lot) -> {
             if (round < lot.batches.size()) {
-              InFlightBatch sent = sendings.get(partition);
-              PartitionProduceResponse answer =
+              InFlightBatch sent = pendingSends.get(partition);
+              PartitionProduceResponse response =
                   sent == null || failure != null ? failed(partition, failure) : sent.response;
               List<Integer> batch = lot.batches.get(round);
-              fill(batch, records, now, answer, outcomes);
-              lot.batches.addAll(round + 1, RejectedBatch.others(batch, answer));
+              fill(batch, records, now, response, outcomes);
+              lot.batches.addAll(round + 1, RejectedBatch.others(batch, response));
               if (sent != null) {
                 settle(sent);
               }
@@ -246,9 +246,9 @@ public final class RecordProducer {
 
   /** Sends each batch to its partition's leader, and retries during leader changes. */
   private CompletionStage<Void> send(
-      String topic, Map<Integer, InFlightBatch> sendings, long deadlineNanos) {
+      String topic, Map<Integer, InFlightBatch> pendingSends, long deadlineNanos) {
     Map<Integer, ProduceRequestData> requests = new HashMap<>();
-    sendings.forEach((partition, sending) ->
+    pendingSends.forEach((partition, sending) ->
         apis.leader(new TopicPartition(topic, partition))
             .ifPresent(leader ->
                 requests
@@ -260,11 +260,12 @@ public final class RecordProducer {
                         new PartitionProduceData().setIndex(partition).setRecords(sending.batch))));
     CompletionStage<?> all = CompletableFuture.completedFuture(null);
     for (Map.Entry<Integer, ProduceRequestData> each : requests.entrySet()) {
-      all = all.thenCombine(sendToLeader(each.getKey(), each.getValue(), sendings), (_, _) -> "");
+      all =
+          all.thenCombine(sendToLeader(each.getKey(), each.getValue(), pendingSends), (_, _) -> "");
     }
     return all.thenCompose(_ -> {
       Map<Integer, InFlightBatch> again = new TreeMap<>();
-      sendings.forEach((partition, sending) -> {
+      pendingSends.forEach((partition, sending) -> {
         if (isRetriable(Errors.forCode(sending.response.errorCode()))
             && apis.isTopic(sending.lane.partitionKey.topicId())) {
           // A former leader in this JVM may already have assigned an offset in this buffer.
@@ -303,7 +304,7 @@ public final class RecordProducer {
   }
 
   private CompletionStage<?> sendToLeader(
-      int leader, ProduceRequestData request, Map<Integer, InFlightBatch> sendings) {
+      int leader, ProduceRequestData request, Map<Integer, InFlightBatch> pendingSends) {
     return apis.callAt(leader, ApiKeys.PRODUCE, VERSION, request, ProduceResponseData.class)
         .handle((response, failure) -> {
           if (failure == null) {
@@ -312,25 +313,25 @@ public final class RecordProducer {
                 .forEach(topic ->
                     topic
                         .partitionResponses()
-                        .forEach(answer -> take(sendings, answer.index(), answer)));
+                        .forEach(result -> take(pendingSends, result.index(), result)));
           } else {
             request
                 .topicData()
                 .forEach(topic ->
                     topic
                         .partitionData()
-                        .forEach(
-                            data -> take(sendings, data.index(), failed(data.index(), failure))));
+                        .forEach(data ->
+                            take(pendingSends, data.index(), failed(data.index(), failure))));
           }
           return "";
         });
   }
 
   private static void take(
-      Map<Integer, InFlightBatch> sendings, int partition, PartitionProduceResponse answer) {
-    InFlightBatch sending = sendings.get(partition);
+      Map<Integer, InFlightBatch> pendingSends, int partition, PartitionProduceResponse response) {
+    InFlightBatch sending = pendingSends.get(partition);
     if (sending != null) {
-      sending.response = answer;
+      sending.response = response;
     }
   }
 
@@ -372,21 +373,22 @@ public final class RecordProducer {
       List<Integer> indexes,
       List<NewRecord> records,
       long now,
-      PartitionProduceResponse answer,
+      PartitionProduceResponse response,
       ProduceResult[] outcomes) {
-    Errors error = Errors.forCode(answer.errorCode());
+    Errors error = Errors.forCode(response.errorCode());
     for (int i = 0; i < indexes.size(); i++) {
       int index = indexes.get(i);
       if (error != Errors.NONE) {
         outcomes[index] =
-            ProduceResult.rejected(answer.index(), error, RejectedBatch.reason(i, answer));
+            ProduceResult.rejected(response.index(), error, RejectedBatch.reason(i, response));
         continue;
       }
       Long own = records.get(index).timestampMs();
       long timestamp =
-          answer.logAppendTimeMs() >= 0 ? answer.logAppendTimeMs() : own == null ? now : own;
+          response.logAppendTimeMs() >= 0 ? response.logAppendTimeMs() : own == null ? now : own;
       outcomes[index] =
-          new ProduceResult(answer.index(), answer.baseOffset() + i, timestamp, Errors.NONE, "");
+          new ProduceResult(
+              response.index(), response.baseOffset() + i, timestamp, Errors.NONE, "");
     }
   }
 }

@@ -23,33 +23,33 @@ final class RejectedBatch {
    * @param records the records of the batch, in order
    * @return an empty list if the batch was appended or none of its records can be
    */
-  static List<List<Integer>> others(List<Integer> records, PartitionProduceResponse answer) {
-    Errors error = Errors.forCode(answer.errorCode());
+  static List<List<Integer>> others(List<Integer> records, PartitionProduceResponse response) {
+    Errors error = Errors.forCode(response.errorCode());
     if (records.size() > 1
         && (error == Errors.MESSAGE_TOO_LARGE || error == Errors.RECORD_LIST_TOO_LARGE)) {
       int half = records.size() / 2;
       return List.of(records.subList(0, half), records.subList(half, records.size()));
     }
     Set<Integer> atFault = new HashSet<>();
-    answer.recordErrors().forEach(each -> atFault.add(each.batchIndex()));
-    List<Integer> sound = new ArrayList<>();
+    response.recordErrors().forEach(each -> atFault.add(each.batchIndex()));
+    List<Integer> valid = new ArrayList<>();
     for (int i = 0; i < records.size(); i++) {
       if (!atFault.contains(i)) {
-        sound.add(records.get(i));
+        valid.add(records.get(i));
       }
     }
-    return atFault.isEmpty() || sound.isEmpty() ? List.of() : List.of(sound);
+    return atFault.isEmpty() || valid.isEmpty() ? List.of() : List.of(valid);
   }
 
   /** Returns the error message for a record, preferring its own to that of the batch. */
-  static String reason(int index, PartitionProduceResponse answer) {
-    for (BatchIndexAndErrorMessage each : answer.recordErrors()) {
+  static String reason(int index, PartitionProduceResponse response) {
+    for (BatchIndexAndErrorMessage each : response.recordErrors()) {
       if (each.batchIndex() == index && each.batchIndexErrorMessage() != null) {
         return each.batchIndexErrorMessage();
       }
     }
-    return answer.errorMessage() == null
-        ? Errors.forCode(answer.errorCode()).message()
-        : answer.errorMessage();
+    return response.errorMessage() == null
+        ? Errors.forCode(response.errorCode()).message()
+        : response.errorMessage();
   }
 }

@@ -75,15 +75,15 @@ public final class Topics {
           "controller_mutation_rate does not allow creating %s now: try again later"
               .formatted(name));
     }
-    MetadataRequestData question =
+    MetadataRequestData request =
         new MetadataRequestData()
             .setAllowAutoTopicCreation(true)
             .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName(name)));
     KafkaApis apis = exchange.apis();
     return apis.retrying(() ->
-        apis.call(ApiKeys.METADATA, question, MetadataResponseData.class)
-            .thenCompose(answer -> {
-              Errors error = Errors.forCode(answer.topics().iterator().next().errorCode());
+        apis.call(ApiKeys.METADATA, request, MetadataResponseData.class)
+            .thenCompose(response -> {
+              Errors error = Errors.forCode(response.topics().iterator().next().errorCode());
               return error == Errors.NONE || node.metadata().image().topic(name) != null
                   ? CompletableFuture.completedFuture(present(name, code))
                   : creationFailure(apis, name, error);
@@ -95,17 +95,17 @@ public final class Topics {
    */
   private static CompletionStage<TopicImage> creationFailure(
       KafkaApis apis, String name, Errors error) {
-    CreateTopicsRequestData question = new CreateTopicsRequestData().setValidateOnly(true);
-    question
+    CreateTopicsRequestData request = new CreateTopicsRequestData().setValidateOnly(true);
+    request
         .topics()
         .add(
             new CreateTopicsRequestData.CreatableTopic()
                 .setName(name)
                 .setNumPartitions(-1)
                 .setReplicationFactor((short) -1));
-    return apis.call(ApiKeys.CREATE_TOPICS, question, CreateTopicsResponseData.class)
-        .thenApply(answer -> {
-          String reason = answer.topics().iterator().next().errorMessage();
+    return apis.call(ApiKeys.CREATE_TOPICS, request, CreateTopicsResponseData.class)
+        .thenApply(response -> {
+          String reason = response.topics().iterator().next().errorMessage();
           throw HttpFailure.of(
               error,
               "topic %s cannot be created: %s"

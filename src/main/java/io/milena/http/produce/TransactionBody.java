@@ -116,23 +116,23 @@ record TransactionBody(List<TopicRecord> records, @Nullable Offsets offsets) {
       }
     }
 
-    private TopicRecord record(String which) throws IOException {
+    private TopicRecord record(String label) throws IOException {
       Topic topic = new Topic();
       NewRecord record;
       try {
         record = JsonRecord.read(json, source, "it", topic);
-      } catch (InputException refused) {
-        throw new InputException(which + ": " + refused.getMessage());
+      } catch (InputException e) {
+        throw new InputException(label + ": " + e.getMessage());
       }
       if (topic.name == null) {
-        throw new InputException(which + " has no topic");
+        throw new InputException(label + " has no topic");
       }
       return new TopicRecord(topic.name, record);
     }
 
     TransactionBody whole() {
-      boolean isGroupUnsaid = group == null || group.isEmpty();
-      if (isGroupUnsaid && (position != null || member != null || generation != null)) {
+      boolean isGroupUnspecified = group == null || group.isEmpty();
+      if (isGroupUnspecified && (position != null || member != null || generation != null)) {
         throw new InputException("committing offsets requires a group: specify the field group");
       }
       if (group == null || group.isEmpty()) {

@@ -26,9 +26,9 @@ final class TransactionLanes implements Lanes {
   }
 
   @Override
-  public CompletionStage<Lane> take(PartitionKey place) {
+  public CompletionStage<Lane> take(PartitionKey key) {
     return CompletableFuture.completedFuture(
-        lanes.computeIfAbsent(place, _ -> new Lane(place, producer.id(), producer.epoch())));
+        lanes.computeIfAbsent(key, _ -> new Lane(key, producer.id(), producer.epoch())));
   }
 
   @Override

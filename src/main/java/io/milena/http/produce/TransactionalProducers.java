@@ -129,12 +129,12 @@ final class TransactionalProducers {
                 ApiKeys.INIT_PRODUCER_ID,
                 request,
                 InitProducerIdResponseData.class)
-            .thenApply(answer -> {
-              Errors.forCode(answer.errorCode()).maybeThrow();
+            .thenApply(response -> {
+              Errors.forCode(response.errorCode()).maybeThrow();
               return new Producer(
                   transactionalId,
-                  answer.producerId(),
-                  answer.producerEpoch(),
+                  response.producerId(),
+                  response.producerEpoch(),
                   clock.monotonicNanos());
             }));
   }

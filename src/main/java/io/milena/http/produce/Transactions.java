@@ -234,8 +234,8 @@ public final class Transactions {
               OFFSETS_VERSION,
               request,
               TxnOffsetCommitResponseData.class)
-          .thenAccept(answer ->
-              answer
+          .thenAccept(response ->
+              response
                   .topics()
                   .forEach(topic ->
                       topic
@@ -268,17 +268,17 @@ public final class Transactions {
                       ApiKeys.END_TXN,
                       request,
                       EndTxnResponseData.class)
-                  .thenApply(answer -> {
-                    Errors.forCode(answer.errorCode()).maybeThrow();
-                    return answer;
+                  .thenApply(response -> {
+                    Errors.forCode(response.errorCode()).maybeThrow();
+                    return response;
                   }))
-          .handle((answer, failure) -> {
+          .handle((response, failure) -> {
             if (failure != null) {
               producers.abort(producer);
               throw isEnded(failure) ? aborted(failure) : undecided(failure);
             }
             producers.release(
-                producer.transactionalId(), answer.producerId(), answer.producerEpoch());
+                producer.transactionalId(), response.producerId(), response.producerEpoch());
             return null;
           });
     }
@@ -304,7 +304,7 @@ public final class Transactions {
 
   private static HttpFailure aborted(Throwable failure) {
     Throwable cause = cause(failure);
-    HttpFailure why =
+    HttpFailure reason =
         isEnded(failure)
             ? new HttpFailure(
                 503,
@@ -313,7 +313,8 @@ public final class Transactions {
             : cause instanceof HttpFailure known
                 ? known
                 : HttpFailure.of(Errors.forException(cause), String.valueOf(cause.getMessage()));
-    return new HttpFailure(why.status(), why.code(), "nothing was written: " + why.getMessage());
+    return new HttpFailure(
+        reason.status(), reason.code(), "nothing was written: " + reason.getMessage());
   }
 
   private static HttpFailure undecided(Throwable failure) {

@@ -74,7 +74,7 @@ record FeedLog(
     Cursor cursor = new Cursor(feed, from, committedOnly, arrivals::release);
     long bytes = 0;
     try {
-      for (int stretches = 1; fill(cursor, to, arrivals); stretches++) {
+      for (int regions = 1; fill(cursor, to, arrivals); regions++) {
         for (Record record = cursor.poll(); record != null; record = cursor.poll()) {
           if (record.offset() >= to) {
             return new Read(to, bytes);
@@ -86,7 +86,7 @@ record FeedLog(
           }
         }
         // Skipped aborted records count toward the limit too.
-        bytes = Math.max(bytes, (long) stretches * Cursor.READ_BYTES);
+        bytes = Math.max(bytes, (long) regions * Cursor.READ_BYTES);
         if (bytes >= bytesMax) {
           break;
         }

@@ -113,17 +113,17 @@ public final class RecordEndpoints {
           case "forward" -> false;
           default -> throw HttpFailure.badRequest("direction must be backward or forward");
         };
-    List<TopicPartition> asked = partitions(topic, query::reads);
+    List<TopicPartition> requested = partitions(topic, query::reads);
     Page page =
         new Page(
             topic,
-            asked,
+            requested,
             isBackward,
             (int) exchange.queryLong("limit", LIMIT, 1, RECORDS_MAX),
             query.filter(),
             RecordJson.of(exchange, false));
     List<TopicPartition> partitions =
-        asked.stream().filter(each -> exchange.apis().leader(each).isPresent()).toList();
+        requested.stream().filter(each -> exchange.apis().leader(each).isPresent()).toList();
     return startPositions(exchange, query, partitions, isBackward)
         .thenCompose(from ->
             FeedLog.of(exchange.apis(), feeds, topic, partitions, query.committedOnly())
@@ -159,19 +159,19 @@ public final class RecordEndpoints {
     }
     return new PartitionOffsets(exchange.apis())
         .at(partitions, isBackward ? after(from) : from, query.committedOnly())
-        .thenApply(places -> {
-          from.rejectBeyondEnd(places.values(), StartOffset.TIMESTAMP_MIN_MS);
-          return places;
+        .thenApply(positions -> {
+          from.rejectBeyondEnd(positions.values(), StartOffset.TIMESTAMP_MIN_MS);
+          return positions;
         });
   }
 
   /** Moves a position forward by one, so that a backward search includes the record at it. */
-  private static StartOffset after(StartOffset place) {
-    return switch (place) {
+  private static StartOffset after(StartOffset position) {
+    return switch (position) {
       case StartOffset.At(long offset) when offset < Long.MAX_VALUE ->
           new StartOffset.At(offset + 1);
       case StartOffset.AtTime(long ms) when ms < Long.MAX_VALUE -> new StartOffset.AtTime(ms + 1);
-      default -> place;
+      default -> position;
     };
   }
 
@@ -195,13 +195,13 @@ public final class RecordEndpoints {
       for (FeedLog log : logs) {
         TopicPartition partition = log.feed().partition();
         byPartition.put(partition, log);
-        long place = Math.clamp(from.getOrDefault(partition, 0L), log.start(), log.end());
-        scans.add(new Scan(partition, log, place, isBackward ? log.start() : log.end()));
+        long offset = Math.clamp(from.getOrDefault(partition, 0L), log.start(), log.end());
+        scans.add(new Scan(partition, log, offset, isBackward ? log.start() : log.end()));
         ends.put(partition, log.end());
       }
       long all = scans.stream().mapToLong(Scan::remaining).sum();
-      ObjectNode answer = Responses.object();
-      ArrayNode records = answer.putArray("records");
+      ObjectNode response = Responses.object();
+      ArrayNode records = response.putArray("records");
       new Search(scans, record -> filter.accepts(decoding.show(record)), System::nanoTime)
           .page(
               limit,
@@ -218,20 +218,20 @@ public final class RecordEndpoints {
       Positions.Text next = new Positions.Text();
       Positions.Text end = new Positions.Text();
       for (TopicPartition each : requested) {
-        long kept = from.getOrDefault(each, 0L);
-        next.add(each, topic.id(), reached.getOrDefault(each, kept));
-        end.add(each, topic.id(), ends.getOrDefault(each, kept));
+        long retained = from.getOrDefault(each, 0L);
+        next.add(each, topic.id(), reached.getOrDefault(each, retained));
+        end.add(each, topic.id(), ends.getOrDefault(each, retained));
       }
-      answer
+      response
           .put("next", remaining == 0 ? null : next.toString())
           .put("end", end.toString())
           .put("searched", all - remaining)
           .put("remaining", remaining);
-      ArrayNode leftOut = answer.putArray("left_out");
+      ArrayNode leftOut = response.putArray("left_out");
       requested.stream()
           .filter(each -> !ends.containsKey(each))
           .forEach(each -> leftOut.add(each.partition()));
-      return Responses.json(200, answer).addHeader(RawHeader.create("Cache-Control", "no-store"));
+      return Responses.json(200, response).addHeader(RawHeader.create("Cache-Control", "no-store"));
     }
   }
 

@@ -108,8 +108,8 @@ final class Search {
   }
 
   private BooleanSupplier after(Duration time) {
-    long begunNanos = nanoTime.getAsLong();
-    return () -> nanoTime.getAsLong() - begunNanos >= time.toNanos();
+    long startNanos = nanoTime.getAsLong();
+    return () -> nanoTime.getAsLong() - startNanos >= time.toNanos();
   }
 
   private void write(Scan scan, BiFunction<TopicPartition, Record, byte[]> writer) {

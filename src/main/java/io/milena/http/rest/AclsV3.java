@@ -131,14 +131,14 @@ public final class AclsV3 {
           result
               .matchingAcls()
               .forEach(acl -> HttpFailure.check(acl.errorCode(), acl.errorMessage()));
-          ObjectNode answer = Responses.object();
-          answer
+          ObjectNode reply = Responses.object();
+          reply
               .putArray("data")
               .addAll(
                   toResources(
                       resources,
                       result.matchingAcls().stream().map(DeleteAclsResponse::aclBinding)));
-          return Responses.json(200, answer);
+          return Responses.json(200, reply);
         });
   }
 
@@ -150,17 +150,17 @@ public final class AclsV3 {
    */
   private static AclBindingFilter filter(
       Function<String, Optional<String>> sent, String otherwise) {
-    Function<String, Optional<String>> said =
+    Function<String, Optional<String>> describe =
         name -> sent.apply(name).filter(value -> !value.isEmpty());
-    UnaryOperator<String> words = name -> said.apply(name).orElse(otherwise);
+    UnaryOperator<String> words = name -> describe.apply(name).orElse(otherwise);
     return new AclBindingFilter(
         new ResourcePatternFilter(
             constant(ResourceType.UNKNOWN, "resource_type", words),
-            said.apply("resource_name").orElse(null),
+            describe.apply("resource_name").orElse(null),
             constant(PatternType.UNKNOWN, "pattern_type", words)),
         new AccessControlEntryFilter(
-            said.apply("principal").orElse(null),
-            said.apply("host").orElse(null),
+            describe.apply("principal").orElse(null),
+            describe.apply("host").orElse(null),
             constant(AclOperation.UNKNOWN, "operation", words),
             constant(AclPermissionType.UNKNOWN, "permission", words)));
   }

@@ -131,17 +131,17 @@ public final class ClusterV3 {
 
   private ObjectNode broker(ResourcesV3 resources, NodeImage broker) {
     String path = "/brokers/" + broker.id();
-    ObjectNode answer =
+    ObjectNode response =
         resources
             .resource("KafkaBroker", path, "broker=" + broker.id())
             .put("broker_id", broker.id());
     NodeImage.Endpoint endpoint = broker.endpoint(node.listener());
-    answer.put("host", endpoint == null ? null : endpoint.host());
-    answer.put("port", endpoint == null ? null : Integer.valueOf(endpoint.port()));
-    answer.put("rack", broker.rack().orElse(null));
-    resources.related(answer, "configs", path + "/configs");
-    resources.related(answer, "partition_replicas", path + "/partition-replicas");
-    return answer;
+    response.put("host", endpoint == null ? null : endpoint.host());
+    response.put("port", endpoint == null ? null : Integer.valueOf(endpoint.port()));
+    response.put("rack", broker.rack().orElse(null));
+    resources.related(response, "configs", path + "/configs");
+    resources.related(response, "partition_replicas", path + "/partition-replicas");
+    return response;
   }
 
   private HttpResponse topics(Exchange exchange) {
@@ -168,18 +168,18 @@ public final class ClusterV3 {
   private static ObjectNode topic(
       ResourcesV3 resources, String name, boolean internal, int replicas, int partitions) {
     String path = "/topics/" + name;
-    ObjectNode answer =
+    ObjectNode response =
         resources
             .resource("KafkaTopic", path, "topic=" + name)
             .put("topic_name", name)
             .put("is_internal", internal)
             .put("replication_factor", replicas)
             .put("partitions_count", partitions);
-    resources.related(answer, "partitions", path + "/partitions");
-    resources.related(answer, "configs", path + "/configs");
-    resources.related(answer, "partition_reassignments", path + "/partitions/-/reassignment");
-    answer.putArray("authorized_operations");
-    return answer;
+    resources.related(response, "partitions", path + "/partitions");
+    resources.related(response, "configs", path + "/configs");
+    resources.related(response, "partition_reassignments", path + "/partitions/-/reassignment");
+    response.putArray("authorized_operations");
+    return response;
   }
 
   private CompletionStage<HttpResponse> create(Exchange exchange) {

@@ -251,7 +251,7 @@ public final class ConfigsV3 {
 
   private static ObjectNode config(
       ResourcesV3 resources, Owner owner, DescribeConfigsResourceResult config) {
-    ObjectNode answer =
+    ObjectNode response =
         resources
             .resource(
                 owner.kind(),
@@ -263,11 +263,11 @@ public final class ConfigsV3 {
             .put("is_read_only", config.readOnly())
             .put("is_sensitive", config.isSensitive())
             .put("source", source(config.configSource()));
-    owner.identity().accept(answer);
+    owner.identity().accept(response);
     if (config.documentation() != null) {
-      answer.put("documentation", config.documentation());
+      response.put("documentation", config.documentation());
     }
-    ArrayNode synonyms = answer.putArray("synonyms");
+    ArrayNode synonyms = response.putArray("synonyms");
     for (var synonym : config.synonyms()) {
       synonyms
           .addObject()
@@ -275,7 +275,7 @@ public final class ConfigsV3 {
           .put("value", synonym.value())
           .put("source", source(synonym.source()));
     }
-    return answer;
+    return response;
   }
 
   private static boolean isDefault(DescribeConfigsResourceResult config) {

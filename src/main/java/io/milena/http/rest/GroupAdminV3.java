@@ -143,17 +143,17 @@ public final class GroupAdminV3 {
 
   private static HttpResponse response(
       String group, Map<TopicPartition, Committed> before, Map<TopicPartition, Committed> after) {
-    ObjectNode answer = Responses.object().put("consumer_group_id", group);
-    ArrayNode moved = answer.putArray("offsets");
+    ObjectNode response = Responses.object().put("consumer_group_id", group);
+    ArrayNode moved = response.putArray("offsets");
     after.forEach((partition, committed) -> {
-      Committed former = before.get(partition);
+      Committed previous = before.get(partition);
       moved
           .addObject()
           .put("topic_name", partition.topic())
           .put("partition_id", partition.partition())
-          .put("offset_before", former == null ? null : former.offset())
+          .put("offset_before", previous == null ? null : previous.offset())
           .put("offset", committed.offset());
     });
-    return Responses.json(200, answer);
+    return Responses.json(200, response);
   }
 }

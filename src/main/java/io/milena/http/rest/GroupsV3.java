@@ -114,7 +114,7 @@ public final class GroupsV3 {
 
   private static ObjectNode group(ResourcesV3 resources, DescribedGroup group, int coordinator) {
     String id = group.groupId();
-    ObjectNode answer =
+    ObjectNode response =
         resources
             .resource("KafkaConsumerGroup", path(id), "consumer-group=" + segment(id))
             .put("consumer_group_id", id)
@@ -124,12 +124,12 @@ public final class GroupsV3 {
             .put("type", GroupType.CLASSIC.name())
             .put("is_mixed_consumer_group", false);
     if (!isOfConsumers(group)) {
-      answer.put("protocol_type", group.protocolType());
+      response.put("protocol_type", group.protocolType());
     }
-    resources.related(answer, "coordinator", "/brokers/" + coordinator);
-    resources.related(answer, "consumers", path(id) + "/consumers");
-    resources.related(answer, "lag_summary", path(id) + "/lag-summary");
-    return answer;
+    resources.related(response, "coordinator", "/brokers/" + coordinator);
+    resources.related(response, "consumers", path(id) + "/consumers");
+    resources.related(response, "lag_summary", path(id) + "/lag-summary");
+    return response;
   }
 
   private CompletionStage<HttpResponse> consumers(Exchange exchange) {
@@ -165,7 +165,7 @@ public final class GroupsV3 {
   private static ObjectNode consumer(
       ResourcesV3 resources, String group, DescribedGroupMember member) {
     String path = path(group, member.memberId());
-    ObjectNode answer =
+    ObjectNode response =
         resources
             .resource(
                 "KafkaConsumer",
@@ -175,8 +175,8 @@ public final class GroupsV3 {
             .put("consumer_id", member.memberId())
             .put("instance_id", member.groupInstanceId())
             .put("client_id", member.clientId());
-    resources.related(answer, "assignments", path + "/assignments");
-    return answer;
+    resources.related(response, "assignments", path + "/assignments");
+    return response;
   }
 
   private CompletionStage<HttpResponse> assignments(Exchange exchange) {
@@ -214,7 +214,7 @@ public final class GroupsV3 {
   private static ObjectNode assignment(
       ResourcesV3 resources, String group, String member, TopicPartition partition) {
     String place = "%s/partitions/%d".formatted(segment(partition.topic()), partition.partition());
-    ObjectNode answer =
+    ObjectNode response =
         resources
             .resource(
                 "KafkaConsumerAssignment",
@@ -226,9 +226,9 @@ public final class GroupsV3 {
             .put("consumer_id", member)
             .put("topic_name", partition.topic())
             .put("partition_id", partition.partition());
-    resources.related(answer, "partition", "/topics/" + place);
-    resources.related(answer, "lag", path(group) + "/lags/" + place);
-    return answer;
+    resources.related(response, "partition", "/topics/" + place);
+    resources.related(response, "lag", path(group) + "/lags/" + place);
+    return response;
   }
 
   private static List<TopicPartition> assigned(DescribedGroup group, DescribedGroupMember member) {
@@ -264,7 +264,7 @@ public final class GroupsV3 {
     group
         .members()
         .forEach(member -> assigned(group, member).forEach(each -> readers.put(each, member)));
-    List<Position> places =
+    List<Position> positions =
         GroupLag.partitions(
                 group.protocolType(),
                 readers.keySet(),
@@ -282,21 +282,21 @@ public final class GroupsV3 {
                     each, offsets.getOrDefault(each, new Groups.Committed(0, "")).offset()))
             .toList();
     return new PartitionOffsets(exchange.apis())
-        .at(places.stream().map(Position::partition).toList(), PartitionOffsets.LATEST, false)
+        .at(positions.stream().map(Position::partition).toList(), PartitionOffsets.LATEST, false)
         .thenApplyAsync(
             ends -> {
               Map<Position, Backlog> backlogs;
               try (ReportClient leaders = node.reporter().client(node.nodes())) {
-                backlogs = leaders.backlogs(places);
+                backlogs = leaders.backlogs(positions);
               }
               List<Lag> lags = new ArrayList<>();
-              for (Position place : places) {
-                TopicPartition partition = place.partition();
+              for (Position position : positions) {
+                TopicPartition partition = position.partition();
                 long end = ends.getOrDefault(partition, 0L);
-                Backlog backlog = backlogs.get(place);
-                long lag = Math.max(0, end - place.committed());
+                Backlog backlog = backlogs.get(position);
+                long lag = Math.max(0, end - position.committed());
                 lag = backlog == null ? lag : Math.min(lag, backlog.records());
-                Long committed = offsets.containsKey(partition) ? place.committed() : null;
+                Long committed = offsets.containsKey(partition) ? position.committed() : null;
                 boolean isUnknown =
                     committed == null ? lag > 0 : backlog == null && committed > end;
                 lags.add(
@@ -371,7 +371,7 @@ public final class GroupsV3 {
     String group = groupOf(exchange);
     return lagsOf(exchange)
         .thenApply(lags -> {
-          ObjectNode answer =
+          ObjectNode response =
               resources
                   .resource(
                       "KafkaConsumerGroupLagSummary",
@@ -389,7 +389,7 @@ public final class GroupsV3 {
             total = total.plus(each.lag());
           }
           DescribedGroupMember member = most.member();
-          answer
+          response
               .put("max_lag_consumer_id", member == null ? "" : member.memberId())
               .put("max_lag_instance_id", member == null ? null : member.groupInstanceId())
               .put("max_lag_client_id", member == null ? "" : member.clientId())
@@ -400,13 +400,13 @@ public final class GroupsV3 {
               .put("known_lag", total.known())
               .put("unknown_lag_partitions", total.unknownPartitions());
           resources.related(
-              answer, "max_lag_consumer", path(group, member == null ? "" : member.memberId()));
+              response, "max_lag_consumer", path(group, member == null ? "" : member.memberId()));
           resources.related(
-              answer,
+              response,
               "max_lag_partition",
               "/topics/%s/partitions/%d"
                   .formatted(most.partition().topic(), most.partition().partition()));
-          return Responses.json(200, answer);
+          return Responses.json(200, response);
         });
   }
 }

@@ -116,24 +116,24 @@ public final class PartitionsV3 {
   }
 
   private static ObjectNode partition(ResourcesV3 resources, Partition partition) {
-    ObjectNode answer = partition.resource(resources, "KafkaPartition", "", "");
+    ObjectNode response = partition.resource(resources, "KafkaPartition", "", "");
     int leader = partition.set().leader();
     if (leader == ReplicaSetImage.NO_LEADER) {
-      answer.putNull("leader");
+      response.putNull("leader");
     } else {
-      resources.related(answer, "leader", partition.path() + "/replicas/" + leader);
+      resources.related(response, "leader", partition.path() + "/replicas/" + leader);
     }
-    resources.related(answer, "replicas", partition.path() + "/replicas");
-    resources.related(answer, "reassignment", partition.path() + "/reassignment");
-    return answer;
+    resources.related(response, "replicas", partition.path() + "/replicas");
+    resources.related(response, "reassignment", partition.path() + "/reassignment");
+    return response;
   }
 
   private CompletionStage<HttpResponse> offsets(Exchange exchange) {
     ResourcesV3 resources = in(exchange);
     Partition partition = Partition.of(this, exchange);
-    TopicPartition asked = new TopicPartition(partition.topic(), partition.number());
+    TopicPartition requested = new TopicPartition(partition.topic(), partition.number());
     return new PartitionOffsets(exchange.apis())
-        .ends(asked)
+        .ends(requested)
         .thenApply(ends ->
             Responses.json(
                 200,
@@ -182,13 +182,13 @@ public final class PartitionsV3 {
   }
 
   private static ObjectNode replica(ResourcesV3 resources, Partition partition, int broker) {
-    ObjectNode answer =
+    ObjectNode response =
         partition
             .resource(resources, "KafkaReplica", "/replicas/" + broker, "/replica=" + broker)
             .put("broker_id", broker)
             .put("is_leader", partition.set().leader() == broker)
             .put("is_in_sync", partition.set().isr().contains(broker));
-    resources.related(answer, "broker", "/brokers/" + broker);
-    return answer;
+    resources.related(response, "broker", "/brokers/" + broker);
+    return response;
   }
 }

@@ -86,8 +86,8 @@ record ProduceRequestV3(
               resolved(key, schemas),
               resolved(value, schemas),
               null);
-    } catch (HttpFailure why) {
-      return new ProduceRequestV3(id, null, null, null, why);
+    } catch (HttpFailure reason) {
+      return new ProduceRequestV3(id, null, null, null, reason);
     }
   }
 
@@ -109,8 +109,8 @@ record ProduceRequestV3(
         EmbeddedFormat.ofSchemas(schema.content().type()).name(), choice, schema, isReadable(form));
   }
 
-  static ProduceRequestV3 rejected(HttpFailure why) {
-    return new ProduceRequestV3("", null, null, null, why);
+  static ProduceRequestV3 rejected(HttpFailure failure) {
+    return new ProduceRequestV3("", null, null, null, failure);
   }
 
   int sizeBytes() {

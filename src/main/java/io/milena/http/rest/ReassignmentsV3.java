@@ -117,7 +117,7 @@ public final class ReassignmentsV3 {
   private static ObjectNode reassignment(
       ResourcesV3 resources, String topic, int partition, ReplicaSetImage set) {
     String path = "/topics/%s/partitions/%d".formatted(topic, partition);
-    ObjectNode answer =
+    ObjectNode response =
         resources
             .resource(
                 "KafkaReassignment",
@@ -125,10 +125,10 @@ public final class ReassignmentsV3 {
                 "topic=%s/partition=%d/reassignment".formatted(topic, partition))
             .put("topic_name", topic)
             .put("partition_id", partition);
-    put(answer.putArray("adding_replicas"), set.addingReplicas());
-    put(answer.putArray("removing_replicas"), set.removingReplicas());
-    resources.related(answer, "replicas", path + "/replicas");
-    return answer;
+    put(response.putArray("adding_replicas"), set.addingReplicas());
+    put(response.putArray("removing_replicas"), set.removingReplicas());
+    resources.related(response, "replicas", path + "/replicas");
+    return response;
   }
 
   private static void put(ArrayNode array, List<Integer> brokers) {

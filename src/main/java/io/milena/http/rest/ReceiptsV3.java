@@ -41,9 +41,9 @@ final class ReceiptsV3 {
 
   /** Writes the error fields for a record that was not appended. */
   void error(ProduceRequestV3 sent, ProduceResult outcome) throws IOException {
-    HttpFailure refused = sent.rejected();
+    HttpFailure rejected = sent.rejected();
     HttpFailure failure =
-        refused == null ? HttpFailure.of(outcome.error(), outcome.message()) : refused;
+        rejected == null ? HttpFailure.of(outcome.error(), outcome.message()) : rejected;
     json.writeNumberField("error_code", failure.code());
     json.writeStringField("message", failure.getMessage());
   }

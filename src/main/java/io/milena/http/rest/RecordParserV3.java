@@ -85,15 +85,15 @@ final class RecordParserV3 {
   }
 
   private ProduceRequestV3 read() throws IOException {
-    InputException refused = StrictJson.fields(json, this::take);
-    return refused == null
+    InputException rejected = StrictJson.fields(json, this::take);
+    return rejected == null
         ? new ProduceRequestV3(
             id,
             new NewRecord(partition, timestamp, bytes(key), bytes(value), headers),
             key == null ? null : key.form(),
             value == null ? null : value.form(),
             null)
-        : new ProduceRequestV3(id, null, null, null, HttpFailure.of(refused));
+        : new ProduceRequestV3(id, null, null, null, HttpFailure.of(rejected));
   }
 
   private static @Nullable ByteBuffer bytes(@Nullable Part part) {
@@ -188,17 +188,17 @@ final class RecordParserV3 {
   }
 
   /** Parses a key or value. Its type may come before or after its data. */
-  private @Nullable Part part(String what, JsonToken token) throws IOException {
+  private @Nullable Part part(String description, JsonToken token) throws IOException {
     if (token == JsonToken.VALUE_NULL) {
       return null;
     }
     if (token != JsonToken.START_OBJECT) {
       throw new InputException(
-          what + " must be an object such as {\"type\": \"STRING\", \"data\": \"...\"}");
+          description + " must be an object such as {\"type\": \"STRING\", \"data\": \"...\"}");
     }
     String type = null;
     DataFormat serializer = null;
-    SchemaFields schema = new SchemaFields(what.equals("key"));
+    SchemaFields schema = new SchemaFields(description.equals("key"));
     ByteBuffer data = null;
     String text = null;
     boolean isGiven = false;
@@ -210,11 +210,11 @@ final class RecordParserV3 {
       switch (field) {
         case "type" -> {
           if (of != JsonToken.VALUE_STRING) {
-            throw new InputException("the type of " + what + " must be a string");
+            throw new InputException("the type of " + description + " must be a string");
           }
           type = json.getText();
         }
-        case "serializer" -> serializer = serializer(what, of);
+        case "serializer" -> serializer = serializer(description, of);
         case "data" -> {
           data = of == JsonToken.VALUE_NULL ? null : StrictJson.raw(json, source);
           text =
@@ -227,14 +227,14 @@ final class RecordParserV3 {
       }
     }
     if (!isGiven) {
-      throw new InputException(what + " has no data: for a null, specify \"data\": null");
+      throw new InputException(description + " has no data: for a null, specify \"data\": null");
     }
     boolean isReadable = serializer == DataFormat.SCHEMA;
     boolean hasSchema = type == null ? isReadable || !schema.isEmpty() : WITH_SCHEMA.contains(type);
     if (serializer != null && (isReadable ? !hasSchema : hasSchema || type != null)) {
       throw new InputException(
           "the serializer %s of the %s conflicts with its type or schema"
-              .formatted(serializer, what));
+              .formatted(serializer, description));
     }
     if (hasSchema) {
       SchemaChoice choice =
@@ -249,23 +249,24 @@ final class RecordParserV3 {
     String plain = type == null ? JSON : type;
     if (!schema.isEmpty()) {
       throw new InputException(
-          "%s is of type %s, which has no schema".formatted(what, StrictJson.abbreviate(plain)));
+          "%s is of type %s, which has no schema"
+              .formatted(description, StrictJson.abbreviate(plain)));
     }
     return new Part(
         new ProduceRequestV3.Form(plain, null, null, false),
-        data == null ? null : decoded(what, plain, data, text));
+        data == null ? null : decoded(description, plain, data, text));
   }
 
-  private DataFormat serializer(String what, JsonToken token) throws IOException {
+  private DataFormat serializer(String description, JsonToken token) throws IOException {
     if (token != JsonToken.VALUE_STRING) {
-      throw new InputException("the serializer of the " + what + " must be a string");
+      throw new InputException("the serializer of the " + description + " must be a string");
     }
     return DataFormat.named(json.getText());
   }
 
   /** Decodes data. {@code text} is its string value if already parsed, otherwise null. */
   private static ByteBuffer decoded(
-      String what, String type, ByteBuffer data, @Nullable String text) throws IOException {
+      String description, String type, ByteBuffer data, @Nullable String text) throws IOException {
     return switch (type) {
       case JSON -> data;
       case "STRING" ->
@@ -275,7 +276,7 @@ final class RecordParserV3 {
       default ->
           throw new InputException(
               "%s is of type %s: specify BINARY, STRING, JSON, AVRO, JSONSCHEMA or PROTOBUF"
-                  .formatted(what, StrictJson.abbreviate(type)));
+                  .formatted(description, StrictJson.abbreviate(type)));
     };
   }
 

@@ -138,8 +138,8 @@ final class RecordsBody {
   private NewRecord record(int index) throws IOException {
     try {
       return record();
-    } catch (InputException refused) {
-      throw new HttpFailure(422, 422, "records[%d]: %s".formatted(index, refused.getMessage()));
+    } catch (InputException e) {
+      throw new HttpFailure(422, 422, "records[%d]: %s".formatted(index, e.getMessage()));
     }
   }
 
@@ -186,7 +186,7 @@ final class RecordsBody {
     return new InputException("a record must be an object such as {\"value\": ...}");
   }
 
-  private @Nullable ByteBuffer data(String what) throws IOException {
+  private @Nullable ByteBuffer data(String description) throws IOException {
     JsonToken token = json.currentToken();
     if (token == JsonToken.VALUE_NULL) {
       return null;
@@ -201,6 +201,6 @@ final class RecordsBody {
     } catch (IllegalArgumentException _) {
       // Reported below.
     }
-    throw new InputException(what + " is not Base64, which the binary format requires");
+    throw new InputException(description + " is not Base64, which the binary format requires");
   }
 }

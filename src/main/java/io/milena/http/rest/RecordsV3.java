@@ -167,9 +167,9 @@ public final class RecordsV3 {
         .mapAsync(
             1,
             batch -> {
-              long keptBytes = batch.stream().mapToLong(Read::retainedBytes).sum();
+              long retainedBytes = batch.stream().mapToLong(Read::retainedBytes).sum();
               return write(exchange, topic, batch.stream().map(Read::sent).toList())
-                  .thenApply(receipts -> new Written(receipts, keptBytes));
+                  .thenApply(receipts -> new Written(receipts, retainedBytes));
             })
         .map(written -> {
           memory.done(written.retainedBytes());
@@ -184,9 +184,9 @@ public final class RecordsV3 {
   private static Read read(ByteString object, StreamedBody memory) {
     ProduceRequestV3 sent = ProduceRequestV3.parse(object.toArrayUnsafe());
     // The key and value reference the whole object's bytes.
-    long keptBytes = object.size() + sent.retainedBytes();
-    memory.completed(object.size(), keptBytes);
-    return new Read(sent, Math.max(object.size(), sent.sizeBytes()), keptBytes);
+    long retainedBytes = object.size() + sent.retainedBytes();
+    memory.completed(object.size(), retainedBytes);
+    return new Read(sent, Math.max(object.size(), sent.sizeBytes()), retainedBytes);
   }
 
   /** Returns the error that explains why the rest of the body was not read. */
@@ -213,11 +213,11 @@ public final class RecordsV3 {
       Exchange exchange,
       TopicImage topic,
       List<ProduceRequestV3> sent,
-      BiFunction<List<ProduceRequestV3>, List<ProduceResult>, T> answer) {
+      BiFunction<List<ProduceRequestV3>, List<ProduceResult>, T> responder) {
     return ProduceRequestV3.encode(sent, new RecordEncoder(node), exchange.client(), topic.name())
         .thenCompose(encoded ->
             outcomes(producer.of(exchange), topic, encoded)
-                .thenApply(outcomes -> answer.apply(encoded, outcomes)));
+                .thenApply(outcomes -> responder.apply(encoded, outcomes)));
   }
 
   /** Produces the valid records and returns a result for every input. */
@@ -283,10 +283,10 @@ public final class RecordsV3 {
                       topic,
                       entries,
                       (encoded, outcomes) -> batch(topic, encoded, outcomes)))
-              .thenApply(answer ->
+              .thenApply(response ->
                   HttpResponse.create()
                       .withStatus(MULTI_STATUS)
-                      .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, answer)));
+                      .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, response)));
         });
   }
 
@@ -307,8 +307,8 @@ public final class RecordsV3 {
     return entries;
   }
 
-  private static HttpFailure invalidBatch(String why) {
-    return new HttpFailure(422, 42208, why);
+  private static HttpFailure invalidBatch(String reason) {
+    return new HttpFailure(422, 42208, reason);
   }
 
   private byte[] batch(

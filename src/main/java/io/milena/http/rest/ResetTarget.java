@@ -16,7 +16,7 @@ import org.apache.kafka.common.TopicPartition;
 sealed interface ResetTarget {
 
   /** The same position in every partition. */
-  record To(StartOffset place) implements ResetTarget {}
+  record To(StartOffset position) implements ResetTarget {}
 
   /** A positive or negative shift from the committed offsets. */
   record Shift(long by) implements ResetTarget {}
@@ -46,11 +46,11 @@ sealed interface ResetTarget {
       Collection<TopicPartition> partitions,
       Map<TopicPartition, Committed> committed) {
     return switch (this) {
-      case To(StartOffset place) ->
+      case To(StartOffset position) ->
           offsets
-              .at(partitions, place, false)
+              .at(partitions, position, false)
               .thenApply(found -> {
-                place.rejectBeyondEnd(found.values(), StartOffset.TIMESTAMP_MIN_MS);
+                position.rejectBeyondEnd(found.values(), StartOffset.TIMESTAMP_MIN_MS);
                 return found;
               });
       case Shift(long by) -> {

@@ -93,27 +93,27 @@ public final class TopicsV2 {
   }
 
   private HttpResponse brokers() {
-    ObjectNode answer = Responses.object();
-    ArrayNode ids = answer.putArray("brokers");
+    ObjectNode response = Responses.object();
+    ArrayNode ids = response.putArray("brokers");
     node.metadata().image().nodes().values().stream()
         .filter(each -> !each.fenced())
         .map(NodeImage::id)
         .sorted()
         .forEach(ids::add);
-    return Responses.json(200, TYPE, answer);
+    return Responses.json(200, TYPE, response);
   }
 
   private HttpResponse describe(Exchange exchange) {
     MetadataImage image = node.metadata().image();
     TopicImage topic = topics.toDescribe(exchange, exchange.path("topic"), TOPIC_NOT_FOUND);
-    ObjectNode answer = Responses.object().put("name", topic.name());
-    ObjectNode configs = answer.putObject("configs");
+    ObjectNode response = Responses.object().put("name", topic.name());
+    ObjectNode configs = response.putObject("configs");
     if (exchange.client().allows(AclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, topic.name())) {
       EffectiveConfigs.effectiveTopicConfig(image, node.identity().staticConfig(), topic.name())
           .forEach(configs::put);
     }
-    answer.set("partitions", partitions(image, topic));
-    return Responses.json(200, TYPE, answer);
+    response.set("partitions", partitions(image, topic));
+    return Responses.json(200, TYPE, response);
   }
 
   private HttpResponse partitions(Exchange exchange) {
@@ -129,9 +129,9 @@ public final class TopicsV2 {
 
   private static ObjectNode partition(MetadataImage image, PartitionImage partition) {
     ReplicaSetImage set = image.replicaSetOf(partition);
-    ObjectNode answer =
+    ObjectNode response =
         Responses.object().put("partition", partition.partition()).put("leader", set.leader());
-    ArrayNode replicas = answer.putArray("replicas");
+    ArrayNode replicas = response.putArray("replicas");
     for (int replica : set.replicas()) {
       replicas
           .addObject()
@@ -139,7 +139,7 @@ public final class TopicsV2 {
           .put("leader", replica == set.leader())
           .put("in_sync", set.isr().contains(replica));
     }
-    return answer;
+    return response;
   }
 
   private PartitionImage partitionOf(Exchange exchange) {

@@ -80,10 +80,12 @@ public final class RecordEncoder {
     String message = String.valueOf(failure.getMessage());
     return switch (failure) {
       case HttpFailure known -> known;
-      case RegistryException refused ->
+      case RegistryException rejected ->
           new HttpFailure(
-              refused.status(),
-              refused.code() == RegistryException.INVALID_SCHEMA ? INVALID_SCHEMA : refused.code(),
+              rejected.status(),
+              rejected.code() == RegistryException.INVALID_SCHEMA
+                  ? INVALID_SCHEMA
+                  : rejected.code(),
               message);
       case ApiException kafka -> HttpFailure.of(Errors.forException(kafka), message);
       default -> throw new CompletionException(failure);

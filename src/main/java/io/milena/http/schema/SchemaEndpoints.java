@@ -99,8 +99,8 @@ public final class SchemaEndpoints {
                 .exceptionally(failure -> {
                   throw new CompletionException(toHttpFailure(failure));
                 });
-          } catch (RegistryException refused) {
-            throw toHttpFailure(refused);
+          } catch (RegistryException e) {
+            throw toHttpFailure(e);
           }
         });
   }
@@ -109,15 +109,16 @@ public final class SchemaEndpoints {
     return switch (failure) {
       case CompletionException wrapper when wrapper.getCause() != null ->
           toHttpFailure(wrapper.getCause());
-      case RegistryException refused ->
-          new HttpFailure(refused.status(), refused.code(), String.valueOf(refused.getMessage()));
+      case RegistryException rejected ->
+          new HttpFailure(
+              rejected.status(), rejected.code(), String.valueOf(rejected.getMessage()));
       case Exception other -> other;
       default -> new CompletionException(failure);
     };
   }
 
-  private CompletionStage<HttpResponse> read(Function<Registry, ?> question) {
-    return store.get().read(question).thenApply(SchemaJson::response);
+  private CompletionStage<HttpResponse> read(Function<Registry, ?> call) {
+    return store.get().read(call).thenApply(SchemaJson::response);
   }
 
   // ---- lists
@@ -252,13 +253,13 @@ public final class SchemaEndpoints {
 
   private CompletionStage<HttpResponse> idsOfGuid(Exchange exchange) {
     return read(registry -> {
-      ArrayNode answer = Responses.JSON.createArrayNode();
+      ArrayNode response = Responses.JSON.createArrayNode();
       idsOfGuid(exchange, registry)
           .forEach((context, id) -> {
             var _ = visible(exchange, registry, context, id);
-            answer.addObject().put("context", context).put("id", id);
+            response.addObject().put("context", context).put("id", id);
           });
-      return answer;
+      return response;
     });
   }
 
@@ -267,7 +268,7 @@ public final class SchemaEndpoints {
         exchange,
         (registry, subject, schema) -> {
           SchemaJson json = new SchemaJson(exchange);
-          ObjectNode answer =
+          ObjectNode response =
               json.schema(
                   schema.content(), SchemaRequest.formatted(exchange, registry, schema.content()));
           if (json.isNewClient()
@@ -275,12 +276,12 @@ public final class SchemaEndpoints {
             registry
                 .versionOf(subject, schema)
                 .ifPresent(found ->
-                    answer.put("subject", found.subject()).put("version", found.version()));
+                    response.put("subject", found.subject()).put("version", found.version()));
           }
           if (SchemaRequest.flag(exchange, "fetchMaxId")) {
-            answer.put("maxId", registry.highestId(Subjects.context(subject)));
+            response.put("maxId", registry.highestId(Subjects.context(subject)));
           }
-          return SchemaJson.response(answer);
+          return SchemaJson.response(response);
         });
   }
 
@@ -302,18 +303,18 @@ public final class SchemaEndpoints {
   }
 
   private CompletionStage<HttpResponse> listUsages(
-      Exchange exchange, Function<SchemaVersion, ?> told) {
+      Exchange exchange, Function<SchemaVersion, ?> toJson) {
     return byId(
         exchange,
         (registry, _, schema) ->
             SchemaJson.response(
                 SchemaRequest.page(
-                    exchange, usages(exchange, registry, schema).map(told).distinct())));
+                    exchange, usages(exchange, registry, schema).map(toJson).distinct())));
   }
 
   private static Stream<SchemaVersion> usages(
       Exchange exchange, Registry registry, Registry.RegisteredSchema schema) {
-    return schema.places().stream()
+    return schema.usages().stream()
         .filter(
             each -> new SubjectPermissions(exchange.client(), registry).isVisible(each.subject()))
         .map(each -> registry.version(each.subject(), Integer.toString(each.version()), true))
@@ -354,14 +355,14 @@ public final class SchemaEndpoints {
   // ---- the registry itself
 
   private CompletionStage<HttpResponse> identity() {
-    ObjectNode answer = Responses.object();
-    ObjectNode scope = answer.putObject("scope");
+    ObjectNode response = Responses.object();
+    ObjectNode scope = response.putObject("scope");
     scope.putArray("path");
     scope
         .putObject("clusters")
         .put("kafka-cluster", clusterId)
         .put("schema-registry-cluster", "schema-registry");
-    return SchemaJson.json(answer);
+    return SchemaJson.json(response);
   }
 
   private static CompletionStage<HttpResponse> release() {

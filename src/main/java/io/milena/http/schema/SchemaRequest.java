@@ -108,8 +108,8 @@ public final class SchemaRequest {
 
   /** Runs a query from memory, or on a worker thread if the requested format requires parsing. */
   static <T> CompletionStage<T> query(
-      SchemaStore store, Exchange exchange, Function<Registry, T> question) {
-    return exchange.query("format").isPresent() ? store.work(question) : store.read(question);
+      SchemaStore store, Exchange exchange, Function<Registry, T> call) {
+    return exchange.query("format").isPresent() ? store.work(call) : store.read(call);
   }
 
   /**
@@ -117,15 +117,15 @@ public final class SchemaRequest {
    * subject name in the other contexts.
    */
   static <T> CompletionStage<T> inAnyContext(
-      SchemaStore store, String subject, Function<String, CompletionStage<T>> ask) {
-    return ask.apply(subject)
+      SchemaStore store, String subject, Function<String, CompletionStage<T>> call) {
+    return call.apply(subject)
         .exceptionallyCompose(failure -> {
           CompletionStage<T> found = CompletableFuture.failedFuture(failure);
           if (Errors.maybeUnwrapException(failure) instanceof RegistryException missing
               && missing.status() == 404
               && missing.code() != RegistryException.VERSION_NOT_FOUND) {
             for (String each : store.known().sameNameInOtherContexts(subject).toList()) {
-              found = found.exceptionallyCompose(_ -> ask.apply(each));
+              found = found.exceptionallyCompose(_ -> call.apply(each));
             }
           }
           return found;

@@ -46,13 +46,13 @@ final class SettingEndpoints {
         new Endpoint("DELETE", "/mode/{subject}", this::deleteMode));
   }
 
-  private CompletionStage<HttpResponse> read(Function<Registry, ?> question) {
-    return store.get().read(question).thenApply(SchemaJson::response);
+  private CompletionStage<HttpResponse> read(Function<Registry, ?> call) {
+    return store.get().read(call).thenApply(SchemaJson::response);
   }
 
   private <T> CompletionStage<HttpResponse> change(
-      Function<Registry, Decision<T>> decide, Function<T, ?> answer) {
-    return store.get().change(decide).thenApply(done -> SchemaJson.response(answer.apply(done)));
+      Function<Registry, Decision<T>> decide, Function<T, ?> responder) {
+    return store.get().change(decide).thenApply(done -> SchemaJson.response(responder.apply(done)));
   }
 
   private CompletionStage<HttpResponse> compatibility(Exchange exchange) {

@@ -81,12 +81,13 @@ final class SubjectEndpoints {
             store
                 .get()
                 .read(registry -> {
-                  SubjectPermissions rights = new SubjectPermissions(exchange.client(), registry);
+                  SubjectPermissions permissions =
+                      new SubjectPermissions(exchange.client(), registry);
                   String subject = named(exchange);
                   String version = exchange.path("version");
-                  return !rights.isVisible(subject)
+                  return !permissions.isVisible(subject)
                           && version.matches("[0-9]{1,9}")
-                          && rights.isReferenced(subject, Integer.parseInt(version))
+                          && permissions.isReferenced(subject, Integer.parseInt(version))
                       ? subject
                       : authorized(exchange, registry, AclOperation.DESCRIBE, null);
                 })
@@ -121,12 +122,12 @@ final class SubjectEndpoints {
   /** Returns the subject of the request. The permission is needed on an alias and on its target. */
   private static String authorized(
       Exchange exchange, Registry registry, AclOperation right, @Nullable SchemaContent sent) {
-    SubjectPermissions rights = new SubjectPermissions(exchange.client(), registry);
+    SubjectPermissions permissions = new SubjectPermissions(exchange.client(), registry);
     String subject = registry.resolveAlias(named(exchange));
-    rights.require(right, named(exchange), sent);
-    rights.require(right, subject, sent);
+    permissions.require(right, named(exchange), sent);
+    permissions.require(right, subject, sent);
     if (sent != null) {
-      rights.requireReferred(subject, sent);
+      permissions.requireReferred(subject, sent);
     }
     return subject;
   }
@@ -187,7 +188,9 @@ final class SubjectEndpoints {
   }
 
   private CompletionStage<HttpResponse> ofVersion(
-      Exchange exchange, String subject, BiFunction<Registry, SchemaVersion, HttpResponse> answer) {
+      Exchange exchange,
+      String subject,
+      BiFunction<Registry, SchemaVersion, HttpResponse> responder) {
     String number = exchange.path("version");
     boolean withDeleted = SchemaRequest.withDeleted(exchange);
     return SchemaRequest.inAnyContext(
@@ -199,7 +202,7 @@ final class SubjectEndpoints {
                 exchange,
                 registry -> {
                   requireNamesake(exchange, registry, subject, each);
-                  return answer.apply(registry, registry.version(each, number, withDeleted));
+                  return responder.apply(registry, registry.version(each, number, withDeleted));
                 }));
   }
 
@@ -294,8 +297,8 @@ final class SubjectEndpoints {
           throw new CompletionException(failure.getCause());
         })
         .thenApply(found -> {
-          ObjectNode answer = Responses.object().put("is_compatible", found.isEmpty());
-          return SchemaJson.response(isVerbose ? answer.putPOJO("messages", found) : answer);
+          ObjectNode response = Responses.object().put("is_compatible", found.isEmpty());
+          return SchemaJson.response(isVerbose ? response.putPOJO("messages", found) : response);
         });
   }
 

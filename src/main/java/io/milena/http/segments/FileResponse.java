@@ -71,12 +71,11 @@ record FileResponse(List<FileRegion> regions, String tag, @Nullable DateTime mod
                       .isPresent()
               ? Optional.empty()
               : exchange.header("Range").flatMap(header -> ByteRange.parse(header, size));
-    } catch (HttpFailure refused) {
-      if (refused.status() != 416) {
-        throw refused;
+    } catch (HttpFailure e) {
+      if (e.status() != 416) {
+        throw e;
       }
-      return Responses.error(refused)
-          .addHeader(RawHeader.create("Content-Range", "bytes */" + size));
+      return Responses.error(e).addHeader(RawHeader.create("Content-Range", "bytes */" + size));
     }
     if (range.isEmpty()) {
       return response.withEntity(HttpEntities.create(TYPE, size, body(exchange, regions)));

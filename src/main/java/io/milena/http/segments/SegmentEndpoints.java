@@ -62,13 +62,13 @@ public final class SegmentEndpoints {
   }
 
   private static HttpResponse list(Exchange exchange, ReplicaView view) throws IOException {
-    ObjectNode answer =
+    ObjectNode response =
         Responses.object()
             .put("topic", exchange.path("topic"))
             .put("partition", exchange.pathInt("partition"))
             .put("log_start_offset", view.log().logStartOffset())
             .put("high_watermark", view.highWatermark());
-    ArrayNode files = answer.putArray("segments");
+    ArrayNode files = response.putArray("segments");
     for (SegmentFile file : view.log().segmentFiles(view.highWatermark())) {
       files
           .addObject()
@@ -81,7 +81,7 @@ public final class SegmentEndpoints {
           .put("etag", "\"" + file.tag() + "\"")
           .put("href", href(exchange, file));
     }
-    return Responses.json(200, answer);
+    return Responses.json(200, response);
   }
 
   private static String href(Exchange exchange, SegmentFile file) {

@@ -50,7 +50,7 @@ final class CsvEncoder implements Encoder<ByteString> {
   }
 
   @Override
-  public ByteString end(HttpFailure why) {
-    return ByteString.fromString(CsvRecord.row("incomplete export: " + why.getMessage()));
+  public ByteString end(HttpFailure failure) {
+    return ByteString.fromString(CsvRecord.row("incomplete export: " + failure.getMessage()));
   }
 }

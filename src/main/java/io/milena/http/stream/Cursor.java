@@ -109,35 +109,35 @@ public final class Cursor {
       if (!fetching && arrived == null) {
         isStable = needsStableRead();
       }
-      Feed.Chunk stretch =
+      Feed.Chunk chunk =
           switch (feed) {
             case LocalFeed local -> local.read(next, READ_BYTES, isStable);
             case RemoteFeed remote -> fetchRemote(remote);
           };
-      if (stretch == null) {
+      if (chunk == null) {
         return false;
       }
-      next = Math.max(next, stretch.from());
-      if (!isStable && hasTransactions(stretch)) {
+      next = Math.max(next, chunk.from());
+      if (!isStable && hasTransactions(chunk)) {
         hasSeenTransactions = true;
         if (needsStableRead()) {
           continue;
         }
       }
-      Iterator<? extends RecordBatch> begun = stretch.batches().iterator();
-      if (!begun.hasNext()) {
-        next = Math.max(next, stretch.end());
+      Iterator<? extends RecordBatch> started = chunk.batches().iterator();
+      if (!started.hasNext()) {
+        next = Math.max(next, chunk.end());
       } else {
-        batches = begun;
-        aborted = new ArrayDeque<>(stretch.aborted());
+        batches = started;
+        aborted = new ArrayDeque<>(chunk.aborted());
         abortedProducers = aborted.isEmpty() ? Set.of() : new HashSet<>();
         return true;
       }
     }
   }
 
-  private static boolean hasTransactions(Feed.Chunk stretch) {
-    for (RecordBatch batch : stretch.batches()) {
+  private static boolean hasTransactions(Feed.Chunk chunk) {
+    for (RecordBatch batch : chunk.batches()) {
       if (batch.isTransactional()) {
         return true;
       }
@@ -160,9 +160,9 @@ public final class Cursor {
       fetching = true;
       remote
           .fetch(next, READ_BYTES, isStable)
-          .whenComplete((stretch, failure) -> {
-            if (failure == null && makesProgress(stretch)) {
-              arrived = stretch;
+          .whenComplete((region, failure) -> {
+            if (failure == null && makesProgress(region)) {
+              arrived = region;
               arrived();
             } else {
               // There is no leader, or the new leader does not know its high watermark yet.
@@ -173,8 +173,8 @@ public final class Cursor {
     return null;
   }
 
-  private boolean makesProgress(Feed.Chunk stretch) {
-    return stretch.end() > next || stretch.from() > next || stretch.batches().iterator().hasNext();
+  private boolean makesProgress(Feed.Chunk chunk) {
+    return chunk.end() > next || chunk.from() > next || chunk.batches().iterator().hasNext();
   }
 
   private void arrived() {

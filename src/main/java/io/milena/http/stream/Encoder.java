@@ -42,5 +42,5 @@ interface Encoder<T> {
   @Nullable T keepAlive();
 
   /** Returns the final element of a stream that ends with an error, or null if there is none. */
-  @Nullable T end(HttpFailure why);
+  @Nullable T end(HttpFailure failure);
 }

@@ -68,9 +68,9 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
     FileRegion region;
     try {
       region = log.readVerified(from, bytes, bound, true, new CheckBudget());
-    } catch (CorruptSegmentException damaged) {
+    } catch (CorruptSegmentException e) {
       var _ = replica.onCorruptRead(from);
-      throw damaged;
+      throw e;
     }
     if (region.isEmpty()) {
       // Compaction has removed all records up to the bound.

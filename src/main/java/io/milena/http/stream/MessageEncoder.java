@@ -73,8 +73,9 @@ final class MessageEncoder implements Encoder<List<Message>> {
   }
 
   @Override
-  public @Nullable List<Message> end(HttpFailure why) {
-    socket.closeWith(ClosingFrame.of(OWN_CODES + why.status(), String.valueOf(why.getMessage())));
+  public @Nullable List<Message> end(HttpFailure failure) {
+    socket.closeWith(
+        ClosingFrame.of(OWN_CODES + failure.status(), String.valueOf(failure.getMessage())));
     return null;
   }
 }

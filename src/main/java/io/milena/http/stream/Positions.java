@@ -107,7 +107,7 @@ public final class Positions {
         int at = topic.indexOf('@');
         String name = at < 0 ? topic : topic.substring(0, at);
         TopicImage present = topics.apply(name);
-        TopicImage meant =
+        TopicImage intended =
             present != null && (at < 0 || start(present.id()).equals(topic.substring(at + 1)))
                 ? present
                 : null;
@@ -118,7 +118,7 @@ public final class Positions {
           if (name.isEmpty() || offset < 0 || number < 0) {
             throw new NumberFormatException();
           }
-          if (meant != null && (!isWhole || meant.has(number))) {
+          if (intended != null && (!isWhole || intended.has(number))) {
             next.put(new TopicPartition(name, number), offset);
           } else if (isWhole) {
             throw new HttpFailure(

@@ -144,7 +144,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     private final SequencedSet<PartitionReader> fetchQueue = new LinkedHashSet<>();
     private long left = plan.limit().orElse(Long.MAX_VALUE);
     private boolean sentSinceTick;
-    private boolean begun;
+    private boolean hasStarted;
     private boolean introduced;
 
     /** Whether only the final error remains to be sent. */
@@ -177,7 +177,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         share();
       }
       follow();
-      begun = true;
+      hasStarted = true;
       scheduleWithFixedDelay(KEEP_ALIVE_TIMER, KEEP_ALIVE, KEEP_ALIVE);
     }
 
@@ -289,13 +289,13 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     /** Starts reading new partitions and stops reading those that are gone. */
     private void follow() {
       MetadataImage image = context.node().metadata().image();
-      String refused = begun ? plan.topics().firstDenied(image, plan.apis().client()) : null;
-      if (refused != null) {
+      String rejected = hasStarted ? plan.topics().firstDenied(image, plan.apis().client()) : null;
+      if (rejected != null) {
         end(
             HttpFailure.of(
                 Errors.TOPIC_AUTHORIZATION_FAILED,
                 "%s may not read topic %s any more"
-                    .formatted(plan.apis().client().principal(), refused)));
+                    .formatted(plan.apis().client().principal(), rejected)));
         return;
       }
       Map<TopicPartition, Feed> wanted = new HashMap<>();
@@ -309,36 +309,36 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
           }
         }
       }
-      Map<TopicPartition, PartitionReader> former = new HashMap<>();
+      Map<TopicPartition, PartitionReader> previous = new HashMap<>();
       readings
           .values()
           .removeIf(reading -> {
             Feed present = reading.cursor.feed();
             Feed other = wanted.get(reading.cursor.partition());
-            boolean gone = !present.equals(other);
-            if (gone) {
+            boolean disconnected = !present.equals(other);
+            if (disconnected) {
               if (shared != null && !isSameTopic(present, other)) {
                 shared.deleted(reading.cursor.partition());
               }
-              former.put(reading.cursor.partition(), reading);
+              previous.put(reading.cursor.partition(), reading);
               present.unwatch(reading);
               reading.cursor.close();
               current = current == reading ? null : current;
               fetching = fetching == reading ? null : fetching;
             }
-            return gone;
+            return disconnected;
           });
       wanted.forEach((partition, feed) ->
           readings.computeIfAbsent(
               partition,
               _ -> {
-                PartitionReader before = former.get(partition);
+                PartitionReader before = previous.get(partition);
                 // The topic may have been recreated under the same name.
                 return before != null && isSameTopic(before.cursor.feed(), feed)
                     ? read(feed, before.position(), before.end)
                     : read(feed, first(feed), plan.end(partition, feed.topicId()));
               }));
-      if (begun && shared == null && readings.isEmpty() && !plan.topics().isOpen()) {
+      if (hasStarted && shared == null && readings.isEmpty() && !plan.topics().isOpen()) {
         end(
             HttpFailure.of(
                 Errors.UNKNOWN_TOPIC_OR_PARTITION,
@@ -348,9 +348,9 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     }
 
     /** Sends the error as soon as there is demand, then completes. */
-    private void end(HttpFailure why) {
+    private void end(HttpFailure failure) {
       isEnding = true;
-      T last = encoder.end(why);
+      T last = encoder.end(failure);
       if (last != null) {
         emit(out, last);
       }
@@ -431,13 +431,13 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     /** Adds a record to the output. Returns false if the filter rejects it. */
     private boolean offer(Cursor cursor, Record record) {
-      DecodedRecord shown = plan.decoding().show(record);
-      if (!plan.query().filter().accepts(shown)) {
+      DecodedRecord decoded = plan.decoding().show(record);
+      if (!plan.query().filter().accepts(decoded)) {
         return false;
       }
       left--;
       context.records().increment();
-      encoder.add(cursor.partition(), shown, this::position, cursor.transaction());
+      encoder.add(cursor.partition(), decoded, this::position, cursor.transaction());
       return true;
     }
 

@@ -85,18 +85,18 @@ final class RemoteFeed implements Feed {
    * Records the offsets that the leader reported, unless an earlier leader reported higher ones.
    */
   void learn(long newHighWatermark, long newLastStableOffset) {
-    boolean isNews;
+    boolean hasChanged;
     boolean isFirst;
     synchronized (this) {
       isFirst = highWatermark == UNKNOWN;
-      isNews = newHighWatermark > highWatermark || newLastStableOffset > lastStableOffset;
+      hasChanged = newHighWatermark > highWatermark || newLastStableOffset > lastStableOffset;
       highWatermark = Math.max(highWatermark, newHighWatermark);
       lastStableOffset = Math.max(lastStableOffset, newLastStableOffset);
     }
     if (isFirst) {
       feeds.follow(this);
     }
-    if (isNews) {
+    if (hasChanged) {
       wakers.forEach(Runnable::run);
     }
   }

@@ -250,10 +250,10 @@ public final class RemoteFeeds implements MetadataService.MetadataListener {
     FetchRequestData request = request(0, bytes, committedOnly);
     add(request, feed, offset, bytes);
     return fetch(leader.getAsInt(), request)
-        .thenApply(response -> stretch(feed, offset, committedOnly, response));
+        .thenApply(response -> chunk(feed, offset, committedOnly, response));
   }
 
-  private static Feed.Chunk stretch(
+  private static Feed.Chunk chunk(
       RemoteFeed feed, long offset, boolean committedOnly, FetchResponseData response) {
     if (response.responses().isEmpty()) {
       throw HttpFailure.of(Errors.forCode(response.errorCode()));

@@ -94,7 +94,7 @@ public final class StreamEndpoints {
           Source.fromGraph(
                   new RecordSource<>(context, plan, () -> new MessageEncoder(json, socket)))
               .mapConcat(each -> each);
-      return upgrade.get().handleMessagesWith(untilTheClientGoes(messages));
+      return upgrade.get().handleMessagesWith(untilDisconnect(messages));
     }
     ContentType type;
     Supplier<Encoder<ByteString>> encoder;
@@ -113,14 +113,14 @@ public final class StreamEndpoints {
       encoder = () -> new TextEncoder(framing, json);
     }
     if (plan.follow()) {
-      exchange.socket().endless();
+      exchange.socket().streaming();
     }
     Source<ByteString, NotUsed> records =
         Source.fromGraph(new RecordSource<>(context, plan, encoder));
     // A stream with a limit is a regular response, so its connection can be reused.
-    boolean isEndless = plan.follow() && plan.limit().isEmpty() && speaksChunks(exchange);
+    boolean isStreaming = plan.follow() && plan.limit().isEmpty() && speaksChunks(exchange);
     HttpResponse response =
-        isEndless
+        isStreaming
             ? StreamingResponse.response(type, records)
             : HttpResponse.create().withEntity(HttpEntities.createChunked(type, records));
     return response
@@ -132,7 +132,7 @@ public final class StreamEndpoints {
    * Reads and discards the client's messages, even after everything is sent, because Akka HTTP only
    * sees the Close frame after the messages that precede it.
    */
-  private static Flow<Message, Message, NotUsed> untilTheClientGoes(
+  private static Flow<Message, Message, NotUsed> untilDisconnect(
       Source<Message, NotUsed> messages) {
     return Flow.fromSinkAndSourceMat(
         Sink.<Message>ignore(),

@@ -107,9 +107,9 @@ final class StreamPlanner {
     // A partition created while the reader was disconnected is read from its first record.
     StartOffset otherwise = resumes ? new StartOffset.Earliest() : from;
     Map<TopicPartition, Long> begin = new HashMap<>();
-    List<TopicPartition> doubtful = new ArrayList<>();
+    List<TopicPartition> uncertain = new ArrayList<>();
     List<TopicPartition> elsewhere = new ArrayList<>();
-    List<TopicPartition> toAsk = new ArrayList<>();
+    List<TopicPartition> toQuery = new ArrayList<>();
     boolean follow = exchange.queryFlag("follow", true);
     Map<TopicPartition, Long> ends = new HashMap<>();
     for (TopicImage topic : there) {
@@ -117,7 +117,7 @@ final class StreamPlanner {
         if (!query.reads(i)) {
           continue;
         }
-        if (begin.size() + toAsk.size() == PARTITIONS_MAX) {
+        if (begin.size() + toQuery.size() == PARTITIONS_MAX) {
           throw HttpFailure.badRequest(
               "the topics have more than " + PARTITIONS_MAX + " partitions: use several streams");
         }
@@ -133,21 +133,21 @@ final class StreamPlanner {
         if (known != null) {
           begin.put(partition, known);
           if (known > feed.end(false)) {
-            doubtful.add(partition);
+            uncertain.add(partition);
           }
         } else if (done != null && !resumes) {
           begin.put(partition, done.offset());
         } else if (feed instanceof LocalFeed local && !isBeyondEnd(local, otherwise)) {
           begin.put(partition, first(otherwise, local, committedOnly));
         } else {
-          toAsk.add(partition);
+          toQuery.add(partition);
         }
       }
     }
     return offsets
-        .at(toAsk, otherwise, committedOnly)
+        .at(toQuery, otherwise, committedOnly)
         .thenCombine(
-            pastTheEnd(offsets, begin, doubtful),
+            pastTheEnd(offsets, begin, uncertain),
             (first, lost) -> {
               begin.putAll(first);
               otherwise.rejectBeyondEnd(begin.values(), 0);
@@ -189,17 +189,17 @@ final class StreamPlanner {
   private static CompletionStage<List<TopicPartition>> pastTheEnd(
       PartitionOffsets offsets,
       Map<TopicPartition, Long> positions,
-      List<TopicPartition> doubtful) {
-    if (doubtful.isEmpty()) {
+      List<TopicPartition> uncertain) {
+    if (uncertain.isEmpty()) {
       return CompletableFuture.completedFuture(List.of());
     }
     return offsets
-        .at(doubtful, PartitionOffsets.LATEST, false)
+        .at(uncertain, PartitionOffsets.LATEST, false)
         .toCompletableFuture()
         .completeOnTimeout(Map.of(), LEADER_WAIT.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(_ -> Map.of())
         .thenApply(ends ->
-            doubtful.stream()
+            uncertain.stream()
                 .filter(each ->
                     positions.getOrDefault(each, 0L) > ends.getOrDefault(each, Long.MAX_VALUE))
                 .toList());

@@ -55,7 +55,7 @@ final class TextEncoder implements Encoder<ByteString> {
   }
 
   @Override
-  public ByteString end(HttpFailure why) {
-    return ByteString.fromString(framing.error(Responses.object(why).toString()));
+  public ByteString end(HttpFailure failure) {
+    return ByteString.fromString(framing.error(Responses.object(failure).toString()));
   }
 }

@@ -59,10 +59,12 @@ final class TopicWatch implements MetadataService.MetadataListener {
   @Override
   @SuppressWarnings("ReferenceEquality") // The set is the same instance until an ACL changes.
   public void onImage(MetadataDelta delta, MetadataImage image) {
-    boolean haveRightsChanged = image.security().acls() != acls;
+    boolean havePermissionsChanged = image.security().acls() != acls;
     acls = image.security().acls();
     if (!wakers.isEmpty()
-        && (haveRightsChanged || !delta.topics().isEmpty() || !delta.replicaSets().isEmpty())) {
+        && (havePermissionsChanged
+            || !delta.topics().isEmpty()
+            || !delta.replicaSets().isEmpty())) {
       executor.execute(() -> wakers.forEach(Runnable::run));
     }
   }

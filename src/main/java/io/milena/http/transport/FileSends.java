@@ -21,9 +21,9 @@ public final class FileSends {
   private static final int PENDING_MAX = 64;
   private static final byte[] ZEROS = new byte[BLOCK_BYTES];
 
-  private final ArrayDeque<Promised> promised = new ArrayDeque<>();
+  private final ArrayDeque<PendingRegion> promised = new ArrayDeque<>();
 
-  private record Promised(ByteString placeholder, FileRegion region) {}
+  private record PendingRegion(ByteString placeholder, FileRegion region) {}
 
   /** Registers a region and returns its placeholder, to be used exactly once on this connection. */
   public ByteString promise(FileRegion region) {
@@ -32,7 +32,7 @@ public final class FileSends {
       if (promised.size() == PENDING_MAX) {
         throw new IllegalStateException(PENDING_MAX + " file regions are already pending");
       }
-      promised.add(new Promised(placeholder, region));
+      promised.add(new PendingRegion(placeholder, region));
     }
     return placeholder;
   }
@@ -43,7 +43,7 @@ public final class FileSends {
     synchronized (promised) {
       boolean known = promised.stream().anyMatch(each -> each.placeholder() == bytes);
       while (known) {
-        Promised next = promised.remove();
+        PendingRegion next = promised.remove();
         if (next.placeholder() == bytes) {
           return next.region();
         }

@@ -154,7 +154,7 @@ public final class HttpLoop {
 
   private void run() {
     try {
-      long lookedAt = clock.monotonicNanos();
+      long checkedAt = clock.monotonicNanos();
       while (!stopping) {
         // Without connections there are no timeouts to check, so block indefinitely.
         if (connections == 0 && paused == null) {
@@ -164,8 +164,8 @@ public final class HttpLoop {
         }
         beginWaiting();
         long now = clock.monotonicNanos();
-        if (now - lookedAt > TimeUnit.MILLISECONDS.toNanos(CHECK_INTERVAL_MS)) {
-          lookedAt = now;
+        if (now - checkedAt > TimeUnit.MILLISECONDS.toNanos(CHECK_INTERVAL_MS)) {
+          checkedAt = now;
           checkTimeouts(now);
           resume();
         }
@@ -299,13 +299,13 @@ public final class HttpLoop {
   private void checkTimeouts(long now) {
     // Unauthenticated connections must leave capacity for users, and file descriptors for the Kafka
     // listeners.
-    int strangersLeft = Math.min(limits.connectionsMax(), files.connectionsMax()) / 4;
+    int unauthenticatedLeft = Math.min(limits.connectionsMax(), files.connectionsMax()) / 4;
     for (SelectionKey key : selector.keys()) {
       if (key.attachment() instanceof HttpSocket socket) {
         socket.tryAgain(now);
         String reason =
             socket.isUnauthenticatedSince(now - UNAUTHENTICATED_GRACE.toNanos())
-                    && strangersLeft-- <= 0
+                    && unauthenticatedLeft-- <= 0
                 ? "too many unauthenticated connections"
                 : socket.expired(now);
         if (reason != null) {

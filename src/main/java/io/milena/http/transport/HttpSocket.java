@@ -102,21 +102,21 @@ public final class HttpSocket {
   /** The time at which the connection was accepted, until it is {@link #admitted}. */
   private volatile long unauthenticatedSince;
 
-  private volatile boolean begun;
+  private volatile boolean hasStarted;
 
   private volatile @Nullable Consumer<Signal> listener;
   private volatile long idleSince;
   private volatile long headSince = NEVER;
   private volatile long stalledSince = NEVER;
   private volatile boolean bodyOpen;
-  private volatile boolean endless;
-  private volatile boolean peerGone;
+  private volatile boolean isStreaming;
+  private volatile boolean peerExited;
   private volatile @Nullable CompletableFuture<Void> waiting;
   private volatile long closeAt = NEVER;
   private volatile @Nullable Runnable successor;
   private volatile @Nullable ByteString lastBytes;
   private volatile @Nullable ByteString closingFrame;
-  private volatile long loginEndsAt = NEVER;
+  private volatile long sessionExpiresAt = NEVER;
 
   private volatile long streamEndsAt = NEVER;
 
@@ -173,7 +173,7 @@ public final class HttpSocket {
       headBegins();
       int awaited = tls.handshakeHere();
       if (awaited != 0) {
-        begun = false;
+        hasStarted = false;
         await(awaited);
         return false;
       }
@@ -216,7 +216,7 @@ public final class HttpSocket {
       // Let the peer read the reason before the connection closes.
       channel.shutdownOutput();
       closeWithin(LINGERING);
-    } catch (IOException gone) {
+    } catch (IOException e) {
       abandon();
     }
   }
@@ -235,7 +235,7 @@ public final class HttpSocket {
 
   /** Sets how long the latest request's authentication is valid. Streams end when it expires. */
   public void authenticatedFor(long timeMs) {
-    loginEndsAt =
+    sessionExpiresAt =
         timeMs > FOR_EVER.toMillis()
             ? NEVER
             : clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(timeMs);
@@ -271,7 +271,7 @@ public final class HttpSocket {
 
   private void endWithLogin() {
     if (!isLastResponse) {
-      streamEndsAt = loginEndsAt;
+      streamEndsAt = sessionExpiresAt;
     }
   }
 
@@ -343,13 +343,13 @@ public final class HttpSocket {
   }
 
   /** Marks the response as unbounded. A half-close by the peer then counts as a disconnect. */
-  public void endless() {
-    endless = true;
+  public void streaming() {
+    isStreaming = true;
     endWithLogin();
   }
 
-  boolean isEndless() {
-    return endless;
+  boolean isStreaming() {
+    return isStreaming;
   }
 
   /**
@@ -358,26 +358,26 @@ public final class HttpSocket {
    * but the response is still sent. A disconnect that follows pipelined requests is not detected.
    */
   public CompletableFuture<Void> gone() {
-    CompletableFuture<Void> gone = new CompletableFuture<>();
-    waiting = gone;
-    if (peerGone) {
-      gone.complete(null);
+    CompletableFuture<Void> disconnected = new CompletableFuture<>();
+    waiting = disconnected;
+    if (peerExited) {
+      disconnected.complete(null);
     } else {
       awaitReadable();
     }
-    return gone;
+    return disconnected;
   }
 
   /** Returns whether disconnects must be detected. */
   boolean isWatched() {
-    return endless || waiting != null;
+    return isStreaming || waiting != null;
   }
 
-  private void peerGone() {
-    peerGone = true;
-    CompletableFuture<Void> told = waiting;
-    if (told != null) {
-      told.complete(null);
+  private void peerExited() {
+    peerExited = true;
+    CompletableFuture<Void> notified = waiting;
+    if (notified != null) {
+      notified.complete(null);
     }
   }
 
@@ -434,9 +434,9 @@ public final class HttpSocket {
   }
 
   void signal(Signal signal) {
-    Consumer<Signal> told = listener;
-    if (told != null) {
-      told.accept(signal);
+    Consumer<Signal> notified = listener;
+    if (notified != null) {
+      notified.accept(signal);
     } else if (signal == Signal.EXPIRED) {
       abandon();
     }
@@ -444,12 +444,12 @@ public final class HttpSocket {
 
   /** Returns whether no data has arrived yet or the handshake needs more. */
   boolean isNew() {
-    return !begun;
+    return !hasStarted;
   }
 
   /** Records that the first bytes have arrived. */
   void begins() {
-    begun = true;
+    hasStarted = true;
   }
 
   /**
@@ -463,7 +463,7 @@ public final class HttpSocket {
     ByteBuffer buffer = READ_BUFFER.get().clear();
     int count = transport.read(buffer);
     if (count < 0) {
-      peerGone();
+      peerExited();
       return null;
     }
     if (count == 0) {
@@ -614,7 +614,7 @@ public final class HttpSocket {
     }
     key.cancel();
     key.selector().wakeup();
-    peerGone();
+    peerExited();
   }
 
   /** Closes a connection that has no owner yet. The I/O of any later owner fails. */
@@ -629,6 +629,6 @@ public final class HttpSocket {
     }
     key.cancel();
     key.selector().wakeup();
-    peerGone();
+    peerExited();
   }
 }

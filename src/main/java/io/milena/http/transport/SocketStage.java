@@ -163,7 +163,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
           Thread.yield();
           bytes = socket.read();
         }
-        if (bytes == null && socket.isEndless()) {
+        if (bytes == null && socket.isStreaming()) {
           completeStage();
         } else if (bytes == null) {
           complete(out);
@@ -172,7 +172,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
         } else {
           receive(ByteString.fromArrayUnsafe(bytes));
         }
-      } catch (IOException gone) {
+      } catch (IOException e) {
         completeStage();
       }
     }
@@ -201,7 +201,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
       try {
         byte[] bytes = socket.read();
         if (bytes == null) {
-          if (socket.isEndless()) {
+          if (socket.isStreaming()) {
             completeStage();
           }
         } else if (bytes.length == 0) {
@@ -209,13 +209,13 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
         } else {
           early = ByteString.fromArrayUnsafe(bytes);
         }
-      } catch (IOException gone) {
+      } catch (IOException e) {
         completeStage();
       }
     }
 
     private void begin(ByteString bytes) {
-      if (socket.isEndless()) {
+      if (socket.isStreaming()) {
         socket.awaitReadable();
       }
       responded = true;
@@ -292,7 +292,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
       try {
         socket.finish();
         drop();
-      } catch (IOException gone) {
+      } catch (IOException e) {
         completeStage();
       }
     }
@@ -304,7 +304,7 @@ public final class SocketStage extends GraphStage<FlowShape<ByteString, ByteStri
         } else {
           socket.awaitReadable();
         }
-      } catch (IOException gone) {
+      } catch (IOException e) {
         completeStage();
       }
     }

@@ -129,8 +129,8 @@ public final class StreamingResponseSink extends GraphStage<SinkShape<ByteString
         } else {
           pull(in);
         }
-      } catch (IOException gone) {
-        LOG.debug("HTTP connection from {} closed: {}", socket.peer(), gone.toString());
+      } catch (IOException e) {
+        LOG.debug("HTTP connection from {} closed: {}", socket.peer(), e.toString());
         completeStage();
       }
     }
@@ -148,7 +148,7 @@ public final class StreamingResponseSink extends GraphStage<SinkShape<ByteString
         } else {
           socket.awaitReadable();
         }
-      } catch (IOException gone) {
+      } catch (IOException e) {
         completeStage();
       }
     }

@@ -74,8 +74,8 @@ public record Decoding(DataFormat keys, DataFormat values, BySchema bySchema) {
     }
     DataFormat format = chosen == DataFormat.AUTO ? DataFormat.guess(bytes) : chosen;
     try {
-      ByteBuffer shown = format == null ? bytes : utf8(format.deserialize(bytes));
-      return new DecodedRecord.Data(shown, format, null, null);
+      ByteBuffer view = format == null ? bytes : utf8(format.deserialize(bytes));
+      return new DecodedRecord.Data(view, format, null, null);
     } catch (InputException mismatch) {
       return new DecodedRecord.Data(bytes, null, null, mismatch.getMessage());
     }

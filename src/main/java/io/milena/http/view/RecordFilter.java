@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class RecordFilter {
 
   private final List<ByteBuffer> keys = new ArrayList<>();
-  private final List<WantedHeader> headers;
+  private final List<HeaderCondition> headers;
   private final List<String> foldedTexts;
   private final List<FieldCondition> fields;
 
@@ -38,11 +38,11 @@ public final class RecordFilter {
    * @param name the header name
    * @param values the accepted encodings of its value; empty for any value
    */
-  private record WantedHeader(String name, List<ByteBuffer> values) {
+  private record HeaderCondition(String name, List<ByteBuffer> values) {
 
     private static final Pattern OTHER_SYNTAX = Pattern.compile("^$|[!<>~*]|:\\s|^['\"]");
 
-    static WantedHeader parse(String text) {
+    static HeaderCondition parse(String text) {
       String[] parts = text.split("==?", 2);
       if (OTHER_SYNTAX.matcher(parts[0].strip()).find()) {
         throw HttpFailure.badRequest(
@@ -56,7 +56,7 @@ public final class RecordFilter {
         Stream.of(text.substring(parts[0].length() + 1), bare)
             .forEach(value -> values.addAll(DataFormat.encodings(value)));
       }
-      return new WantedHeader(parts[0].strip(), values);
+      return new HeaderCondition(parts[0].strip(), values);
     }
 
     boolean isIn(Header[] present) {
@@ -80,7 +80,7 @@ public final class RecordFilter {
   public RecordFilter(Function<String, List<String>> query) {
     query.apply("key").forEach(key -> addSpellings(key, keys));
     query.apply("keyBase64").forEach(key -> keys.add(base64(key)));
-    headers = query.apply("header").stream().map(WantedHeader::parse).toList();
+    headers = query.apply("header").stream().map(HeaderCondition::parse).toList();
     foldedTexts =
         query.apply("text").stream()
             .filter(text -> !text.isEmpty())
@@ -130,7 +130,7 @@ public final class RecordFilter {
     if (!keys.isEmpty() && !hasKey(record)) {
       return false;
     }
-    for (WantedHeader header : headers) {
+    for (HeaderCondition header : headers) {
       if (!header.isIn(record.stored().headers())) {
         return false;
       }

@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
  * and {@code valueBase64}.
  *
  * @param positions whether each record includes the reader's position after it
- * @param cutBytes the size to which keys and values are truncated, text at a character boundary;
- *     their full size is then reported in {@code keySize} and {@code valueSize}
+ * @param truncatedBytes the size to which keys and values are truncated, text at a character
+ *     boundary; their full size is then reported in {@code keySize} and {@code valueSize}
  */
-public record RecordJson(Values style, boolean positions, int cutBytes) {
+public record RecordJson(Values style, boolean positions, int truncatedBytes) {
 
   private static final String POSITION = "position";
 
@@ -70,18 +70,18 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
    */
   public byte[] write(
       TopicPartition partition,
-      DecodedRecord shown,
+      DecodedRecord decoded,
       Supplier<String> position,
       @Nullable String transaction) {
-    Record record = shown.stored();
+    Record record = decoded.stored();
     ByteArrayOutputStream bytes =
-        new ByteArrayOutputStream(128 + Math.min(cutBytes, record.sizeInBytes()));
+        new ByteArrayOutputStream(128 + Math.min(truncatedBytes, record.sizeInBytes()));
     try (JsonGenerator json = Responses.JSON.createGenerator((OutputStream) bytes)) {
       json.writeStartObject();
       JsonRecord.writePosition(
           json, partition.topic(), partition.partition(), record.offset(), record.timestamp());
-      put(json, "key", shown.key(), Values.TEXT);
-      put(json, "value", shown.value(), style);
+      put(json, "key", decoded.key(), Values.TEXT);
+      put(json, "value", decoded.value(), style);
       Header[] headers = record.headers();
       if (headers.length > 0) {
         JsonRecord.writeHeaders(json, headers);
@@ -102,7 +102,7 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
   private void put(JsonGenerator json, String field, DecodedRecord.Data data, Values as)
       throws IOException {
     ByteBuffer bytes = data.bytes();
-    if (bytes != null && bytes.remaining() > cutBytes) {
+    if (bytes != null && bytes.remaining() > truncatedBytes) {
       putCut(json, field, bytes.slice());
     } else if (as == Values.TEXT
         || data.format() == DataFormat.HEX
@@ -126,9 +126,9 @@ public record RecordJson(Values style, boolean positions, int cutBytes) {
   /** Writes truncated data. The full data determines whether it is text, as without truncation. */
   private void putCut(JsonGenerator json, String field, ByteBuffer whole) throws IOException {
     if (Utf8.decode(whole) == null) {
-      json.writeBinaryField(field + "Base64", Utils.toArray(whole, cutBytes));
+      json.writeBinaryField(field + "Base64", Utils.toArray(whole, truncatedBytes));
     } else {
-      int end = cutBytes;
+      int end = truncatedBytes;
       while ((whole.get(end) & 0b1100_0000) == 0b1000_0000) { // A UTF-8 continuation byte.
         end--;
       }

@@ -34,8 +34,8 @@ public record AppendOrigin(
   }
 
   /** Returns a copy of this origin whose batches are rejected instead of appended. */
-  public AppendOrigin withRejection(AppendOutcome.Rejected why) {
-    return new AppendOrigin(isClient, verification, hasEpochPerTransaction, why);
+  public AppendOrigin withRejection(AppendOutcome.Rejected rejection) {
+    return new AppendOrigin(isClient, verification, hasEpochPerTransaction, rejection);
   }
 
   /**

@@ -78,10 +78,15 @@ public final class CompressedBatches {
       return bomb;
     }
     Scratch scratch = SCRATCH.get();
-    try (InputStream unpacked = decompress(buffer, position, sizeBytes)) {
+    try (InputStream decompressed = decompress(buffer, position, sizeBytes)) {
       String malformed =
           RecordWalk.check(
-              buffer, position, unpacked, DECOMPRESSED_BYTES_MAX, scratch.decompressed(), faults);
+              buffer,
+              position,
+              decompressed,
+              DECOMPRESSED_BYTES_MAX,
+              scratch.decompressed(),
+              faults);
       return malformed == null
           ? null
           : new AppendOutcome.Rejected(
@@ -159,7 +164,7 @@ public final class CompressedBatches {
       RecordFaults faults,
       MemoryRecordsBuilder target,
       int maxBytes) {
-    long unpackedBytes = 0;
+    long decompressedBytes = 0;
     int index = 0;
     int startPosition = target.bufferStream().position();
     while (records.hasNext()) {
@@ -169,8 +174,8 @@ public final class CompressedBatches {
             Errors.INVALID_RECORD,
             "record " + index + " of the batch has offset " + record.offset());
       }
-      unpackedBytes += record.sizeInBytes();
-      if (unpackedBytes > DECOMPRESSED_BYTES_MAX) {
+      decompressedBytes += record.sizeInBytes();
+      if (decompressedBytes > DECOMPRESSED_BYTES_MAX) {
         return tooLarge("the batch decompresses to more than " + DECOMPRESSED_BYTES_MAX + " bytes");
       }
       if (batch.isCompressed()) {
@@ -245,17 +250,17 @@ public final class CompressedBatches {
 
   private static AppendOutcome.@Nullable Rejected checkSnappyBlock(
       ByteBuffer buffer, int at, int end) {
-    long unpacked = 0;
+    long decompressed = 0;
     int next = at;
     for (int shift = 0; shift < 35; shift += 7) {
       if (next >= end) {
         return malformedSnappy();
       }
       byte read = buffer.get(next++);
-      unpacked |= (long) (read & 0x7F) << shift;
+      decompressed |= (long) (read & 0x7F) << shift;
       if (read >= 0) {
-        return unpacked > RECORD_BYTES_MAX
-            ? tooLarge("a snappy block decompresses to " + unpacked + " bytes")
+        return decompressed > RECORD_BYTES_MAX
+            ? tooLarge("a snappy block decompresses to " + decompressed + " bytes")
             : null;
       }
     }

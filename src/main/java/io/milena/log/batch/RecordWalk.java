@@ -75,8 +75,8 @@ final class RecordWalk {
    * Validates the records of a compressed batch.
    *
    * @param batch the buffer that holds the batch, of which only the header is read
-   * @param unpacked the decompressed records
-   * @param unpackedBytesMax the maximum number of bytes to read
+   * @param decompressed the decompressed records
+   * @param decompressedBytesMax the maximum number of bytes to read
    * @param scratch an array-backed buffer for decompressed data, which is overwritten
    * @param faults receives each record for validation
    * @return a description of the malformed data, or null
@@ -86,11 +86,12 @@ final class RecordWalk {
   static @Nullable String check(
       ByteBuffer batch,
       int position,
-      InputStream unpacked,
-      long unpackedBytesMax,
+      InputStream decompressed,
+      long decompressedBytesMax,
       ByteBuffer scratch,
       RecordFaults faults) {
-    return new RecordWalk(scratch, 0, 0, unpacked, unpackedBytesMax).check(batch, position, faults);
+    return new RecordWalk(scratch, 0, 0, decompressed, decompressedBytesMax)
+        .check(batch, position, faults);
   }
 
   private @Nullable String check(ByteBuffer batch, int position, RecordFaults faults) {

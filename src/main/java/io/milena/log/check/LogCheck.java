@@ -84,12 +84,12 @@ public final class LogCheck {
     LeaderEpochHistory epochs = LeaderEpochHistory.EMPTY;
     long endOffset = baseOffsets.isEmpty() ? 0 : baseOffsets.first();
     long knownEndOffset = Math.max(endOffset, recoveryPoint);
-    boolean damaged = false;
+    boolean isCorrupt = false;
     for (long baseOffset : baseOffsets) {
       SegmentCheck segment = new SegmentCheck(directory, baseOffset);
       segment.run();
       segments.add(segment);
-      if (!damaged) {
+      if (!isCorrupt) {
         checkGap(endOffset, baseOffset);
         for (LeaderEpochHistory.Entry entry : segment.epochs.entries()) {
           epochs = epochs.with(entry.epoch(), entry.startOffset());
@@ -99,10 +99,10 @@ public final class LogCheck {
       knownEndOffset = Math.max(knownEndOffset, segment.knownEndOffset);
       findings.addAll(segment.findings());
       if (segment.fault != null) {
-        damaged |= onFault(segment, baseOffset == baseOffsets.last());
+        isCorrupt |= onFault(segment, baseOffset == baseOffsets.last());
       }
     }
-    if (!damaged && endOffset < recoveryPoint) {
+    if (!isCorrupt && endOffset < recoveryPoint) {
       lost(endOffset, recoveryPoint, "they were flushed, but the log ends before them");
     }
     checkEpochs(epochs);
@@ -206,7 +206,7 @@ public final class LogCheck {
     }
     findings.add(
         new Finding(
-            Kind.DAMAGED,
+            Kind.CORRUPT,
             name,
             segment.fault
                 + "; the valid records end at offset "
@@ -273,12 +273,13 @@ public final class LogCheck {
     }
   }
 
-  private void lost(long from, long to, String why) {
+  private void lost(long from, long to, String reason) {
     findings.add(
-        new Finding(Kind.LOST, "", "offsets " + from + " to " + (to - 1) + " are missing: " + why));
+        new Finding(
+            Kind.LOST, "", "offsets " + from + " to " + (to - 1) + " are missing: " + reason));
   }
 
-  private void note(String file, String what) {
-    findings.add(new Finding(Kind.NOTE, file, what));
+  private void note(String file, String description) {
+    findings.add(new Finding(Kind.NOTE, file, description));
   }
 }

@@ -44,7 +44,7 @@ public record LogCondition(
     /** Records are missing, and can only be restored from a copy. */
     LOST,
     /** Records are corrupt. Reads fail there, but consumers can seek past them. */
-    DAMAGED
+    CORRUPT
   }
 
   /**

@@ -37,15 +37,15 @@ public final class LogRepair {
    * Repairs the problems that a check has found.
    *
    * @param found the result of a {@link LogCheck} that has just run
-   * @param cut whether the log may be truncated, which loses all records from {@link
+   * @param truncate whether the log may be truncated, which loses all records from {@link
    *     LogCondition#endOffset()} on; otherwise corrupt records are left in place
    * @return one sentence for each action taken
    * @throws LogFailedException if a file cannot be modified
    */
-  public static List<String> repair(LogCondition found, boolean cut) {
+  public static List<String> repair(LogCondition found, boolean truncate) {
     LogRepair repair = new LogRepair(found.directory());
     try {
-      if (cut && found.has(Kind.DAMAGED)) {
+      if (truncate && found.has(Kind.CORRUPT)) {
         repair.truncate(found);
       }
       repair.removeSideFiles(found);

@@ -111,9 +111,9 @@ final class SegmentCheck {
       ByteBuffer mapped =
           channel.map(FileChannel.MapMode.READ_ONLY, 0, sizeBytes, arena).asByteBuffer();
       for (long at = validBytes; at < sizeBytes; ) {
-        CorruptBatch damaged = new CorruptBatch(mapped, (int) at, knownEndOffset);
-        knownEndOffset = damaged.claimedNextOffset();
-        at += damaged.sizeBytes();
+        CorruptBatch corrupt = new CorruptBatch(mapped, (int) at, knownEndOffset);
+        knownEndOffset = corrupt.claimedNextOffset();
+        at += corrupt.sizeBytes();
         BatchScanner behind = BatchScanner.verifying(channel, at, sizeBytes);
         for (BatchHeader batch = behind.next(); batch != null; batch = behind.next()) {
           hasLaterBatches = true;
@@ -180,12 +180,12 @@ final class SegmentCheck {
     return entries;
   }
 
-  private void wrongIndex(String suffix, String what) {
+  private void wrongIndex(String suffix, String description) {
     findings.add(
         new Finding(
             Kind.SIDE_FILE,
             LogFiles.file(directory, baseOffset, suffix).getFileName().toString(),
-            what + ": the index is corrupt"));
+            description + ": the index is corrupt"));
   }
 
   /** Iterates over the offset index in step with the batches. */

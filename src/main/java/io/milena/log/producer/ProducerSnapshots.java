@@ -170,9 +170,9 @@ public final class ProducerSnapshots {
 
   /** Deletes all snapshots except the latest one and those at segment base offsets. */
   public void retain(Collection<Long> segmentBaseOffsets) throws IOException {
-    Set<Long> kept = new HashSet<>(segmentBaseOffsets);
+    Set<Long> retained = new HashSet<>(segmentBaseOffsets);
     for (long offset : offsets()) {
-      if (!kept.contains(offset) && offset != offsets.last()) {
+      if (!retained.contains(offset) && offset != offsets.last()) {
         delete(offset);
       }
     }

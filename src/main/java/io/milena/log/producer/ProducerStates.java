@@ -78,7 +78,7 @@ public final class ProducerStates {
     }
     ProducerStateEntry entry = producers.get(producerId);
     int attributes = BatchLayout.attributes(buffer, position);
-    AppendOutcome refusal =
+    AppendOutcome rejection =
         entry == null
             ? checkUnknown(buffer, position, origin)
             : check(entry, buffer, position, attributes, origin);
@@ -88,7 +88,7 @@ public final class ProducerStates {
             && (entry == null
                 || !entry.hasOpenTransaction()
                 || entry.epoch != BatchLayout.producerEpoch(buffer, position));
-    return begins ? checkFirst(refusal, buffer, position, origin) : refusal;
+    return begins ? checkFirst(rejection, buffer, position, origin) : rejection;
   }
 
   /**
@@ -114,12 +114,12 @@ public final class ProducerStates {
    * ones must be verified too, and appended after it.
    */
   private @Nullable AppendOutcome checkFirst(
-      @Nullable AppendOutcome refusal, ByteBuffer buffer, int position, AppendOrigin origin) {
+      @Nullable AppendOutcome rejection, ByteBuffer buffer, int position, AppendOrigin origin) {
     long producerId = BatchLayout.producerId(buffer, position);
     short epoch = BatchLayout.producerEpoch(buffer, position);
     int sequence = BatchLayout.baseSequence(buffer, position);
     if (verifications.isCurrent(producerId, origin)) {
-      return refusal == null && verifications.hasEarlierPendingBatch(producerId, epoch, sequence)
+      return rejection == null && verifications.hasEarlierPendingBatch(producerId, epoch, sequence)
           ? new AppendOutcome.Rejected(
               Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
               "sequence "
@@ -127,15 +127,15 @@ public final class ProducerStates {
                   + " of producer "
                   + producerId
                   + " arrived before an earlier batch that has not been appended yet")
-          : refusal;
+          : rejection;
     }
     boolean mayFollow =
-        refusal instanceof AppendOutcome.Rejected rejected
+        rejection instanceof AppendOutcome.Rejected rejected
             && rejected.error() == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER
             && verifications.hasEarlierPendingBatch(producerId, epoch, sequence);
-    return refusal == null || mayFollow
+    return rejection == null || mayFollow
         ? new AppendOutcome.Unverified(verifications.begin(producerId, epoch, sequence))
-        : refusal;
+        : rejection;
   }
 
   /**

@@ -58,17 +58,17 @@ final class ProducerTable {
 
   /** Removes the matching entries. Removals are rare, so this rebuilds the table. */
   void removeIf(Predicate<ProducerStateEntry> predicate) {
-    int kept = 0;
+    int retained = 0;
     for (ProducerStateEntry entry : slots) {
       if (entry != null && !predicate.test(entry)) {
-        kept++;
+        retained++;
       }
     }
-    if (kept == size) {
+    if (retained == size) {
       return;
     }
     int length = INITIAL_SLOTS;
-    while ((kept + 1) * 4L > length * 3L) {
+    while ((retained + 1) * 4L > length * 3L) {
       length *= 2;
     }
     @Nullable ProducerStateEntry[] next = new @Nullable ProducerStateEntry[length];
@@ -78,7 +78,7 @@ final class ProducerTable {
       }
     }
     slots = next;
-    size = kept;
+    size = retained;
   }
 
   private void grow() {

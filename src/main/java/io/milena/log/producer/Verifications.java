@@ -38,25 +38,26 @@ final class Verifications {
 
   /** Returns the ID of a producer's pending verification, starting one if there is none. */
   long begin(long producerId, short epoch, int sequence) {
-    PendingVerification asked = byProducer.get(producerId);
-    if (asked == null
-        || epoch > asked.epoch()
-        || (epoch == asked.epoch() && sequence < asked.firstSequence())) {
-      asked = new PendingVerification(asked == null ? ++last : asked.number(), epoch, sequence);
-      byProducer.put(producerId, asked);
+    PendingVerification request = byProducer.get(producerId);
+    if (request == null
+        || epoch > request.epoch()
+        || (epoch == request.epoch() && sequence < request.firstSequence())) {
+      request =
+          new PendingVerification(request == null ? ++last : request.number(), epoch, sequence);
+      byProducer.put(producerId, request);
     }
-    return asked.number();
+    return request.number();
   }
 
   boolean isCurrent(long producerId, AppendOrigin origin) {
-    PendingVerification asked = byProducer.get(producerId);
-    return asked != null && asked.number() == origin.verification();
+    PendingVerification request = byProducer.get(producerId);
+    return request != null && request.number() == origin.verification();
   }
 
   /** Returns whether an earlier batch of the producer has arrived but has not been appended yet. */
   boolean hasEarlierPendingBatch(long producerId, short epoch, int sequence) {
-    PendingVerification asked = byProducer.get(producerId);
-    return asked != null && asked.epoch() == epoch && asked.firstSequence() < sequence;
+    PendingVerification request = byProducer.get(producerId);
+    return request != null && request.epoch() == epoch && request.firstSequence() < sequence;
   }
 
   void end(long producerId) {

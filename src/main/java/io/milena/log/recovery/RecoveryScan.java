@@ -70,12 +70,12 @@ public final class RecoveryScan {
    * @return the leader epoch history, including the epochs that were only found in batches
    */
   public LeaderEpochHistory run(long from, long checkedEnd) throws IOException {
-    boolean cut = false;
+    boolean truncate = false;
     long nextOffset = -1;
     for (Segment segment : new ArrayList<>(segments.tailMap(from, true).values())) {
       int sizeBytes = (int) Files.size(segment.file());
-      if (cut || segment.baseOffset() < nextOffset) {
-        if (!cut && sizeBytes > 0) {
+      if (truncate || segment.baseOffset() < nextOffset) {
+        if (!truncate && sizeBytes > 0) {
           quarantine(segment);
         }
         report.deletedSegments++;
@@ -90,8 +90,8 @@ public final class RecoveryScan {
         report.scannedBytes += sizeBytes - segment.sizeBytes();
       }
       nextOffset = scan(segment, nextOffset, sizeBytes);
-      cut = segment.sizeBytes() < sizeBytes;
-      if (cut) {
+      truncate = segment.sizeBytes() < sizeBytes;
+      if (truncate) {
         report.truncatedBytes += sizeBytes - segment.sizeBytes();
         segment.trimFile();
       }
@@ -107,12 +107,15 @@ public final class RecoveryScan {
     TopicPartition partition =
         requireNonNullElse(
             LogFiles.partitionOf(log.getFileName().toString()), new TopicPartition("unknown", 0));
-    Path aside = log.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
-    Files.move(segment.file(), Files.createDirectory(aside).resolve(segment.file().getFileName()));
-    AtomicFileWriter.syncDirectory(aside);
-    AtomicFileWriter.syncDirectory(aside.getParent());
+    Path movedAside = log.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
+    Files.move(
+        segment.file(), Files.createDirectory(movedAside).resolve(segment.file().getFileName()));
+    AtomicFileWriter.syncDirectory(movedAside);
+    AtomicFileWriter.syncDirectory(movedAside.getParent());
     report.faults.add(
-        segment.file().getFileName() + " overlaps the previous segment and was moved to " + aside);
+        segment.file().getFileName()
+            + " overlaps the previous segment and was moved to "
+            + movedAside);
   }
 
   /**
@@ -197,14 +200,14 @@ public final class RecoveryScan {
     int position = segment.sizeBytes();
     FileChannel channel = segment.channel();
     try (Arena arena = Arena.ofConfined()) {
-      CorruptBatch damaged =
+      CorruptBatch corrupt =
           new CorruptBatch(
               channel.map(FileChannel.MapMode.READ_ONLY, 0, sizeBytes, arena).asByteBuffer(),
               position,
               firstOffset);
-      BatchHeader next = damaged.next();
+      BatchHeader next = corrupt.next();
       long nextOffset = next == null ? offsetOfNext(segment) : next.baseOffset();
-      boolean whole = damaged.restore(nextOffset);
+      boolean whole = corrupt.restore(nextOffset);
       if (!whole) {
         boolean wasOnDisk = state.cleanShutdown() || firstOffset < state.recoveryPoint();
         if (!wasOnDisk && next == null && !hasValidLaterSegment(segment)) {
@@ -212,15 +215,15 @@ public final class RecoveryScan {
           return null;
         }
         if (nextOffset < 0) {
-          nextOffset = Math.max(damaged.claimedNextOffset(), state.recoveryPoint());
+          nextOffset = Math.max(corrupt.claimedNextOffset(), state.recoveryPoint());
         }
         nextOffset =
             Math.clamp(nextOffset, firstOffset + 1, segment.baseOffset() + Integer.MAX_VALUE);
-        damaged.span(
+        corrupt.span(
             nextOffset, epochs.epochAt(firstOffset), segment.maxTimestampSoFar(), producers);
       }
-      BatchHeader mended = damaged.writeTo(channel);
-      applyBatch(segment, mended, damaged.producerBytes());
+      BatchHeader mended = corrupt.writeTo(channel);
+      applyBatch(segment, mended, corrupt.producerBytes());
       if (whole) {
         report.faults.add(segment.file().getFileName() + ": " + fault + ", which was repaired");
       } else {

@@ -22,7 +22,7 @@ public final class ForceFailedException extends IOException {
     ResourceShortage shortage = ResourceShortage.of(cause);
     return shortage == ResourceShortage.FILES
             || shortage == ResourceShortage.FILES_OF_MACHINE
-            || cause instanceof FileGoneException
+            || cause instanceof MissingLogFileException
         ? cause
         : new ForceFailedException(file, cause);
   }

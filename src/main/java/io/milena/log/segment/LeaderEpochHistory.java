@@ -72,14 +72,14 @@ public record LeaderEpochHistory(List<Entry> entries) {
     if (epoch < 0 || (epoch == latestEpoch() && entries.getLast().startOffset() <= startOffset)) {
       return this;
     }
-    List<Entry> kept = new ArrayList<>(entries.size() + 1);
+    List<Entry> retained = new ArrayList<>(entries.size() + 1);
     for (Entry entry : entries) {
       if (entry.epoch() < epoch && entry.startOffset() < startOffset) {
-        kept.add(entry);
+        retained.add(entry);
       }
     }
-    kept.add(new Entry(epoch, startOffset));
-    return new LeaderEpochHistory(kept);
+    retained.add(new Entry(epoch, startOffset));
+    return new LeaderEpochHistory(retained);
   }
 
   /**
@@ -109,14 +109,14 @@ public record LeaderEpochHistory(List<Entry> entries) {
     if (entries.isEmpty() || entries.getFirst().startOffset() >= startOffset) {
       return this;
     }
-    List<Entry> kept = new ArrayList<>();
+    List<Entry> retained = new ArrayList<>();
     int inForce = epochAt(startOffset);
-    kept.add(new Entry(inForce, startOffset));
+    retained.add(new Entry(inForce, startOffset));
     for (Entry entry : entries) {
       if (entry.startOffset() > startOffset) {
-        kept.add(entry);
+        retained.add(entry);
       }
     }
-    return new LeaderEpochHistory(kept);
+    return new LeaderEpochHistory(retained);
   }
 }

@@ -61,7 +61,7 @@ public final class LogFailedException extends RuntimeException {
     String remedy;
     if (shortage != null) {
       remedy = shortage.remedy() + "; the log then resumes automatically";
-    } else if (cause instanceof FileGoneException) {
+    } else if (cause instanceof MissingLogFileException) {
       remedy = String.valueOf(cause.getMessage());
     } else {
       remedy = reason(cause) + ": check the disk and the permissions of the directory";
@@ -72,7 +72,7 @@ public final class LogFailedException extends RuntimeException {
         "log " + directory + " failed while " + doing + ": " + remedy,
         cause,
         // Other files may be missing too.
-        cause instanceof FileGoneException ? 0 : Long.MAX_VALUE);
+        cause instanceof MissingLogFileException ? 0 : Long.MAX_VALUE);
   }
 
   /** Describes the cause, because the message of a file system exception is only the file name. */
@@ -90,15 +90,16 @@ public final class LogFailedException extends RuntimeException {
 
   /** Returns an exception for a log whose enclosing log directory has failed. */
   public static LogFailedException ofDirectory(Path directory, Path logDirectory) {
-    String what = "log directory " + logDirectory + " failed";
-    return new LogFailedException(Kind.DIRECTORY, directory, what, new IOException(what));
+    String description = "log directory " + logDirectory + " failed";
+    return new LogFailedException(
+        Kind.DIRECTORY, directory, description, new IOException(description));
   }
 
   /** Returns an exception for corrupt records, with repair instructions. */
-  static LogFailedException corruptRecords(Path directory, String what) {
+  static LogFailedException corruptRecords(Path directory, String description) {
     return corrupt(
         directory,
-        what
+        description
             + "; stop the node, then run 'bin/milena log check "
             + directory
             + "' to inspect the log and 'bin/milena log repair' to truncate it after the last"
@@ -112,22 +113,23 @@ public final class LogFailedException extends RuntimeException {
    *
    * @param firstOffset the offset of the first lost record
    */
-  public static LogFailedException lostRecords(Path directory, String what, long firstOffset) {
+  public static LogFailedException lostRecords(
+      Path directory, String description, long firstOffset) {
     return new LogFailedException(
         Kind.CORRUPT,
         directory,
-        "log " + directory + " has lost records: " + what,
-        new IOException(what),
+        "log " + directory + " has lost records: " + description,
+        new IOException(description),
         firstOffset);
   }
 
   /** Returns an exception for corrupt file contents. */
-  public static LogFailedException corrupt(Path directory, String what) {
+  public static LogFailedException corrupt(Path directory, String description) {
     return new LogFailedException(
         Kind.CORRUPT,
         directory,
-        "log " + directory + " is corrupt: " + what,
-        new IOException(what));
+        "log " + directory + " is corrupt: " + description,
+        new IOException(description));
   }
 
   public Kind kind() {
@@ -136,7 +138,7 @@ public final class LogFailedException extends RuntimeException {
 
   /** Returns whether the log can be repaired on the same disk by copying the lost records again. */
   public boolean isRepairable() {
-    return kind == Kind.CORRUPT || getCause() instanceof FileGoneException;
+    return kind == Kind.CORRUPT || getCause() instanceof MissingLogFileException;
   }
 
   /**

@@ -93,7 +93,7 @@ public final class LogFiles {
   static boolean has(Path file, long id) throws IOException {
     try {
       return Files.getAttribute(file, "unix:ino") instanceof Long inode && inode == id;
-    } catch (NoSuchFileException gone) {
+    } catch (NoSuchFileException e) {
       return false;
     } catch (UnsupportedOperationException withoutInodes) {
       return Files.exists(file);

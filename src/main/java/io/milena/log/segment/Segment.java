@@ -172,11 +172,11 @@ public final class Segment {
       try {
         open = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
       } catch (NoSuchFileException e) {
-        throw new FileGoneException(file);
+        throw new MissingLogFileException(file);
       }
       if (!LogFiles.has(file, fileId)) {
         open.close();
-        throw new FileGoneException(file);
+        throw new MissingLogFileException(file);
       }
       return open;
     }
@@ -191,12 +191,12 @@ public final class Segment {
    * Verifies that the log file still exists, because writes to a deleted file would be lost. This
    * reads only the file's metadata.
    *
-   * @throws FileGoneException if the file was deleted or replaced
+   * @throws MissingLogFileException if the file was deleted or replaced
    */
   public synchronized void checkFileExists() throws IOException {
     Path file = path(LogFiles.LOG);
     if (!isDisposed && !LogFiles.has(file, fileId)) {
-      throw new FileGoneException(file);
+      throw new MissingLogFileException(file);
     }
   }
 
@@ -423,13 +423,13 @@ public final class Segment {
   public synchronized void rewindTo(int position, long offset) throws IOException {
     SegmentIndex offsets = offsetIndex();
     SegmentIndex times = timeIndex();
-    int keptOffsets = offsets.floorByOffset(offset - 1 - baseOffset) + 1;
-    int keptTimes = times.count();
-    while (keptTimes > 0 && times.relativeOffset(keptTimes - 1) >= offset - baseOffset) {
-      keptTimes--;
+    int retainedOffsets = offsets.floorByOffset(offset - 1 - baseOffset) + 1;
+    int retainedTimes = times.count();
+    while (retainedTimes > 0 && times.relativeOffset(retainedTimes - 1) >= offset - baseOffset) {
+      retainedTimes--;
     }
-    SegmentIndex newOffsets = offsets.truncated(keptOffsets);
-    SegmentIndex newTimes = times.truncated(keptTimes);
+    SegmentIndex newOffsets = offsets.truncated(retainedOffsets);
+    SegmentIndex newTimes = times.truncated(retainedTimes);
     clearPositionCaches();
     sizeBytes = position;
     TransactionIndex aborted = transactions;
@@ -519,7 +519,7 @@ public final class Segment {
    * Syncs the log file, and also the indexes if the segment is sealed. The active segment's indexes
    * are rebuilt after a crash anyway. May run concurrently with appends.
    *
-   * @throws FileGoneException if the synced file has been deleted or replaced
+   * @throws MissingLogFileException if the synced file has been deleted or replaced
    */
   public void flush() throws IOException {
     boolean withIndexes = sealed;

@@ -103,8 +103,8 @@ public final class SegmentBatches implements Closeable {
     return batchBytes;
   }
 
-  private IOException corrupt(int at, String what) {
-    return new IOException(file + " is corrupt at byte " + (position + at) + ": " + what);
+  private IOException corrupt(int at, String description) {
+    return new IOException(file + " is corrupt at byte " + (position + at) + ": " + description);
   }
 
   @Override

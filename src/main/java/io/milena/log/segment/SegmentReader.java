@@ -153,13 +153,13 @@ public record SegmentReader(
    */
   public int verifiedBytes(Located first, int bytes, CheckBudget budget) throws IOException {
     int from = first.positionBytes();
-    int sound = segment.verifiedRanges().check(this, first, from + bytes, budget) - from;
-    if (sound == 0) {
+    int verified = segment.verifiedRanges().check(this, first, from + bytes, budget) - from;
+    if (verified == 0) {
       throw new CorruptSegmentException(
           segment,
           "the checksum of the batch at offset " + first.header().baseOffset() + " is wrong");
     }
-    return sound;
+    return verified;
   }
 
   /** Reads the records of one batch from the file. */

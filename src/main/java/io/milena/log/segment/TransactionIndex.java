@@ -194,14 +194,14 @@ public final class TransactionIndex implements Closeable {
     if (lastEntryOffset < offset) {
       return;
     }
-    int kept = 0;
+    int retained = 0;
     for (Entry entry : entries()) {
       if (entry.lastOffset() >= offset) {
         break;
       }
-      kept++;
+      retained++;
     }
-    truncateEntries(kept);
+    truncateEntries(retained);
     changes.incrementAndGet();
   }
 

@@ -42,13 +42,13 @@ final class VerifiedRanges {
     do {
       batch = scanner.next();
     } while (batch != null && scanner.validEnd() < enough);
-    int sound = (int) scanner.validEnd();
+    int verified = (int) scanner.validEnd();
     if (isRestKnown) {
-      return sound == second ? to : from;
+      return verified == second ? to : from;
     }
-    budget.use(sound - from);
-    add(from, sound);
-    return Math.min(to, sound);
+    budget.use(verified - from);
+    add(from, verified);
+    return Math.min(to, verified);
   }
 
   private void add(int from, int to) {

@@ -1,8 +1,8 @@
 package io.milena.metadata.actor;
 
-import io.milena.metadata.actor.MetadataGroup.Answered;
-import io.milena.metadata.actor.MetadataGroup.Request;
-import io.milena.metadata.actor.MetadataGroup.Unavailable;
+import io.milena.metadata.actor.MetadataQuorum.ForwardResponse;
+import io.milena.metadata.actor.MetadataQuorum.Request;
+import io.milena.metadata.actor.MetadataQuorum.Unavailable;
 import io.milena.raft.HardState;
 import io.milena.raft.core.RaftCore;
 import java.util.ArrayDeque;
@@ -11,7 +11,7 @@ import java.util.List;
 /**
  * Holds the commands that are waiting to be decided, and tracks those forwarded to another node.
  * Commands go to the quorum leader; while it is unknown, up to {@link #SIZE_MAX} of them are
- * queued. Only {@link MetadataGroup} may use this class.
+ * queued. Only {@link MetadataQuorum} may use this class.
  */
 final class CommandQueue {
 
@@ -142,8 +142,8 @@ final class CommandQueue {
     forwarding.onNewEpoch(raft.epoch()).forEach(this::add);
   }
 
-  void onResponse(Answered answered, long imageIndex) {
-    forwarding.onResponse(answered, imageIndex);
+  void onResponse(ForwardResponse response, long imageIndex) {
+    forwarding.onResponse(response, imageIndex);
   }
 
   /** Reports that the local image has advanced to this index. */

@@ -1,13 +1,13 @@
 package io.milena.metadata.actor;
 
 import akka.actor.typed.ActorRef;
-import io.milena.metadata.actor.MetadataGroup.Answered;
-import io.milena.metadata.actor.MetadataGroup.Command;
-import io.milena.metadata.actor.MetadataGroup.Decided;
-import io.milena.metadata.actor.MetadataGroup.Forward;
-import io.milena.metadata.actor.MetadataGroup.Outcome;
-import io.milena.metadata.actor.MetadataGroup.Request;
-import io.milena.metadata.actor.MetadataGroup.Unavailable;
+import io.milena.metadata.actor.MetadataQuorum.Command;
+import io.milena.metadata.actor.MetadataQuorum.Decided;
+import io.milena.metadata.actor.MetadataQuorum.Forward;
+import io.milena.metadata.actor.MetadataQuorum.ForwardResponse;
+import io.milena.metadata.actor.MetadataQuorum.Outcome;
+import io.milena.metadata.actor.MetadataQuorum.Request;
+import io.milena.metadata.actor.MetadataQuorum.Unavailable;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import java.time.Duration;
@@ -23,7 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Tracks the commands that this node has forwarded to another node, and holds each response until
- * the local image reflects it. Only {@link MetadataGroup} may use this class.
+ * the local image reflects it. Only {@link MetadataQuorum} may use this class.
  */
 final class Forwarding {
 
@@ -126,16 +126,16 @@ final class Forwarding {
   }
 
   /** Delivers a response, or holds it until the local image reflects it. */
-  void onResponse(Answered answered, long imageIndex) {
-    Sent asked = sent.remove(answered.requestId());
-    if (asked == null) {
+  void onResponse(ForwardResponse response, long imageIndex) {
+    Sent request = sent.remove(response.requestId());
+    if (request == null) {
       return;
     }
-    ReplyTarget asker = asked.request().replyTarget();
-    if (!changesImage(answered.outcome()) || answered.imageIndex() <= imageIndex) {
-      asker.reply(answered.outcome(), imageIndex);
+    ReplyTarget replyTo = request.request().replyTarget();
+    if (!changesImage(response.outcome()) || response.imageIndex() <= imageIndex) {
+      replyTo.reply(response.outcome(), imageIndex);
     } else {
-      waiting.add(new HeldResponse(answered.imageIndex(), asker, answered.outcome()));
+      waiting.add(new HeldResponse(response.imageIndex(), replyTo, response.outcome()));
     }
   }
 
@@ -201,10 +201,10 @@ final class Forwarding {
 
   /** Fails all outstanding commands, because responses can no longer be received. */
   void failAll(String reason) {
-    Unavailable refusal = new Unavailable(reason);
-    sent.values().forEach(each -> each.request().replyTarget().reply(refusal, 0));
+    Unavailable rejection = new Unavailable(reason);
+    sent.values().forEach(each -> each.request().replyTarget().reply(rejection, 0));
     sent.clear();
-    waiting.forEach(each -> each.replyTarget().reply(refusal, 0));
+    waiting.forEach(each -> each.replyTarget().reply(rejection, 0));
     waiting.clear();
   }
 

@@ -5,7 +5,7 @@ import java.time.Duration;
 
 /**
  * Tracks this node's last contact with the quorum leader, for components that must not act on a
- * stale image. {@link MetadataGroup} updates it, and any thread may read it.
+ * stale image. {@link MetadataQuorum} updates it, and any thread may read it.
  */
 public final class LeaderContact {
 
@@ -40,11 +40,11 @@ public final class LeaderContact {
   /**
    * Records a message from the leader, or that this node is the leader.
    *
-   * @param silence how long that leader has been without contact with a majority
+   * @param timeout how long that leader has been without contact with a majority
    */
-  void renew(boolean isAlone, Duration silence) {
+  void renew(boolean isAlone, Duration timeout) {
     alone = isAlone;
-    lastNanos = clock.monotonicNanos() - silence.toNanos();
+    lastNanos = clock.monotonicNanos() - timeout.toNanos();
   }
 
   void clearSingleMember() {

@@ -16,13 +16,13 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /**
- * Implements {@link MetadataService} on top of this node's {@link MetadataGroup}. This class is
+ * Implements {@link MetadataService} on top of this node's {@link MetadataQuorum}. This class is
  * thread-safe.
  */
 public final class MetadataClient implements MetadataService {
 
   private final ActorSystem<?> system;
-  private final ActorRef<MetadataGroup.Command> group;
+  private final ActorRef<MetadataQuorum.Command> group;
   private final MetadataPublisher publisher;
   private final Duration timeout;
 
@@ -34,7 +34,7 @@ public final class MetadataClient implements MetadataService {
    */
   public MetadataClient(
       ActorSystem<?> system,
-      ActorRef<MetadataGroup.Command> group,
+      ActorRef<MetadataQuorum.Command> group,
       MetadataPublisher publisher,
       Duration timeout) {
     this.system = system;
@@ -61,13 +61,13 @@ public final class MetadataClient implements MetadataService {
               "The cluster's format version does not support this operation. Upgrade every node, then run kafka-features.sh upgrade --feature %s=%d"
                   .formatted(ClusterFeatures.FORMATS, command.sinceFormats())));
     }
-    CompletionStage<MetadataGroup.Outcome> outcome =
+    CompletionStage<MetadataQuorum.Outcome> outcome =
         AskPattern.ask(
             group,
-            replyTo -> new MetadataGroup.Submit(command, replyTo),
+            replyTo -> new MetadataQuorum.Submit(command, replyTo),
             timeout,
             system.scheduler());
-    return outcome.handle((answer, failure) -> result(command, answer, failure));
+    return outcome.handle((response, failure) -> result(command, response, failure));
   }
 
   /**
@@ -76,11 +76,11 @@ public final class MetadataClient implements MetadataService {
   @SuppressWarnings("unchecked")
   private <R extends MetadataReply> R result(
       MetadataCommand<R> command,
-      MetadataGroup.@org.jspecify.annotations.Nullable Outcome outcome,
+      MetadataQuorum.@org.jspecify.annotations.Nullable Outcome outcome,
       @org.jspecify.annotations.Nullable Throwable failure) {
     return switch (outcome) {
-      case MetadataGroup.Decided(MetadataReply reply) -> (R) reply;
-      case MetadataGroup.Unavailable(String reason) ->
+      case MetadataQuorum.Decided(MetadataReply reply) -> (R) reply;
+      case MetadataQuorum.Unavailable(String reason) ->
           throw new CompletionException(new TimeoutException(reason));
       case null ->
           throw new CompletionException(

@@ -3,9 +3,9 @@ package io.milena.metadata.actor;
 import io.milena.metadata.Decision;
 import io.milena.metadata.DecisionContext;
 import io.milena.metadata.MetadataCore;
-import io.milena.metadata.actor.MetadataGroup.Decided;
-import io.milena.metadata.actor.MetadataGroup.Request;
-import io.milena.metadata.actor.MetadataGroup.Unavailable;
+import io.milena.metadata.actor.MetadataQuorum.Decided;
+import io.milena.metadata.actor.MetadataQuorum.Request;
+import io.milena.metadata.actor.MetadataQuorum.Unavailable;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * The quorum leader's in-flight state. Commands are decided in batches, against an image that
  * includes all appended entries. Each batch becomes one log entry, and its replies are held until
- * that entry is applied. Only {@link MetadataGroup} may use this class.
+ * that entry is applied. Only {@link MetadataQuorum} may use this class.
  */
 final class MetadataLeadership {
 
@@ -67,7 +67,7 @@ final class MetadataLeadership {
   private record PendingResponses(LogPosition position, List<Response> responses) {}
 
   /** Returns whether {@link #begin} has been called for this epoch. */
-  boolean hasBegun(int currentEpoch) {
+  boolean hasStarted(int currentEpoch) {
     return epoch == currentEpoch;
   }
 
@@ -93,7 +93,7 @@ final class MetadataLeadership {
    * which needs its own entry.
    */
   Batch decide(ArrayDeque<Request> commands) {
-    List<Response> answers = new ArrayList<>();
+    List<Response> responses = new ArrayList<>();
     List<MetadataRecord> records = new ArrayList<>();
     MetadataImage image = newest;
     while (!commands.isEmpty()
@@ -102,11 +102,11 @@ final class MetadataLeadership {
       Request request = commands.removeFirst();
       Decision<? extends MetadataReply> decision =
           MetadataCore.decide(image, request.command(), context);
-      answers.add(new Response(request, decision.reply()));
+      responses.add(new Response(request, decision.reply()));
       records.addAll(decision.records());
       image = decision.image();
     }
-    return new Batch(answers, records, image);
+    return new Batch(responses, records, image);
   }
 
   /** Validates a voter change before it is proposed to Raft. */
@@ -120,9 +120,9 @@ final class MetadataLeadership {
   }
 
   /** Holds a reply until an entry that does not change the image is applied. */
-  void waitFor(LogPosition position, Response answer) {
+  void waitFor(LogPosition position, Response response) {
     lastAppended = position;
-    waiting.addLast(new PendingResponses(position, List.of(answer)));
+    waiting.addLast(new PendingResponses(position, List.of(response)));
   }
 
   /** Records that a batch was appended, so that later commands are decided against its image. */
@@ -139,11 +139,11 @@ final class MetadataLeadership {
    * @return false if those entries are already applied, in which case the caller must confirm its
    *     leadership before it replies
    */
-  boolean waitForNewest(List<Response> answers, long appliedIndex) {
+  boolean waitForNewest(List<Response> responses, long appliedIndex) {
     if (lastAppended.index() <= appliedIndex) {
       return false;
     }
-    waiting.addLast(new PendingResponses(lastAppended, answers));
+    waiting.addLast(new PendingResponses(lastAppended, responses));
     return true;
   }
 
@@ -164,15 +164,15 @@ final class MetadataLeadership {
     }
   }
 
-  static void respond(List<Response> answers, long imageIndex) {
-    for (Response answer : answers) {
-      answer.request().replyTarget().reply(new Decided(answer.reply()), imageIndex);
+  static void respond(List<Response> responses, long imageIndex) {
+    for (Response response : responses) {
+      response.request().replyTarget().reply(new Decided(response.reply()), imageIndex);
     }
   }
 
-  static void reject(List<Response> answers, String reason) {
-    for (Response answer : answers) {
-      answer.request().replyTarget().reply(new Unavailable(reason), 0);
+  static void reject(List<Response> responses, String reason) {
+    for (Response response : responses) {
+      response.request().replyTarget().reply(new Unavailable(reason), 0);
     }
   }
 }

@@ -21,19 +21,19 @@ import org.slf4j.event.Level;
 
 /**
  * The quorum leader's background work: fencing failed nodes, and adjusting the quorum's membership
- * to the registered nodes. Only {@link MetadataGroup} may use this class.
+ * to the registered nodes. Only {@link MetadataQuorum} may use this class.
  */
 final class MetadataMaintenance {
 
   private static final Logger LOG = LoggerFactory.getLogger(MetadataMaintenance.class);
 
-  private final MetadataGroupSettings settings;
+  private final MetadataQuorumSettings settings;
   private final NodeLiveness liveness;
   private int leaderId = HardState.NO_NODE;
   private int lastOtherLeader = HardState.NO_NODE;
   private int epoch;
 
-  MetadataMaintenance(MetadataGroupSettings settings) {
+  MetadataMaintenance(MetadataQuorumSettings settings) {
     this.settings = settings;
     this.liveness =
         new NodeLiveness(settings.raft().nodeId(), settings.heartbeatTimeout().toNanos());

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Holds this node's latest metadata image and notifies listeners when it changes. {@link
- * MetadataGroup} publishes images, and any thread may read them or subscribe.
+ * MetadataQuorum} publishes images, and any thread may read them or subscribe.
  *
  * <p>One lock orders publications and subscriptions, so that a listener sees each change exactly
  * once. The lock is held while listeners run, so they must not wait for the metadata quorum.
@@ -61,9 +61,12 @@ public final class MetadataPublisher {
    * not affected.
    */
   private static void call(
-      MetadataListener listener, MetadataListener told, MetadataDelta delta, MetadataImage image) {
+      MetadataListener listener,
+      MetadataListener notified,
+      MetadataDelta delta,
+      MetadataImage image) {
     try {
-      told.onImage(delta, image);
+      notified.onImage(delta, image);
     } catch (RuntimeException e) {
       LOG.error(
           "Metadata listener {} failed on image {}. Its state may be stale until the node is"

@@ -6,7 +6,7 @@ import java.util.List;
 public interface Peers {
 
   /** Sends a message without blocking. Delivery is not guaranteed, and callers tolerate loss. */
-  void send(int nodeId, MetadataGroup.Remote message);
+  void send(int nodeId, MetadataQuorum.Remote message);
 
   /**
    * Returns the other nodes to contact while this node knows no leader, because it is not yet or no
@@ -18,7 +18,7 @@ public interface Peers {
   static Peers none() {
     return new Peers() {
       @Override
-      public void send(int nodeId, MetadataGroup.Remote message) {}
+      public void send(int nodeId, MetadataQuorum.Remote message) {}
 
       @Override
       public List<Integer> contacts() {

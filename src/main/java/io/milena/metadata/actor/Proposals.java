@@ -1,6 +1,6 @@
 package io.milena.metadata.actor;
 
-import io.milena.metadata.actor.MetadataGroup.Request;
+import io.milena.metadata.actor.MetadataQuorum.Request;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.ClusterFeatures;
@@ -22,7 +22,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Turns the leader's decisions into Raft inputs: a log entry, a voter change or, if nothing
- * changes, a confirmation of leadership. Only {@link MetadataGroup} may use this class.
+ * changes, a confirmation of leadership. Only {@link MetadataQuorum} may use this class.
  */
 final class Proposals {
 
@@ -90,13 +90,13 @@ final class Proposals {
           leadership.waitFor(
               position,
               new MetadataLeadership.Response(request, new MetadataReply.Done(Errors.NONE, "")));
-      case ProposalOutcome.Rejected refused ->
+      case ProposalOutcome.Rejected rejected ->
           respondOnceConfirmed(
               List.of(
                   new MetadataLeadership.Response(
                       request,
                       new MetadataReply.Done(
-                          Errors.REQUEST_TIMED_OUT, reasonOf(refused.reason())))));
+                          Errors.REQUEST_TIMED_OUT, reasonOf(rejected.reason())))));
     }
   }
 
@@ -126,10 +126,10 @@ final class Proposals {
     for (ProposalOutcome outcome : effects.proposals()) {
       switch (outcome) {
         case ProposalOutcome.Appended appended -> leadership.appended(batch, appended.position());
-        case ProposalOutcome.Rejected refused ->
+        case ProposalOutcome.Rejected rejected ->
             MetadataLeadership.reject(
                 batch.responses(),
-                "The metadata quorum cannot accept changes right now: " + refused.reason());
+                "The metadata quorum cannot accept changes right now: " + rejected.reason());
       }
     }
   }
@@ -138,10 +138,10 @@ final class Proposals {
    * Replies after leadership is confirmed. Even a reply that changes nothing must not come from a
    * deposed leader.
    */
-  private void respondOnceConfirmed(List<MetadataLeadership.Response> answers) {
-    if (!leadership.waitForNewest(answers, application.appliedIndex())) {
+  private void respondOnceConfirmed(List<MetadataLeadership.Response> responses) {
+    if (!leadership.waitForNewest(responses, application.appliedIndex())) {
       long readId = nextId++;
-      reads.put(readId, answers);
+      reads.put(readId, responses);
       var _ = raft.apply(new Input.ReadIndex(readId));
     }
   }
@@ -149,22 +149,22 @@ final class Proposals {
   /** Fails all pending proposals and reads, whose outcome this member will never learn. */
   void failAll(String reason) {
     leadership.rejectPending(reason);
-    reads.values().forEach(answers -> MetadataLeadership.reject(answers, reason));
+    reads.values().forEach(responses -> MetadataLeadership.reject(responses, reason));
     reads.clear();
   }
 
   /** Handles the outcome of a leadership confirmation. */
   void onRead(ReadOutcome outcome) {
-    List<MetadataLeadership.Response> answers = reads.remove(outcome.readId());
-    if (answers == null) {
+    List<MetadataLeadership.Response> responses = reads.remove(outcome.readId());
+    if (responses == null) {
       return;
     }
     switch (outcome) {
       case ReadOutcome.Ready _ ->
-          MetadataLeadership.respond(answers, application.image().appliedIndex());
+          MetadataLeadership.respond(responses, application.image().appliedIndex());
       case ReadOutcome.Rejected _ ->
           MetadataLeadership.reject(
-              answers,
+              responses,
               "The metadata quorum leader could not confirm its leadership: retry the request");
     }
   }

@@ -11,9 +11,9 @@ import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
 import akka.persistence.typed.javadsl.SignalHandler;
-import io.milena.metadata.actor.MetadataGroup.Command;
-import io.milena.metadata.actor.MetadataGroup.Recovered;
-import io.milena.metadata.actor.MetadataGroup.Written;
+import io.milena.metadata.actor.MetadataQuorum.Command;
+import io.milena.metadata.actor.MetadataQuorum.Recovered;
+import io.milena.metadata.actor.MetadataQuorum.Written;
 import io.milena.raft.DurableState;
 import io.milena.raft.Persist;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.List;
 /**
  * Stores the durable state of a metadata quorum member with Akka Persistence. The events are Raft's
  * {@link Persist} records, and the snapshots are their accumulated state. This actor is a child of
- * {@link MetadataGroup}, to which it reports the recovered state and each completed write.
+ * {@link MetadataQuorum}, to which it reports the recovered state and each completed write.
  *
  * <p>It is a separate actor because an {@code EventSourcedBehavior} handles no messages while it
  * persists, and the member must keep running. Only one {@link Write} may be in flight.
@@ -48,14 +48,14 @@ final class RaftJournal extends EventSourcedBehavior<RaftJournal.Write, Persist,
 
   private final ActorRef<Write> self;
   private final ActorRef<Command> member;
-  private final MetadataGroupSettings settings;
+  private final MetadataQuorumSettings settings;
 
-  static Behavior<Write> create(ActorRef<Command> member, MetadataGroupSettings settings) {
+  static Behavior<Write> create(ActorRef<Command> member, MetadataQuorumSettings settings) {
     return Behaviors.setup(context -> new RaftJournal(context.getSelf(), member, settings));
   }
 
   private RaftJournal(
-      ActorRef<Write> self, ActorRef<Command> member, MetadataGroupSettings settings) {
+      ActorRef<Write> self, ActorRef<Command> member, MetadataQuorumSettings settings) {
     super(PersistenceId.ofUniqueId(PERSISTENCE_ID));
     this.self = self;
     this.member = member;

@@ -3,7 +3,7 @@ package io.milena.metadata.actor;
 import akka.serialization.SerializerWithStringManifest;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
-import io.milena.metadata.actor.MetadataGroup.Receive;
+import io.milena.metadata.actor.MetadataQuorum.Receive;
 import io.milena.raft.Persist;
 import io.milena.raft.RaftCodec;
 import java.io.NotSerializableException;

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 /**
  * Queues Raft's writes to the journal, and holds back the messages that must not be sent until
  * those writes are durable. State that arrives while a write is in flight is batched into the next
- * write and shares its flush. Only {@link MetadataGroup} may use this class.
+ * write and shares its flush. Only {@link MetadataQuorum} may use this class.
  */
 final class RaftWriteQueue {
 
@@ -63,9 +63,9 @@ final class RaftWriteQueue {
    * one that can.
    */
   boolean isStalled() {
-    boolean standsStill = isBusy() && durable == seenDurable;
+    boolean isStalled = isBusy() && durable == seenDurable;
     seenDurable = durable;
-    return standsStill;
+    return isStalled;
   }
 
   /**

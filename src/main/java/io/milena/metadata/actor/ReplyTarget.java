@@ -1,9 +1,9 @@
 package io.milena.metadata.actor;
 
 import akka.actor.typed.ActorRef;
-import io.milena.metadata.actor.MetadataGroup.Answered;
-import io.milena.metadata.actor.MetadataGroup.Command;
-import io.milena.metadata.actor.MetadataGroup.Outcome;
+import io.milena.metadata.actor.MetadataQuorum.Command;
+import io.milena.metadata.actor.MetadataQuorum.ForwardResponse;
+import io.milena.metadata.actor.MetadataQuorum.Outcome;
 
 /** The originator of a metadata command, to which the outcome is delivered. */
 sealed interface ReplyTarget {
@@ -27,7 +27,7 @@ sealed interface ReplyTarget {
   record Forwarded(ActorRef<Command> member, long requestId) implements ReplyTarget {
     @Override
     public void reply(Outcome outcome, long imageIndex) {
-      member.tell(new Answered(requestId, outcome, imageIndex));
+      member.tell(new ForwardResponse(requestId, outcome, imageIndex));
     }
   }
 

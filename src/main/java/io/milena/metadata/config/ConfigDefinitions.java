@@ -184,12 +184,12 @@ public final class ConfigDefinitions {
   private static void checkUnknown(String name, String value, Map<String, String> settings) {
     String unprefixed = ListenerSetting.unprefixed(name);
     ConfigKey global = node().configKeys().get(unprefixed);
-    String meant =
+    String suggestion =
         global != null
             ? unprefixed
             : Spelling.nearest(unprefixed, PROTECTIONS, MISSPELLED_LETTERS_MAX).orElse(null);
     boolean isTuning = unprefixed.matches("socket\\.(send|receive|listen)\\..*");
-    if (meant == null || isTuning || value.isBlank() || isDefault(meant, value)) {
+    if (suggestion == null || isTuning || value.isBlank() || isDefault(suggestion, value)) {
       return;
     }
     if (global != null && !value.equals(settings.get(unprefixed))) {
@@ -197,7 +197,7 @@ public final class ConfigDefinitions {
           "%s cannot be enforced for a single listener. Remove it, or set %s for the whole node"
               .formatted(name, unprefixed));
     }
-    String corrected = name.substring(0, name.length() - unprefixed.length()) + meant;
+    String corrected = name.substring(0, name.length() - unprefixed.length()) + suggestion;
     if (global == null && !settings.containsKey(corrected)) {
       throw new ConfigException(
           "%s is unknown, so it would protect nothing. Rename it to %s, or remove it"

@@ -48,12 +48,12 @@ public final class EffectiveConfigs {
       MetadataImage image, Map<String, String> staticNodeConfig, String topic) {
     Map<String, String> overrides =
         image.overrides(new ConfigResource(ConfigResource.Type.TOPIC, topic));
-    List<SourceValues> places = nodeSources(image, staticNodeConfig);
+    List<SourceValues> sources = nodeSources(image, staticNodeConfig);
     Map<String, String> effective = new HashMap<>();
     for (ConfigKey key : ConfigDefinitions.topic().configKeys().values()) {
       String value = overrides.get(key.name);
       if (value == null) {
-        value = inherited(key, places);
+        value = inherited(key, sources);
       }
       if (value != null) {
         effective.put(key.name, value);
@@ -119,10 +119,10 @@ public final class EffectiveConfigs {
   /** Returns the effective configuration of this node, without keys that have no value. */
   public static Map<String, String> effectiveNodeConfig(
       MetadataImage image, Map<String, String> staticNodeConfig) {
-    List<SourceValues> places = nodeSources(image, staticNodeConfig);
+    List<SourceValues> sources = nodeSources(image, staticNodeConfig);
     Map<String, String> effective = new HashMap<>();
     for (ConfigKey key : ConfigDefinitions.node().configKeys().values()) {
-      String value = firstValue(key.name, places);
+      String value = firstValue(key.name, sources);
       if (value != null) {
         effective.put(key.name, value);
       }
@@ -137,9 +137,9 @@ public final class EffectiveConfigs {
   public static Map<String, String> explicitNodeConfig(
       MetadataImage image, Map<String, String> staticNodeConfig) {
     Map<String, String> set = new HashMap<>();
-    for (SourceValues place : nodeSources(image, staticNodeConfig).reversed()) {
-      if (place.source() != ConfigSource.DEFAULT_CONFIG) {
-        set.putAll(place.values());
+    for (SourceValues source : nodeSources(image, staticNodeConfig).reversed()) {
+      if (source.source() != ConfigSource.DEFAULT_CONFIG) {
+        set.putAll(source.values());
       }
     }
     return set;
@@ -161,7 +161,7 @@ public final class EffectiveConfigs {
   public static List<EffectiveConfig> describeTopic(
       MetadataImage image, Map<String, String> staticNodeConfig, String topic) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-    List<SourceValues> places = nodeSources(image, staticNodeConfig);
+    List<SourceValues> sources = nodeSources(image, staticNodeConfig);
     List<EffectiveConfig> described = new ArrayList<>();
     for (ConfigKey key : visible(ConfigDefinitions.topic())) {
       List<NodeSynonym> nodeNames =
@@ -169,9 +169,9 @@ public final class EffectiveConfigs {
       List<String> names = nodeNames.stream().map(NodeSynonym::name).toList();
       List<Synonym> synonyms = new ArrayList<>();
       addOverride(synonyms, image, resource, key, ConfigSource.TOPIC_CONFIG);
-      addSources(synonyms, places, names, sensitive(key));
+      addSources(synonyms, sources, names, sensitive(key));
       String override = image.overrides(resource).get(key.name);
-      String value = override != null ? override : inherited(key, places);
+      String value = override != null ? override : inherited(key, sources);
       described.add(describe(key, value, synonyms, false));
     }
     return described;
@@ -180,19 +180,19 @@ public final class EffectiveConfigs {
   /** Returns the DescribeConfigs entries of a node, sorted by name. */
   public static List<EffectiveConfig> describeNode(
       MetadataImage image, Map<String, String> staticNodeConfig) {
-    List<SourceValues> places = nodeSources(image, staticNodeConfig);
+    List<SourceValues> sources = nodeSources(image, staticNodeConfig);
     List<EffectiveConfig> described = new ArrayList<>();
     Set<String> set = new HashSet<>();
-    places.stream()
+    sources.stream()
         .filter(place -> place.source() != ConfigSource.DEFAULT_CONFIG)
         .forEach(place -> set.addAll(place.values().keySet()));
     for (ConfigKey key : visibleOfNode(set)) {
       List<Synonym> synonyms = new ArrayList<>();
-      addSources(synonyms, places, synonymsOfNodeConfig(key.name), sensitive(key));
+      addSources(synonyms, sources, synonymsOfNodeConfig(key.name), sensitive(key));
       described.add(
           describe(
               key,
-              firstValue(key.name, places),
+              firstValue(key.name, sources),
               synonyms,
               !ConfigDefinitions.isDynamicNodeConfig(key.name)));
     }
@@ -224,15 +224,15 @@ public final class EffectiveConfigs {
   public static List<EffectiveConfig> describeGroup(
       MetadataImage image, Map<String, String> staticNodeConfig, String group) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.GROUP, group);
-    List<SourceValues> places = nodeSources(image, staticNodeConfig);
+    List<SourceValues> sources = nodeSources(image, staticNodeConfig);
     List<EffectiveConfig> described = new ArrayList<>();
     for (ConfigKey key : visible(ConfigDefinitions.group())) {
       String nodeName = GroupConfigDefinitions.nodeSynonym(key.name);
       List<Synonym> synonyms = new ArrayList<>();
       addOverride(synonyms, image, resource, key, ConfigSource.GROUP_CONFIG);
-      addSources(synonyms, places, List.of(nodeName), sensitive(key));
+      addSources(synonyms, sources, List.of(nodeName), sensitive(key));
       String override = image.overrides(resource).get(key.name);
-      String value = override != null ? override : firstValue(nodeName, places);
+      String value = override != null ? override : firstValue(nodeName, sources);
       described.add(describe(key, value, synonyms, false));
     }
     return described;
@@ -247,20 +247,20 @@ public final class EffectiveConfigs {
 
   private static List<SourceValues> nodeSources(
       MetadataImage image, Map<String, String> staticNodeConfig) {
-    List<SourceValues> places = new ArrayList<>(4);
+    List<SourceValues> sources = new ArrayList<>(4);
     String nodeId = staticNodeConfig.get("node.id");
     if (nodeId != null) {
-      places.add(
+      sources.add(
           new SourceValues(
               ConfigSource.DYNAMIC_BROKER_CONFIG,
               image.overrides(new ConfigResource(ConfigResource.Type.BROKER, nodeId))));
     }
-    places.add(
+    sources.add(
         new SourceValues(
             ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG, image.overrides(nodeDefault())));
-    places.add(new SourceValues(ConfigSource.STATIC_BROKER_CONFIG, staticNodeConfig));
-    places.add(new SourceValues(ConfigSource.DEFAULT_CONFIG, DEFAULTS));
-    return places;
+    sources.add(new SourceValues(ConfigSource.STATIC_BROKER_CONFIG, staticNodeConfig));
+    sources.add(new SourceValues(ConfigSource.DEFAULT_CONFIG, DEFAULTS));
+    return sources;
   }
 
   private static final Map<String, String> DEFAULTS = defaults(ConfigDefinitions.node());
@@ -276,11 +276,11 @@ public final class EffectiveConfigs {
     return Map.copyOf(defaults);
   }
 
-  private static @Nullable String inherited(ConfigKey key, List<SourceValues> places) {
+  private static @Nullable String inherited(ConfigKey key, List<SourceValues> sources) {
     List<NodeSynonym> synonyms = TopicConfigDefinitions.SYNONYMS.getOrDefault(key.name, List.of());
-    for (SourceValues place : places) {
+    for (SourceValues source : sources) {
       for (NodeSynonym synonym : synonyms) {
-        String value = place.values().get(synonym.name());
+        String value = source.values().get(synonym.name());
         if (value != null) {
           return synonym.convert(value);
         }
@@ -289,9 +289,9 @@ public final class EffectiveConfigs {
     return ConfigDef.convertToString(key.defaultValue, key.type);
   }
 
-  private static @Nullable String firstValue(String nodeConfig, List<SourceValues> places) {
-    for (SourceValues place : places) {
-      String value = place.values().get(nodeConfig);
+  private static @Nullable String firstValue(String nodeConfig, List<SourceValues> sources) {
+    for (SourceValues source : sources) {
+      String value = source.values().get(nodeConfig);
       if (value != null) {
         return value;
       }
@@ -322,12 +322,12 @@ public final class EffectiveConfigs {
   }
 
   private static void addSources(
-      List<Synonym> synonyms, List<SourceValues> places, List<String> names, boolean sensitive) {
-    for (SourceValues place : places) {
+      List<Synonym> synonyms, List<SourceValues> sources, List<String> names, boolean sensitive) {
+    for (SourceValues source : sources) {
       for (String name : names) {
-        String value = place.values().get(name);
+        String value = source.values().get(name);
         if (value != null) {
-          synonyms.add(new Synonym(name, sensitive ? null : value, place.source()));
+          synonyms.add(new Synonym(name, sensitive ? null : value, source.source()));
         }
       }
     }

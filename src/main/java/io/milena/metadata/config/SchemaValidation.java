@@ -36,17 +36,17 @@ public record SchemaValidation(boolean isKey, SubjectStrategy strategy, boolean 
     if (overrides.isEmpty()) {
       return List.of();
     }
-    List<SchemaValidation> asked = new ArrayList<>();
+    List<SchemaValidation> requested = new ArrayList<>();
     for (Names each : PARTS) {
       boolean payloads = isTrue(overrides.get(each.payloads()));
       if (payloads || isTrue(overrides.get(each.ids()))) {
         SubjectStrategy strategy =
             SubjectStrategy.ofClass(overrides.getOrDefault(each.strategy(), ""))
                 .orElse(SubjectStrategy.TOPIC_NAME);
-        asked.add(new SchemaValidation(each.part().equals("key"), strategy, payloads));
+        requested.add(new SchemaValidation(each.part().equals("key"), strategy, payloads));
       }
     }
-    return asked;
+    return requested;
   }
 
   private static boolean isTrue(@Nullable String value) {

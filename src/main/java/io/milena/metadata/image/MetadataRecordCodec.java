@@ -166,15 +166,15 @@ public final class MetadataRecordCodec {
     return records;
   }
 
-  private static BytesReader open(byte[] bytes, String what) {
-    BytesReader in = new BytesReader(bytes, what);
+  private static BytesReader open(byte[] bytes, String description) {
+    BytesReader in = new BytesReader(bytes, description);
     if (bytes.length == 0) {
-      throw new UnreadableBytesException("empty " + what);
+      throw new UnreadableBytesException("empty " + description);
     }
     int version = in.u8();
     if (version > NEWEST || version == 0) {
       throw new UnreadableBytesException(
-          what
+          description
               + " has version "
               + version
               + ", but this node supports only versions up to "

@@ -123,9 +123,10 @@ public final class NodeLiveness {
    * that have never sent one are omitted.
    */
   public Map<Integer, Long> msSinceHeartbeat() {
-    Map<Integer, Long> silentMs = new HashMap<>();
-    lastHeartbeatNanos.forEach((node, heard) -> silentMs.put(node, (nowNanos - heard) / 1_000_000));
-    return silentMs;
+    Map<Integer, Long> idleMs = new HashMap<>();
+    lastHeartbeatNanos.forEach(
+        (node, received) -> idleMs.put(node, (nowNanos - received) / 1_000_000));
+    return idleMs;
   }
 
   /**
@@ -145,7 +146,7 @@ public final class NodeLiveness {
     this.lastLeader = lastLeader;
     leadsSinceNanos = nowNanos;
     lastHeartbeatNanos.replaceAll(
-        (node, heard) -> node == lastLeader ? heard : Long.valueOf(nowNanos));
+        (node, received) -> node == lastLeader ? received : Long.valueOf(nowNanos));
     fenceRequestedNanos.clear();
   }
 
@@ -171,23 +172,23 @@ public final class NodeLiveness {
   }
 
   private String reason(NodeImage node) {
-    Long gone = exitedEpochs.get(node.id());
-    if (gone != null && gone == node.nodeEpoch()) {
+    Long exitedEpoch = exitedEpochs.get(node.id());
+    if (exitedEpoch != null && exitedEpoch == node.nodeEpoch()) {
       if (node.controlledShutdown()) {
         return "has stopped";
       }
       return "has exited: its connections were closed and its port refuses new ones";
     }
-    long silent = nowNanos - lastHeartbeatNanos.computeIfAbsent(node.id(), _ -> nowNanos);
+    long idleNanos = nowNanos - lastHeartbeatNanos.computeIfAbsent(node.id(), _ -> nowNanos);
     return heartbeatTimeoutNanos > 0
-            && silent > heartbeatTimeoutNanos
-            && !isInGracePeriod(node, silent)
-        ? "has sent no heartbeat for " + silent / 1_000_000 + " ms"
+            && idleNanos > heartbeatTimeoutNanos
+            && !isInGracePeriod(node, idleNanos)
+        ? "has sent no heartbeat for " + idleNanos / 1_000_000 + " ms"
         : "";
   }
 
-  private boolean isInGracePeriod(NodeImage node, long silent) {
-    return silent <= GRACE_TIMEOUT_FACTOR * heartbeatTimeoutNanos
+  private boolean isInGracePeriod(NodeImage node, long idleNanos) {
+    return idleNanos <= GRACE_TIMEOUT_FACTOR * heartbeatTimeoutNanos
         && (isRecentlyActive(node) || isRecentlyStarted(node));
   }
 
@@ -208,8 +209,8 @@ public final class NodeLiveness {
   }
 
   private boolean isFenceRequestDue(long nodeEpoch) {
-    Long asked = fenceRequestedNanos.get(nodeEpoch);
-    if (asked != null && nowNanos - asked < REPEAT_NANOS) {
+    Long probedAt = fenceRequestedNanos.get(nodeEpoch);
+    if (probedAt != null && nowNanos - probedAt < REPEAT_NANOS) {
       return false;
     }
     fenceRequestedNanos.put(nodeEpoch, nowNanos);

@@ -124,10 +124,10 @@ public final class LoadBalance {
   private void updateTenures(MetadataImage image) {
     tenures.keySet().retainAll(image.replicaSets().keySet());
     for (ReplicaSetImage set : image.replicaSets().values()) {
-      LeaderTenure seat = tenures.get(set.id());
-      if (seat == null
-          || seat.leader() != set.leader()
-          || seat.placedLeader() != set.placedLeader()) {
+      LeaderTenure tenure = tenures.get(set.id());
+      if (tenure == null
+          || tenure.leader() != set.leader()
+          || tenure.placedLeader() != set.placedLeader()) {
         tenures.put(set.id(), new LeaderTenure(set.leader(), set.placedLeader(), check));
       }
     }
@@ -263,14 +263,14 @@ public final class LoadBalance {
     return Math.max(max, Math.max(here, there)) <= Math.max(EVEN * mean, FLOOR / 2.0);
   }
 
-  private static Move back(ReplicaSetImage set, String why) {
+  private static Move back(ReplicaSetImage set, String reason) {
     return new Move(
         set.id(),
         ReplicaSetImage.NO_LEADER,
         set.leaderEpoch(),
         set.partitionEpoch(),
         "moving replica set %d back to its preferred leader, node %d: %s"
-            .formatted(set.id(), set.replicas().getFirst(), why));
+            .formatted(set.id(), set.replicas().getFirst(), reason));
   }
 
   /**
@@ -278,10 +278,10 @@ public final class LoadBalance {
    * long enough.
    */
   private boolean isSettled(MetadataImage image, ReplicaSetImage set, int node) {
-    LeaderTenure seat = tenures.get(set.id());
+    LeaderTenure tenure = tenures.get(set.id());
     return set.leader() == node
-        && seat != null
-        && check - seat.sinceCheck() >= COOLDOWN_CHECKS
+        && tenure != null
+        && check - tenure.sinceCheck() >= COOLDOWN_CHECKS
         && LeaderPlacement.choose(image, set.id()).equals(OptionalInt.of(node));
   }
 

@@ -18,13 +18,13 @@ public final class NodeUptimeTracker {
   /**
    * Records the incarnations in an image, and forgets those that have ended.
    *
-   * @param goesOn tests whether a node counts as running
+   * @param continues tests whether a node counts as running
    * @param nowNanos the time on a monotonic clock, which must be the same clock for every call
    */
-  public void observe(MetadataImage image, Predicate<NodeImage> goesOn, long nowNanos) {
+  public void observe(MetadataImage image, Predicate<NodeImage> continues, long nowNanos) {
     Map<Long, Long> now = new HashMap<>();
     for (NodeImage node : image.nodes().values()) {
-      if (goesOn.test(node)) {
+      if (continues.test(node)) {
         now.put(node.nodeEpoch(), since(node, nowNanos));
       }
     }

@@ -59,17 +59,17 @@ public final class Placement {
    * evenly among the live nodes and the load is significant, the extra partitions go to the least
    * loaded nodes.
    *
-   * @param place the non-negative default position
+   * @param index the non-negative default position
    * @param load the load of each node
    */
-  public int begin(int place, int partitions, Map<Integer, Long> load) {
+  public int begin(int index, int partitions, Map<Integer, Long> load) {
     if (live.isEmpty() || load.values().stream().noneMatch(each -> each >= LoadBalance.FLOOR)) {
-      return place;
+      return index;
     }
     int more = partitions % live.size();
-    int best = place;
+    int best = index;
     long leastLoad = Long.MAX_VALUE;
-    for (int from = place; from < place + live.size(); from++) {
+    for (int from = index; from < index + live.size(); from++) {
       long sum = 0;
       for (int i = from; i < from + more; i++) {
         sum += load.getOrDefault(live.get(Math.floorMod(i, live.size())).id(), 0L);
@@ -95,12 +95,12 @@ public final class Placement {
   /**
    * Returns the replicas of the partition at a position in the rotation.
    *
-   * @param place the non-negative position; consecutive partitions use consecutive positions
+   * @param index the non-negative position; consecutive partitions use consecutive positions
    * @param replicationFactor from 1 to {@link #nodeCount()}; at least one node must be live
    */
-  public List<Integer> replicas(int place, int replicationFactor) {
-    int leader = Math.floorMod(place, live.size());
-    List<NodeImage> candidates = followers(leader, Math.floorDiv(place, live.size()));
+  public List<Integer> replicas(int index, int replicationFactor) {
+    int leader = Math.floorMod(index, live.size());
+    List<NodeImage> candidates = followers(leader, Math.floorDiv(index, live.size()));
     List<Integer> replicas =
         extended(List.of(live.get(leader).id()), candidates, replicationFactor);
     return extended(replicas, fenced, replicationFactor);

@@ -9,7 +9,7 @@ public enum RepairSource {
    */
   LEADER,
   /** No other replica has more data, so the replica continues with what it has. */
-  NOBODY,
+  NONE,
   /** A replica with all committed records is down, and will become the leader when it returns. */
   AWAITED;
 
@@ -23,9 +23,9 @@ public enum RepairSource {
     if (set.leader() != ReplicaSetImage.NO_LEADER) {
       return LEADER;
     }
-    boolean isKeptBeside =
+    boolean isRetainedWith =
         set.isr().stream().anyMatch(node -> node != nodeId)
             || set.elr().stream().anyMatch(node -> node != nodeId);
-    return isKeptBeside ? AWAITED : NOBODY;
+    return isRetainedWith ? AWAITED : NONE;
   }
 }

@@ -54,36 +54,36 @@ public record PartitionHealthIssue(
    *
    * @param nodes the state of every known node
    * @param minInSync {@code min.insync.replicas} by topic; a missing topic is assumed to have 1
-   * @param hindrances the stall reasons that the nodes have reported
+   * @param stallReasons the stall reasons that the nodes have reported
    * @return the problems, ordered by severity and then by the order of the partitions
    */
   public static List<PartitionHealthIssue> find(
       List<PartitionState> partitions,
       Map<Integer, NodeState> nodes,
       Map<String, Integer> minInSync,
-      List<ReplicaStallReason> hindrances) {
-    record Alike(
+      List<ReplicaStallReason> stallReasons) {
+    record IssueGroup(
         Kind kind,
         String topic,
         int leader,
         Set<Integer> inSync,
         Set<Integer> missing,
         List<Integer> waitsFor) {}
-    Map<Alike, List<PartitionState>> found = new LinkedHashMap<>();
-    Nodes known = new Nodes(nodes, hindrances);
+    Map<IssueGroup, List<PartitionState>> found = new LinkedHashMap<>();
+    Nodes known = new Nodes(nodes, stallReasons);
     for (PartitionState partition : partitions) {
-      ReplicaStallReason hindrance = known.ofLeader(partition);
-      Kind kind = kind(partition, minInSync.getOrDefault(partition.topic(), 1), hindrance);
+      ReplicaStallReason stallReason = known.ofLeader(partition);
+      Kind kind = kind(partition, minInSync.getOrDefault(partition.topic(), 1), stallReason);
       if (kind != null) {
         found
             .computeIfAbsent(
-                new Alike(
+                new IssueGroup(
                     kind,
                     partition.topic(),
                     kind == Kind.DISK_FULL ? partition.leader() : PartitionState.NO_LEADER,
                     Set.copyOf(partition.inSync()),
                     Set.copyOf(partition.missing()),
-                    kind == Kind.HELD_BACK ? hindrance.waitsFor() : List.of()),
+                    kind == Kind.HELD_BACK ? stallReason.waitsFor() : List.of()),
                 _ -> new ArrayList<>())
             .add(partition);
       }
@@ -105,14 +105,14 @@ public record PartitionHealthIssue(
   }
 
   private static @Nullable Kind kind(
-      PartitionState partition, int min, ReplicaStallReason hindrance) {
+      PartitionState partition, int min, ReplicaStallReason stallReason) {
     if (!partition.hasLeader()) {
       return Kind.NO_LEADER;
-    } else if (hindrance.withoutSpace()) {
+    } else if (stallReason.withoutSpace()) {
       return Kind.DISK_FULL;
     } else if (partition.inSync().size() < Math.min(min, partition.replicationFactor())) {
       return Kind.BELOW_MIN_IN_SYNC;
-    } else if (!hindrance.waitsFor().isEmpty()) {
+    } else if (!stallReason.waitsFor().isEmpty()) {
       return Kind.HELD_BACK;
     }
     return partition.isUnderReplicated() ? Kind.UNDER_REPLICATED : null;
@@ -126,9 +126,9 @@ public record PartitionHealthIssue(
 
     private record Replica(int node, String topic, int partition) {}
 
-    Nodes(Map<Integer, NodeState> states, List<ReplicaStallReason> told) {
+    Nodes(Map<Integer, NodeState> states, List<ReplicaStallReason> reported) {
       this(states, new HashMap<>(), new HashSet<>());
-      for (ReplicaStallReason each : told) {
+      for (ReplicaStallReason each : reported) {
         stallReasons.putIfAbsent(new Replica(each.node(), each.topic(), each.partition()), each);
         if (each.withoutSpace()) {
           withoutSpace.add(each.node());

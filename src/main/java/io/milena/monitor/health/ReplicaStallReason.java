@@ -31,17 +31,17 @@ public record ReplicaStallReason(
    * node (int32), topic (UTF), partition (int32), disk-full flag (boolean), and the count (int32)
    * and IDs (int32 each) of the nodes that it waits for.
    */
-  public static byte[] encode(List<ReplicaStallReason> hindrances) {
+  public static byte[] encode(List<ReplicaStallReason> stallReasons) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeInt(hindrances.size());
-      for (ReplicaStallReason hindrance : hindrances) {
-        out.writeInt(hindrance.node());
-        out.writeUTF(hindrance.topic());
-        out.writeInt(hindrance.partition());
-        out.writeBoolean(hindrance.withoutSpace());
-        out.writeInt(hindrance.waitsFor().size());
-        for (int node : hindrance.waitsFor()) {
+      out.writeInt(stallReasons.size());
+      for (ReplicaStallReason stallReason : stallReasons) {
+        out.writeInt(stallReason.node());
+        out.writeUTF(stallReason.topic());
+        out.writeInt(stallReason.partition());
+        out.writeBoolean(stallReason.withoutSpace());
+        out.writeInt(stallReason.waitsFor().size());
+        for (int node : stallReason.waitsFor()) {
           out.writeInt(node);
         }
       }
@@ -60,7 +60,7 @@ public record ReplicaStallReason(
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-      List<ReplicaStallReason> hindrances = new ArrayList<>();
+      List<ReplicaStallReason> stallReasons = new ArrayList<>();
       for (int left = in.readInt(); left > 0; left--) {
         int node = in.readInt();
         String topic = in.readUTF();
@@ -70,9 +70,9 @@ public record ReplicaStallReason(
         for (int nodes = in.readInt(); nodes > 0; nodes--) {
           waitsFor.add(in.readInt());
         }
-        hindrances.add(new ReplicaStallReason(node, topic, partition, withoutSpace, waitsFor));
+        stallReasons.add(new ReplicaStallReason(node, topic, partition, withoutSpace, waitsFor));
       }
-      return hindrances;
+      return stallReasons;
     }
   }
 }

@@ -51,15 +51,15 @@ public final class BacklogApi implements PrivateApi {
   @Override
   public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    List<Position> places;
+    List<Position> positions;
     try {
-      places = BacklogFrames.places(body);
+      positions = BacklogFrames.positions(body);
     } catch (IOException wrong) {
       throw new MalformedFrameException("malformed list of committed offsets: " + wrong);
     }
     // Old batches may have to be read from disk, which must not block the network thread.
     return CompletableFuture.supplyAsync(
-        () -> PrivateResponse.of(BacklogFrames.response(places, reader.read(places))),
+        () -> PrivateResponse.of(BacklogFrames.response(positions, reader.read(positions))),
         BacklogReader.THREADS);
   }
 }

@@ -29,14 +29,14 @@ final class BacklogFrames {
 
   private BacklogFrames() {}
 
-  static ByteBuffer request(List<Position> places) {
+  static ByteBuffer request(List<Position> positions) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeInt(places.size());
-      for (Position place : places) {
-        out.writeUTF(place.partition().topic());
-        out.writeInt(place.partition().partition());
-        out.writeLong(place.committed());
+      out.writeInt(positions.size());
+      for (Position position : positions) {
+        out.writeUTF(position.partition().topic());
+        out.writeInt(position.partition().partition());
+        out.writeLong(position.committed());
       }
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
@@ -49,20 +49,20 @@ final class BacklogFrames {
    *
    * @throws IOException if the bytes are malformed
    */
-  static List<Position> places(ByteBuffer request) throws IOException {
+  static List<Position> positions(ByteBuffer request) throws IOException {
     try (DataInputStream in = input(request)) {
-      List<Position> places = new ArrayList<>();
+      List<Position> positions = new ArrayList<>();
       for (int left = in.readInt(); left > 0; left--) {
-        places.add(new Position(new TopicPartition(in.readUTF(), in.readInt()), in.readLong()));
+        positions.add(new Position(new TopicPartition(in.readUTF(), in.readInt()), in.readLong()));
       }
-      return places;
+      return positions;
     }
   }
 
-  static byte[] response(List<Position> places, Map<Position, Backlog> known) {
-    ByteBuffer bytes = ByteBuffer.allocate(places.size() * 2 * Long.BYTES);
-    for (Position place : places) {
-      Backlog backlog = known.getOrDefault(place, new Backlog(UNKNOWN, Backlog.NONE));
+  static byte[] response(List<Position> positions, Map<Position, Backlog> known) {
+    ByteBuffer bytes = ByteBuffer.allocate(positions.size() * 2 * Long.BYTES);
+    for (Position position : positions) {
+      Backlog backlog = known.getOrDefault(position, new Backlog(UNKNOWN, Backlog.NONE));
       bytes.putLong(backlog.records()).putLong(backlog.oldestMs());
     }
     return bytes.array();
@@ -71,17 +71,17 @@ final class BacklogFrames {
   /**
    * Decodes the output of {@link #response}.
    *
-   * @param places the committed offsets that were in the request
+   * @param positions the committed offsets that were in the request
    * @throws IOException if the bytes are malformed
    */
-  static Map<Position, Backlog> backlogs(List<Position> places, ByteBuffer answer)
+  static Map<Position, Backlog> backlogs(List<Position> positions, ByteBuffer response)
       throws IOException {
-    try (DataInputStream in = input(answer)) {
-      Map<Position, Backlog> known = HashMap.newHashMap(places.size());
-      for (Position place : places) {
+    try (DataInputStream in = input(response)) {
+      Map<Position, Backlog> known = HashMap.newHashMap(positions.size());
+      for (Position position : positions) {
         Backlog backlog = new Backlog(in.readLong(), in.readLong());
         if (backlog.records() != UNKNOWN) {
-          known.put(place, backlog);
+          known.put(position, backlog);
         }
       }
       return known;

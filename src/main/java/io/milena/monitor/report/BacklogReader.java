@@ -50,21 +50,21 @@ final class BacklogReader {
    * Reads the backlogs in the partitions that this node leads. An offset beyond the log end has
    * none: the consumer will reset its position, so its lag is unknown.
    */
-  Map<Position, Backlog> read(List<Position> places) {
-    Map<Position, Backlog> found = HashMap.newHashMap(places.size());
-    for (Position place : places) {
-      Replica replica = replicas.find(place.partition());
+  Map<Position, Backlog> read(List<Position> positions) {
+    Map<Position, Backlog> found = HashMap.newHashMap(positions.size());
+    for (Position position : positions) {
+      Replica replica = replicas.find(position.partition());
       if (replica != null
           && replica.view().role() == ReplicaRole.LEADER
-          && place.committed() <= replica.view().log().logEndOffset()) {
-        found.put(place, read(replica.view(), place));
+          && position.committed() <= replica.view().log().logEndOffset()) {
+        found.put(position, read(replica.view(), position));
       }
     }
     return found;
   }
 
-  private static Backlog read(ReplicaView view, Position place) {
-    long next = Math.max(place.committed(), view.log().logStartOffset());
+  private static Backlog read(ReplicaView view, Position position) {
+    long next = Math.max(position.committed(), view.log().logStartOffset());
     long records = Math.max(0, view.highWatermark() - next);
     try {
       for (long offset = next; offset < view.highWatermark(); offset++) {
@@ -79,12 +79,12 @@ final class BacklogReader {
         }
       }
       return new Backlog(0, Backlog.NONE);
-    } catch (IOException gone) {
+    } catch (IOException e) {
       LOG.debug(
           "Failed to read the timestamp of {} at offset {}: {}",
-          place.partition(),
+          position.partition(),
           next,
-          gone.toString());
+          e.toString());
       return new Backlog(records, Backlog.NONE);
     }
   }

@@ -45,7 +45,7 @@ public final class ReportClient implements AutoCloseable {
   /**
    * The maximum number of offsets in one request, each of which requires reading a batch header.
    */
-  private static final int PLACES_MAX = 5_000;
+  private static final int POSITIONS_MAX = 5_000;
 
   private interface Query<A> {
     A run(int node, Socket connection) throws IOException;
@@ -92,7 +92,7 @@ public final class ReportClient implements AutoCloseable {
                     ByteBuffer.allocate(0),
                     TIMEOUT_MS))
         .forEach(
-            (node, answer) -> reports.put(node, NodeReportCodec.decode(Utils.toArray(answer))));
+            (node, response) -> reports.put(node, NodeReportCodec.decode(Utils.toArray(response))));
     return reports;
   }
 
@@ -100,10 +100,11 @@ public final class ReportClient implements AutoCloseable {
    * Returns the lag that the leaders report for committed offsets. Leaderless partitions are
    * omitted.
    */
-  public Map<Position, Backlog> backlogs(Collection<Position> places) {
+  public Map<Position, Backlog> backlogs(Collection<Position> positions) {
     MetadataImage image = metadata.image();
     Map<Integer, List<Position>> byLeader =
-        places.stream().collect(Collectors.groupingBy(place -> leader(image, place.partition())));
+        positions.stream()
+            .collect(Collectors.groupingBy(place -> leader(image, place.partition())));
     List<Position> own = byLeader.getOrDefault(nodeId, List.of());
     Map<Position, Backlog> all =
         CompletableFuture.supplyAsync(() -> ownBacklogs.read(own), BacklogReader.THREADS).join();
@@ -115,12 +116,13 @@ public final class ReportClient implements AutoCloseable {
     return all;
   }
 
-  private static Map<Position, Backlog> backlogs(Socket connection, List<Position> places)
+  private static Map<Position, Backlog> backlogs(Socket connection, List<Position> positions)
       throws IOException {
-    Map<Position, Backlog> told = HashMap.newHashMap(places.size());
-    for (int from = 0; from < places.size(); from += PLACES_MAX) {
-      List<Position> some = places.subList(from, Math.min(places.size(), from + PLACES_MAX));
-      told.putAll(
+    Map<Position, Backlog> reports = HashMap.newHashMap(positions.size());
+    for (int from = 0; from < positions.size(); from += POSITIONS_MAX) {
+      List<Position> some =
+          positions.subList(from, Math.min(positions.size(), from + POSITIONS_MAX));
+      reports.putAll(
           BacklogFrames.backlogs(
               some,
               PrivateClient.call(
@@ -130,7 +132,7 @@ public final class ReportClient implements AutoCloseable {
                   BacklogFrames.request(some),
                   TIMEOUT_MS)));
     }
-    return told;
+    return reports;
   }
 
   private static int leader(MetadataImage image, TopicPartition partition) {
@@ -140,8 +142,8 @@ public final class ReportClient implements AutoCloseable {
         : image.replicaSetOf(topic.partitions().get(partition.partition())).leader();
   }
 
-  private <A> Map<Integer, A> queryOthers(Set<Integer> nodes, Query<A> question) {
-    Map<Integer, A> answers = new ConcurrentHashMap<>();
+  private <A> Map<Integer, A> queryOthers(Set<Integer> nodes, Query<A> request) {
+    Map<Integer, A> responses = new ConcurrentHashMap<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int id : nodes) {
         NodeImage node = metadata.image().nodes().get(id);
@@ -150,7 +152,7 @@ public final class ReportClient implements AutoCloseable {
         } else if (id != nodeId && !unresponsive.contains(id)) {
           threads.execute(() -> {
             try {
-              answers.put(id, question.run(id, connection(node)));
+              responses.put(id, request.run(id, connection(node)));
             } catch (IOException failure) {
               LOG.debug("Failed to get a report from node {}: {}", id, failure.toString());
               unresponsive.add(id);
@@ -160,7 +162,7 @@ public final class ReportClient implements AutoCloseable {
         }
       }
     }
-    return answers;
+    return responses;
   }
 
   private Socket connection(NodeImage node) throws IOException {

@@ -72,7 +72,7 @@ public interface PrivateApi {
      */
     JOINING_NODE,
     /** Any client, even before authentication. The request carries its own credentials. */
-    ANYBODY
+    UNAUTHENTICATED
   }
 
   /** Returns which callers may use this API. */

@@ -36,8 +36,8 @@ public record PeerSecurity(@Nullable TlsContext tls) {
       Socket secured = tls.connect(connected, node.getHostString(), node.getPort());
       secured.setSoTimeout(0);
       return secured;
-    } catch (SSLException refused) {
-      throw new IOException(TlsFailure.ofNode(refused), refused);
+    } catch (SSLException e) {
+      throw new IOException(TlsFailure.ofNode(e), e);
     }
   }
 }

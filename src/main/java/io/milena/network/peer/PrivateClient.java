@@ -28,23 +28,26 @@ public final class PrivateClient {
 
   private final PeerSecurity security;
   private final @Nullable ClusterSecret secret;
-  private final @Nullable PeerAuthenticator login;
+  private final @Nullable PeerAuthenticator authenticator;
 
   private PrivateClient(
-      PeerSecurity security, @Nullable ClusterSecret secret, @Nullable PeerAuthenticator login) {
+      PeerSecurity security,
+      @Nullable ClusterSecret secret,
+      @Nullable PeerAuthenticator authenticator) {
     this.security = security;
     this.secret = secret;
-    this.login = login;
+    this.authenticator = authenticator;
   }
 
   /**
    * Creates a client for a joining node or a CLI command.
    *
-   * @param login the SASL authenticator, or null if the listener does not require authentication
+   * @param authenticator the SASL authenticator, or null if the listener does not require
+   *     authentication
    */
   public static PrivateClient ofNonMember(
-      PeerSecurity security, @Nullable PeerAuthenticator login) {
-    return new PrivateClient(security, null, login);
+      PeerSecurity security, @Nullable PeerAuthenticator authenticator) {
+    return new PrivateClient(security, null, authenticator);
   }
 
   /** Creates a client for a node of the cluster that has this secret. */
@@ -81,9 +84,9 @@ public final class PrivateClient {
     if (secret != null) {
       socket.getOutputStream().write(identityFrame(null));
     }
-    if (login != null) {
+    if (authenticator != null) {
       socket.setSoTimeout(timeoutMs);
-      authenticate(socket, login.begin());
+      authenticate(socket, authenticator.begin());
       socket.setSoTimeout(0);
     }
     return socket;
@@ -123,9 +126,9 @@ public final class PrivateClient {
                 + sizeBytes
                 + " bytes");
       }
-      byte[] answer = new byte[sizeBytes];
-      in.readFully(answer);
-      next = attempt.next(ByteBuffer.wrap(answer).position(Integer.BYTES));
+      byte[] response = new byte[sizeBytes];
+      in.readFully(response);
+      next = attempt.next(ByteBuffer.wrap(response).position(Integer.BYTES));
     }
   }
 
@@ -188,17 +191,17 @@ public final class PrivateClient {
     readFully(socket, in, head, deadlineNanos);
     int sizeBytes = ByteBuffer.wrap(head).getInt();
     int correlationId = ByteBuffer.wrap(head).getInt(Integer.BYTES);
-    boolean isRefused = ServedVersions.isRejection(0, correlationId);
+    boolean isRejected = ServedVersions.isRejection(0, correlationId);
     if (sizeBytes < Integer.BYTES
         || sizeBytes > RESPONSE_BYTES_MAX
-        || (correlationId != 0 && !isRefused)) {
+        || (correlationId != 0 && !isRejected)) {
       throw new IOException(
           "it sent an invalid response with size %d and correlation ID %d"
               .formatted(sizeBytes, correlationId));
     }
     byte[] body = new byte[sizeBytes - Integer.BYTES];
     readFully(socket, in, body, deadlineNanos);
-    if (isRefused) {
+    if (isRejected) {
       throw new IOException(
           ServedVersions.describe(
               ByteBuffer.wrap(body), "API " + (key - PrivateApi.KEY_MIN), version));

@@ -21,8 +21,8 @@ public record ServedVersions(short lowest, short highest) {
   }
 
   /** Returns whether a response's correlation ID marks it as an unsupported-version response. */
-  public static boolean isRejection(int askedCorrelationId, int correlationId) {
-    return correlationId == ~askedCorrelationId;
+  public static boolean isRejection(int requestCorrelationId, int correlationId) {
+    return correlationId == ~requestCorrelationId;
   }
 
   /**
@@ -31,10 +31,10 @@ public record ServedVersions(short lowest, short highest) {
    * @param body the body of its response
    * @param api the name of the requested API
    */
-  public static String describe(ByteBuffer body, String api, short askedVersion) {
+  public static String describe(ByteBuffer body, String api, short requestedVersion) {
     return body.remaining() < 2 * Short.BYTES
-        ? "it does not support version " + askedVersion + " of " + api
+        ? "it does not support version " + requestedVersion + " of " + api
         : "it runs another release: it supports %s versions %d to %d, but the request has version %d"
-            .formatted(api, body.getShort(), body.getShort(), askedVersion);
+            .formatted(api, body.getShort(), body.getShort(), requestedVersion);
   }
 }

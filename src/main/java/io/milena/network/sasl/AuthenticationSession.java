@@ -31,30 +31,30 @@ public final class AuthenticationSession implements SaslAuthentication {
   /** The maximum size of an OAUTHBEARER message, whose token may list many groups. */
   private static final int OAUTH_BYTES_MAX = 64 * 1024;
 
-  private final ListenerAuthenticator logins;
+  private final ListenerAuthenticator authenticator;
   private final Supplier<ClientEndpoint> client;
-  private final AuthenticationState login;
+  private final AuthenticationState authentication;
   private @Nullable SaslExchange exchange;
 
-  AuthenticationSession(ListenerAuthenticator logins, Supplier<ClientEndpoint> client) {
+  AuthenticationSession(ListenerAuthenticator authenticator, Supplier<ClientEndpoint> client) {
     this.client = client;
-    this.logins = logins;
-    this.login = new AuthenticationState(logins.rules());
+    this.authenticator = authenticator;
+    this.authentication = new AuthenticationState(authenticator.rules());
   }
 
   /** Returns the maximum frame size before authentication, excluding the size field. */
   public int frameMaxBytes() {
-    return logins.rules().frameMaxBytes();
+    return authenticator.rules().frameMaxBytes();
   }
 
   /** Returns whether the next frame is a raw SASL token rather than a request. */
   public boolean expectsRawToken() {
-    return login.phase() == AuthenticationState.Phase.BARE_TOKENS;
+    return authentication.phase() == AuthenticationState.Phase.BARE_TOKENS;
   }
 
   /** Returns whether the client is authenticated and is not re-authenticating. */
   public boolean isDone() {
-    return login.phase() == AuthenticationState.Phase.DONE;
+    return authentication.phase() == AuthenticationState.Phase.DONE;
   }
 
   /**
@@ -62,17 +62,19 @@ public final class AuthenticationSession implements SaslAuthentication {
    * cluster.
    */
   public void authenticateAsNode() {
-    login.authenticateAsNode();
+    authentication.authenticateAsNode();
   }
 
   /** Returns the authenticated principal, or null before authentication. */
   public @Nullable KafkaPrincipal principal() {
-    return login.principal();
+    return authentication.principal();
   }
 
   /** Returns why authentication failed, as a clause for the log, or null if it has not failed. */
   public @Nullable String failure() {
-    return login.phase() == AuthenticationState.Phase.FAILED ? login.failure() : null;
+    return authentication.phase() == AuthenticationState.Phase.FAILED
+        ? authentication.failure()
+        : null;
   }
 
   /**
@@ -81,17 +83,17 @@ public final class AuthenticationSession implements SaslAuthentication {
    * @return null if it is, otherwise the reason for closing the connection, as a clause for the log
    */
   public @Nullable String rejectionReason(short apiKey) {
-    return login.rejectionReason(apiKey, logins.clock().monotonicNanos());
+    return authentication.rejectionReason(apiKey, authenticator.clock().monotonicNanos());
   }
 
   @Override
   public CompletionStage<SaslHandshakeResponseData> handshake(
       ConnectionContext connection, SaslHandshakeRequestData request, short version) {
-    SaslHandshakeResponseData answer = login.handshake(request.mechanism(), version);
+    SaslHandshakeResponseData response = authentication.handshake(request.mechanism(), version);
     exchange = null;
-    CompletableFuture<SaslHandshakeResponseData> answered = new CompletableFuture<>();
-    respond(connection, answered, answer);
-    return answered;
+    CompletableFuture<SaslHandshakeResponseData> responded = new CompletableFuture<>();
+    respond(connection, responded, response);
+    return responded;
   }
 
   @Override
@@ -106,21 +108,23 @@ public final class AuthenticationSession implements SaslAuthentication {
     }
     byte[] message = request.authBytes();
     int bytesMax =
-        login.mechanism().equals(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM)
+        authentication.mechanism().equals(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM)
             ? OAUTH_BYTES_MAX
             : MESSAGE_BYTES_MAX;
     if (message.length > bytesMax) {
       connection.closeConnection(
           "the client sent a SASL message of %d bytes, but the limit for %s is %d"
-              .formatted(message.length, login.mechanism(), bytesMax));
+              .formatted(message.length, authentication.mechanism(), bytesMax));
       return CompletableFuture.completedFuture(new SaslAuthenticateResponseData());
     }
-    CompletableFuture<SaslAuthenticateResponseData> answered = new CompletableFuture<>();
+    CompletableFuture<SaslAuthenticateResponseData> response = new CompletableFuture<>();
     SaslExchange current =
-        exchange != null ? exchange : logins.exchange(login.mechanism(), client.get());
+        exchange != null
+            ? exchange
+            : authenticator.exchange(authentication.mechanism(), client.get());
     exchange = current;
     try {
-      logins
+      authenticator
           .threads()
           .execute(() -> {
             Outcome outcome = current.evaluate(message);
@@ -128,9 +132,11 @@ public final class AuthenticationSession implements SaslAuthentication {
               exchange = isOver(outcome) ? null : current;
               respond(
                   connection,
-                  answered,
-                  login.respond(
-                      outcome, logins.clock().wallClockMs(), logins.clock().monotonicNanos()));
+                  response,
+                  authentication.respond(
+                      outcome,
+                      authenticator.clock().wallClockMs(),
+                      authenticator.clock().monotonicNanos()));
             });
           });
     } catch (RejectedExecutionException full) {
@@ -138,9 +144,9 @@ public final class AuthenticationSession implements SaslAuthentication {
       connection.closeConnection(
           "%d authentication attempts are already queued; the client can retry"
               .formatted(ListenerAuthenticator.WAITING_MAX));
-      answered.complete(new SaslAuthenticateResponseData());
+      response.complete(new SaslAuthenticateResponseData());
     }
-    return answered;
+    return response;
   }
 
   private static boolean isOver(Outcome outcome) {
@@ -148,12 +154,13 @@ public final class AuthenticationSession implements SaslAuthentication {
   }
 
   /** Completes a response. Failures are delayed to slow down password guessing. */
-  private <T> void respond(ConnectionContext connection, CompletableFuture<T> answered, T answer) {
-    long delayMs = logins.rules().failureDelayMs();
+  private <T> void respond(
+      ConnectionContext connection, CompletableFuture<T> responded, T response) {
+    long delayMs = authenticator.rules().failureDelayMs();
     if (failure() != null && delayMs > 0) {
-      connection.schedule(delayMs, () -> answered.complete(answer));
+      connection.schedule(delayMs, () -> responded.complete(response));
     } else {
-      answered.complete(answer);
+      responded.complete(response);
     }
   }
 }

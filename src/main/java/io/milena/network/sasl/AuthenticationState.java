@@ -113,19 +113,19 @@ final class AuthenticationState {
    *
    * @param version the request version; raw tokens follow version 0
    */
-  SaslHandshakeResponseData handshake(String asked, short version) {
+  SaslHandshakeResponseData handshake(String requested, short version) {
     // Re-authentication must use the same mechanism.
     List<String> allowed = principal == null ? rules.mechanisms() : List.of(mechanism);
-    SaslHandshakeResponseData answer = new SaslHandshakeResponseData().setMechanisms(allowed);
-    if (!allowed.contains(asked)) {
+    SaslHandshakeResponseData response = new SaslHandshakeResponseData().setMechanisms(allowed);
+    if (!allowed.contains(requested)) {
       fail(
           "the client requested SASL mechanism %s, which is not enabled: set sasl.mechanism in the client to %s, or add the mechanism to sasl.enabled.mechanisms on this node"
-              .formatted(SaslExchange.sanitize(asked), String.join(" or ", allowed)));
-      return answer.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
+              .formatted(SaslExchange.sanitize(requested), String.join(" or ", allowed)));
+      return response.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
     }
-    mechanism = asked;
+    mechanism = requested;
     phase = version == 0 ? Phase.BARE_TOKENS : Phase.TOKENS;
-    return answer;
+    return response;
   }
 
   /** Marks the peer as a node of this cluster that has authenticated without SASL. */
@@ -153,13 +153,13 @@ final class AuthenticationState {
   }
 
   private SaslAuthenticateResponseData accept(Outcome.Accepted it, long nowMs, long nowNanos) {
-    KafkaPrincipal former = principal;
-    if (former != null && !Principals.base(former).equals(Principals.base(it.principal()))) {
+    KafkaPrincipal previous = principal;
+    if (previous != null && !Principals.base(previous).equals(Principals.base(it.principal()))) {
       String message =
           "Cannot change principals during re-authentication from %s.%s: %s.%s"
               .formatted(
-                  former.getPrincipalType(),
-                  former.getName(),
+                  previous.getPrincipalType(),
+                  previous.getName(),
                   it.principal().getPrincipalType(),
                   it.principal().getName());
       return reject(message, message);

@@ -76,9 +76,9 @@ public final class ListenerAuthenticator {
    */
   public void await(ClientEndpoint client, DataInputStream in, OutputStream out)
       throws IOException {
-    AuthenticationState login = new AuthenticationState(rules);
+    AuthenticationState authentication = new AuthenticationState(rules);
     SaslExchange exchange = null;
-    while (login.phase() != AuthenticationState.Phase.DONE) {
+    while (authentication.phase() != AuthenticationState.Phase.DONE) {
       int sizeBytes = in.readInt();
       if (sizeBytes < Short.BYTES || sizeBytes > rules.frameMaxBytes()) {
         throw new IOException(
@@ -86,22 +86,23 @@ public final class ListenerAuthenticator {
       }
       ByteBuffer frame = ByteBuffer.allocate(sizeBytes);
       in.readFully(frame.array());
-      String refusal = login.rejectionReason(frame.getShort(0), clock.monotonicNanos());
-      if (refusal != null) {
-        throw new IOException(refusal);
+      String rejectionReason =
+          authentication.rejectionReason(frame.getShort(0), clock.monotonicNanos());
+      if (rejectionReason != null) {
+        throw new IOException(rejectionReason);
       }
       RequestHeader header;
-      ApiMessage answer;
+      ApiMessage response;
       try {
         header = RequestHeader.parse(frame);
         ApiMessage request = header.apiKey().messageType.newRequest();
         request.read(new ByteBufferAccessor(frame), header.apiVersion());
         if (request instanceof SaslHandshakeRequestData wanted && header.apiVersion() > 0) {
-          answer = login.handshake(wanted.mechanism(), header.apiVersion());
+          response = authentication.handshake(wanted.mechanism(), header.apiVersion());
         } else if (request instanceof SaslAuthenticateRequestData next) {
-          exchange = exchange == null ? exchange(login.mechanism(), client) : exchange;
-          answer =
-              login.respond(
+          exchange = exchange == null ? exchange(authentication.mechanism(), client) : exchange;
+          response =
+              authentication.respond(
                   exchange.evaluate(next.authBytes()), clock.wallClockMs(), clock.monotonicNanos());
         } else {
           throw new IOException(header.apiKey().name + " is not allowed during authentication");
@@ -113,10 +114,10 @@ public final class ListenerAuthenticator {
           PeerAuthenticator.frame(
               new ResponseHeaderData().setCorrelationId(header.correlationId()),
               header.apiKey().responseHeaderVersion(header.apiVersion()),
-              answer,
+              response,
               header.apiVersion()));
-      if (login.phase() == AuthenticationState.Phase.FAILED) {
-        throw new IOException(login.failure());
+      if (authentication.phase() == AuthenticationState.Phase.FAILED) {
+        throw new IOException(authentication.failure());
       }
     }
   }

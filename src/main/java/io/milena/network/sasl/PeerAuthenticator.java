@@ -136,14 +136,14 @@ public final class PeerAuthenticator {
     /**
      * Processes a response.
      *
-     * @param answer the bytes of the frame after the correlation ID
+     * @param response the bytes of the frame after the correlation ID
      * @return the next request, or null once authentication is complete
      * @throws IOException with the reason, if authentication fails
      */
-    public byte @Nullable [] next(ByteBuffer answer) throws IOException {
+    public byte @Nullable [] next(ByteBuffer response) throws IOException {
       byte[] token;
       try {
-        token = isAgreed ? onAuthenticateResponse(answer) : onHandshakeResponse(answer);
+        token = isAgreed ? onAuthenticateResponse(response) : onHandshakeResponse(response);
       } catch (RuntimeException unreadable) {
         throw new IOException(
             "the node sent a malformed response during authentication", unreadable);
@@ -153,9 +153,9 @@ public final class PeerAuthenticator {
           : frame(ApiKeys.SASL_AUTHENTICATE, new SaslAuthenticateRequestData().setAuthBytes(token));
     }
 
-    private byte[] onHandshakeResponse(ByteBuffer answer) throws IOException {
+    private byte[] onHandshakeResponse(ByteBuffer response) throws IOException {
       SaslHandshakeResponseData agreed =
-          new SaslHandshakeResponseData(new ByteBufferAccessor(answer), VERSION);
+          new SaslHandshakeResponseData(new ByteBufferAccessor(response), VERSION);
       if (agreed.errorCode() != Errors.NONE.code()) {
         throw new IOException(
             "the node does not support SASL mechanism %s, only %s: change sasl.mechanism.inter.broker.protocol"
@@ -165,17 +165,19 @@ public final class PeerAuthenticator {
       return client.hasInitialResponse() ? client.evaluateChallenge(new byte[0]) : new byte[0];
     }
 
-    private byte @Nullable [] onAuthenticateResponse(ByteBuffer answer) throws IOException {
-      SaslAuthenticateResponseData answered =
-          new SaslAuthenticateResponseData(new ByteBufferAccessor(answer), VERSION);
-      if (answered.errorCode() != Errors.NONE.code()) {
+    private byte @Nullable [] onAuthenticateResponse(ByteBuffer response) throws IOException {
+      SaslAuthenticateResponseData responded =
+          new SaslAuthenticateResponseData(new ByteBufferAccessor(response), VERSION);
+      if (responded.errorCode() != Errors.NONE.code()) {
         throw new IOException(
             "authentication failed for %s from %s: %s"
                 .formatted(
-                    SaslExchange.sanitize(String.valueOf(user)), setting, answered.errorMessage()));
+                    SaslExchange.sanitize(String.valueOf(user)),
+                    setting,
+                    responded.errorMessage()));
       }
       // SCRAM's final message proves that the other node also has the credential.
-      byte[] next = client.isComplete() ? null : client.evaluateChallenge(answered.authBytes());
+      byte[] next = client.isComplete() ? null : client.evaluateChallenge(responded.authBytes());
       return client.isComplete() ? null : next;
     }
   }

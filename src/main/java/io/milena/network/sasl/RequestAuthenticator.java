@@ -19,10 +19,10 @@ public final class RequestAuthenticator {
   /** The message with which an OAUTHBEARER client acknowledges an error (RFC 7628). */
   private static final byte[] ERROR_ACKNOWLEDGEMENT = {1};
 
-  private final ListenerAuthenticator logins;
+  private final ListenerAuthenticator authenticator;
 
-  RequestAuthenticator(ListenerAuthenticator logins) {
-    this.logins = logins;
+  RequestAuthenticator(ListenerAuthenticator authenticator) {
+    this.authenticator = authenticator;
   }
 
   /**
@@ -38,7 +38,10 @@ public final class RequestAuthenticator {
 
   /** Returns whether OAuth bearer tokens are accepted. */
   public boolean takesTokens() {
-    return logins.rules().mechanisms().contains(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM);
+    return authenticator
+        .rules()
+        .mechanisms()
+        .contains(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM);
   }
 
   /**
@@ -46,14 +49,14 @@ public final class RequestAuthenticator {
    * Long#MAX_VALUE} if none is set.
    */
   public long sessionMaxMs() {
-    return logins.rules().sessionMaxMs().values().stream()
+    return authenticator.rules().sessionMaxMs().values().stream()
         .filter(ms -> ms > 0)
         .reduce(Long.MAX_VALUE, Math::min);
   }
 
   /** Returns the delay in milliseconds before an authentication failure is reported. */
   public long failureDelayMs() {
-    return logins.rules().failureDelayMs();
+    return authenticator.rules().failureDelayMs();
   }
 
   /**
@@ -79,7 +82,7 @@ public final class RequestAuthenticator {
    * @throws org.apache.kafka.common.KafkaException if a custom principal builder rejects the client
    */
   public KafkaPrincipal withoutCredentials(ClientEndpoint client, KafkaPrincipal certified) {
-    PrincipalPlugin principals = logins.principals();
+    PrincipalPlugin principals = authenticator.principals();
     return principals == null ? certified : principals.build(client.address(), client.session());
   }
 
@@ -87,7 +90,7 @@ public final class RequestAuthenticator {
       ClientEndpoint client, String mechanism, String message) {
     return CompletableFuture.supplyAsync(
         () -> {
-          SaslExchange exchange = logins.exchange(mechanism, client);
+          SaslExchange exchange = authenticator.exchange(mechanism, client);
           Outcome outcome = exchange.evaluate(message.getBytes(UTF_8));
           if (outcome instanceof Outcome.Challenge) {
             outcome = exchange.evaluate(ERROR_ACKNOWLEDGEMENT);
@@ -100,6 +103,6 @@ public final class RequestAuthenticator {
                 new Verdict(null, 0, "the SASL exchange did not complete in one step");
           };
         },
-        logins.threads());
+        authenticator.threads());
   }
 }

@@ -87,19 +87,19 @@ final class SaslExchange implements AuthenticateCallbackHandler {
   /** Evaluates a client's token. This may take milliseconds. */
   Outcome evaluate(byte[] token) {
     try {
-      byte[] answer = server.evaluateResponse(token);
-      byte[] next = answer == null ? new byte[0] : answer;
+      byte[] response = server.evaluateResponse(token);
+      byte[] next = response == null ? new byte[0] : response;
       return server.isComplete() ? accepted(next) : new Outcome.Challenge(next);
-    } catch (SaslAuthenticationException refused) {
-      return new Outcome.Rejected(refused.getMessage(), reason(refused));
-    } catch (SaslException | RuntimeException | StackOverflowError refused) {
+    } catch (SaslAuthenticationException e) {
+      return new Outcome.Rejected(e.getMessage(), reason(e));
+    } catch (SaslException | RuntimeException | StackOverflowError e) {
       // Only a SaslAuthenticationException has a message for the client. Malformed tokens cause the
       // unchecked exceptions.
-      return new Outcome.Rejected(null, reason(refused));
+      return new Outcome.Rejected(null, reason(e));
     }
   }
 
-  private Outcome.Accepted accepted(byte[] answer) {
+  private Outcome.Accepted accepted(byte[] response) {
     boolean byToken =
         server instanceof ScramSaslServer
             && Boolean.parseBoolean(
@@ -115,23 +115,23 @@ final class SaslExchange implements AuthenticateCallbackHandler {
       principal.tokenAuthenticated(true);
     }
     return new Outcome.Accepted(
-        answer,
+        response,
         principal,
         (Long) server.getNegotiatedProperty(CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY));
   }
 
-  private String reason(Throwable refused) {
-    String message = String.valueOf(refused.getMessage());
-    String why = reason;
-    if (why == null && refused instanceof SaslAuthenticationException) {
-      why = message;
-    } else if (why == null && message.startsWith(WRONG_NONCE)) {
-      why = "invalid SCRAM nonce, a known bug in librdkafka before 2.6.1: upgrade the client";
-    } else if (why == null) {
-      why = user == null ? "malformed SASL message for this mechanism" : WRONG_PASSWORD;
+  private String reason(Throwable rejected) {
+    String message = String.valueOf(rejected.getMessage());
+    String cause = reason;
+    if (cause == null && rejected instanceof SaslAuthenticationException) {
+      cause = message;
+    } else if (cause == null && message.startsWith(WRONG_NONCE)) {
+      cause = "invalid SCRAM nonce, a known bug in librdkafka before 2.6.1: upgrade the client";
+    } else if (cause == null) {
+      cause = user == null ? "malformed SASL message for this mechanism" : WRONG_PASSWORD;
     }
     return "%s failed to authenticate with %s: %s"
-        .formatted(user == null ? "the client" : sanitize(user), server.getMechanismName(), why);
+        .formatted(user == null ? "the client" : sanitize(user), server.getMechanismName(), cause);
   }
 
   /**

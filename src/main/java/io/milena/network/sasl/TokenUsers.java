@@ -23,9 +23,9 @@ record TokenUsers(JwtValidator validator) implements Users {
       case OAuthBearerValidatorCallback claim -> {
         try {
           claim.token(validator.validate(claim.tokenValue()));
-        } catch (JwtValidatorException refused) {
+        } catch (JwtValidatorException e) {
           claim.error("invalid_token", null, null);
-          return reason(String.valueOf(refused.getMessage()), claim.tokenValue());
+          return reason(String.valueOf(e.getMessage()), claim.tokenValue());
         }
       }
       case OAuthBearerExtensionsValidatorCallback claim ->

@@ -125,11 +125,11 @@ public final class FrameReader {
   public long read(Transport transport, PooledBuffer shared, int bytesMax, boolean isNextServed)
       throws IOException {
     ByteBuffer target = shared.bytes.clear().limit(bytesMax);
-    PooledBuffer kept = memory;
-    if (kept == null || !isGathering()) {
-      int keptBytes = end - next;
-      if (kept != null) {
-        target.put(0, kept.bytes, next, keptBytes).position(keptBytes);
+    PooledBuffer retained = memory;
+    if (retained == null || !isGathering()) {
+      int retainedBytes = end - next;
+      if (retained != null) {
+        target.put(0, retained.bytes, next, retainedBytes).position(retainedBytes);
       }
       long count = transport.read(target);
       if (count > 0) {
@@ -138,7 +138,7 @@ public final class FrameReader {
       }
       return count;
     }
-    ByteBuffer tail = kept.bytes.limit(next + SIZE_FIELD_BYTES + frameBytes()).position(end);
+    ByteBuffer tail = retained.bytes.limit(next + SIZE_FIELD_BYTES + frameBytes()).position(end);
     long count = isNextServed ? transport.read(tail, target) : transport.read(tail);
     end = tail.position();
     if (target.position() > 0) {
@@ -236,7 +236,7 @@ public final class FrameReader {
       return true;
     }
     PooledBuffer own = isBudgeted ? pool.tryAcquire(neededBytes) : pool.acquire(neededBytes);
-    boolean hasRoom = own != null;
+    boolean hasCapacity = own != null;
     if (own == null) {
       if (isDedicated) {
         return false;
@@ -249,7 +249,7 @@ public final class FrameReader {
     memory = own;
     isDedicated = true;
     end = count;
-    return hasRoom;
+    return hasCapacity;
   }
 
   /** Describes the incomplete frame at the end of the stream, for an error message. */

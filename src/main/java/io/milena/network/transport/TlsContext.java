@@ -186,8 +186,8 @@ public final class TlsContext {
     requireFiles(newest);
     try {
       current.factory().validateReconfiguration(newest);
-    } catch (KafkaException refused) {
-      throw explained(refused, newest);
+    } catch (KafkaException e) {
+      throw explained(e, newest);
     }
     return Optional.of(load(newest));
   }
@@ -231,8 +231,8 @@ public final class TlsContext {
           engines,
           isNativeWanted ? NativeEngines.of(engines, settings) : Optional.empty(),
           new DefaultKafkaPrincipalBuilder(null, mapper));
-    } catch (KafkaException | GeneralSecurityException refused) {
-      throw explained(refused, settings);
+    } catch (KafkaException | GeneralSecurityException e) {
+      throw explained(e, settings);
     }
   }
 
@@ -279,15 +279,16 @@ public final class TlsContext {
       reason = reason instanceof KafkaException ? each : reason;
     }
     Object trusted = settings.get(SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG);
-    String said = String.valueOf(reason.getMessage());
+    String message = String.valueOf(reason.getMessage());
     // Kafka embeds nested exceptions in its messages, so strip them.
-    said = said.replaceFirst("^.*Exception: ", "").replaceFirst(" for configuration .*", "");
+    message = message.replaceFirst("^.*Exception: ", "").replaceFirst(" for configuration .*", "");
     String remedy;
-    if (said.contains("does not match")) {
+    if (message.contains("does not match")) {
       remedy =
           "the new certificate has a different subject or fewer alternative names: set"
               + " ssl.allow.dn.changes=true or ssl.allow.san.changes=true to allow that";
-    } else if (all.indexOf(OWN_CERTIFICATE_REJECTED) >= 0 || said.contains("certification path")) {
+    } else if (all.indexOf(OWN_CERTIFICATE_REJECTED) >= 0
+        || message.contains("certification path")) {
       remedy =
           "nodes connect to each other through this listener, and would not accept its certificate:"
               + " add the issuing CA to ssl.truststore.* first, and on a running node wait a few"
@@ -300,7 +301,7 @@ public final class TlsContext {
     }
     ConfigException explained =
         new ConfigException(
-            "the certificates%s cannot be used (%s): %s".formatted(ofListener(), said, remedy));
+            "the certificates%s cannot be used (%s): %s".formatted(ofListener(), message, remedy));
     explained.initCause(failure);
     return explained;
   }

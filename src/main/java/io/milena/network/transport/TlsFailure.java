@@ -99,12 +99,12 @@ public final class TlsFailure {
     if (!(failure instanceof SSLException)) {
       return String.valueOf(failure.getMessage());
     }
-    StringBuilder said = new StringBuilder();
+    StringBuilder message = new StringBuilder();
     for (Throwable each = failure; each != null; each = each.getCause()) {
-      said.append(each.getMessage()).append("; ");
+      message.append(each.getMessage()).append("; ");
     }
     return known.stream()
-        .filter(each -> each.pattern().matcher(said).find())
+        .filter(each -> each.pattern().matcher(message).find())
         .findFirst()
         .map(each -> each.meaning() + " [" + gist(failure) + "]")
         .orElseGet(() -> "its TLS handshake failed: " + gist(failure));

@@ -95,7 +95,7 @@ public final class TlsTransport implements Transport {
   private @Nullable SSLException computeFailure;
 
   /** Whether any TLS data has been received. */
-  private boolean isBegun;
+  private boolean isStarted;
 
   /** Whether the peer has closed its outbound side. */
   private boolean isEnded;
@@ -201,9 +201,9 @@ public final class TlsTransport implements Transport {
           }
         }
       }
-    } catch (SSLException refused) {
+    } catch (SSLException e) {
       sendAlert();
-      throw refused;
+      throw e;
     }
   }
 
@@ -239,8 +239,8 @@ public final class TlsTransport implements Transport {
       toCompute = null;
       try {
         engine.unwrap(record, EMPTY);
-      } catch (SSLException refused) {
-        computeFailure = refused;
+      } catch (SSLException e) {
+        computeFailure = e;
       }
     }
     for (Runnable task = engine.getDelegatedTask();
@@ -279,7 +279,7 @@ public final class TlsTransport implements Transport {
   private boolean unwrapHandshake() throws IOException {
     ByteBuffer source = receive(TlsBuffers.PACKET_BYTES_MAX);
     if (source == null) {
-      throw isBegun ? new EOFException("it closed the connection") : new EOFException();
+      throw isStarted ? new EOFException("it closed the connection") : new EOFException();
     }
     try {
       rejectNonTls(source);
@@ -323,11 +323,11 @@ public final class TlsTransport implements Transport {
    * response size.
    */
   private void rejectNonTls(ByteBuffer source) throws IOException {
-    if (!isBegun && source.remaining() >= Integer.BYTES) {
+    if (!isStarted && source.remaining() >= Integer.BYTES) {
       if (source.get(0) != HANDSHAKE_RECORD && source.get(0) != ALERT_RECORD) {
         throw new NoTlsException("it sent no TLS" + ForeignProtocol.hintOfPlain(source.getInt(0)));
       }
-      isBegun = true;
+      isStarted = true;
     }
   }
 
@@ -413,24 +413,24 @@ public final class TlsTransport implements Transport {
 
   /** Decrypts a record that does not fit into the caller's buffers into a temporary buffer. */
   private void decryptAside(ByteBuffer source) throws IOException {
-    PooledBuffer aside = pool.acquireUncharged(TlsBuffers.PACKET_BYTES_MAX);
-    decrypted = aside;
-    engine.unwrap(source, aside.bytes.clear());
-    aside.bytes.flip();
+    PooledBuffer overflow = pool.acquireUncharged(TlsBuffers.PACKET_BYTES_MAX);
+    decrypted = overflow;
+    engine.unwrap(source, overflow.bytes.clear());
+    overflow.bytes.flip();
   }
 
   private long takeDecrypted(ByteBuffer[] targets) {
-    PooledBuffer aside = decrypted;
-    if (aside == null) {
+    PooledBuffer overflow = decrypted;
+    if (overflow == null) {
       return 0;
     }
     long count = 0;
     for (ByteBuffer target : targets) {
-      count += move(aside.bytes, target);
+      count += move(overflow.bytes, target);
     }
-    if (!aside.bytes.hasRemaining()) {
+    if (!overflow.bytes.hasRemaining()) {
       decrypted = null;
-      aside.release();
+      overflow.release();
     }
     return count;
   }
@@ -451,18 +451,18 @@ public final class TlsTransport implements Transport {
    * Returns the retained and newly received bytes in the event loop's buffer, or null at the end of
    * the stream.
    *
-   * @param roomBytes the number of decrypted bytes that the caller can accept
+   * @param freeBytes the number of decrypted bytes that the caller can accept
    */
-  private @Nullable ByteBuffer receive(long roomBytes) throws IOException {
+  private @Nullable ByteBuffer receive(long freeBytes) throws IOException {
     ByteBuffer source = packets().received().clear();
-    PooledBuffer kept = received;
-    if (kept != null) {
-      source.put(kept.bytes);
+    PooledBuffer retained = received;
+    if (retained != null) {
+      source.put(retained.bytes);
       received = null;
-      kept.release();
+      retained.release();
     }
     if (!isWhole(source, 0, source.position())) {
-      long wanted = Math.max(roomBytes, TlsBuffers.PACKET_BYTES_MAX);
+      long wanted = Math.max(freeBytes, TlsBuffers.PACKET_BYTES_MAX);
       source.limit((int) Math.min(source.capacity(), wanted));
       if (channel.read(source) < 0) {
         return null;
@@ -475,9 +475,9 @@ public final class TlsTransport implements Transport {
     if (source.hasRemaining()) {
       // Do not charge the budget, because the rest of a request that would free memory may be in
       // these bytes.
-      PooledBuffer kept = pool.acquireUncharged(source.remaining());
-      kept.bytes.clear().put(source).flip();
-      received = kept;
+      PooledBuffer retained = pool.acquireUncharged(source.remaining());
+      retained.bytes.clear().put(source).flip();
+      received = retained;
     }
   }
 
@@ -496,9 +496,10 @@ public final class TlsTransport implements Transport {
 
   @Override
   public boolean hasPendingReads() {
-    PooledBuffer kept = received;
+    PooledBuffer retained = received;
     return decrypted != null
-        || (kept != null && isWhole(kept.bytes, kept.bytes.position(), kept.bytes.limit()));
+        || (retained != null
+            && isWhole(retained.bytes, retained.bytes.position(), retained.bytes.limit()));
   }
 
   @Override
@@ -616,7 +617,7 @@ public final class TlsTransport implements Transport {
   /** Sends close_notify, if the socket accepts it immediately. */
   public void endOutput() throws IOException {
     engine.closeOutbound();
-    if (isBegun && unsent == null) {
+    if (isStarted && unsent == null) {
       ByteBuffer target = packets().toSend().clear();
       engine.wrap(EMPTY, target);
       channel.write(target.flip());

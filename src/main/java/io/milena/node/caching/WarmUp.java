@@ -156,7 +156,7 @@ public final class WarmUp {
                 .putInt(body.remaining())
                 .put(body)
                 .array());
-    DataInputStream answer = new DataInputStream(socket.getInputStream());
-    answer.skipNBytes(answer.readInt());
+    DataInputStream response = new DataInputStream(socket.getInputStream());
+    response.skipNBytes(response.readInt());
   }
 }

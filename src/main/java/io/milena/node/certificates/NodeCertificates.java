@@ -92,8 +92,8 @@ public final class NodeCertificates {
   private CertificateAuthority authority(String text) throws IOException {
     try {
       return new CertificateAuthority(Pem.certificates(text).getFirst(), Pem.key(text));
-    } catch (GeneralSecurityException | NoSuchElementException damaged) {
-      throw new IOException("the CA in " + directory + " is corrupt", damaged);
+    } catch (GeneralSecurityException | NoSuchElementException e) {
+      throw new IOException("the CA in " + directory + " is corrupt", e);
     }
   }
 
@@ -105,8 +105,8 @@ public final class NodeCertificates {
   }
 
   /** Stores the CA that a node of the cluster sent in its join response. */
-  public void join(JoinResponse admission) throws IOException {
-    begin(authority(admission.authority()), admission.trusted());
+  public void join(JoinResponse joinResponse) throws IOException {
+    begin(authority(joinResponse.authority()), joinResponse.trusted());
   }
 
   private void begin(CertificateAuthority authority, String trusted) throws IOException {
@@ -141,11 +141,11 @@ public final class NodeCertificates {
    * @return the names of the files that were written
    */
   public List<String> renew(Set<String> hosts, boolean isEarly, Instant now) throws IOException {
-    List<String> made = new ArrayList<>();
+    List<String> created = new ArrayList<>();
     CertificateAuthority authority = authority();
     if (isDue(authority.certificate(), now)) {
       authority = renewAuthority(authority, now);
-      made.add(AUTHORITY);
+      created.add(AUTHORITY);
     }
     for (String name : List.of(NODE, SecuredDefaults.LISTENER)) {
       boolean isThere = Files.exists(file(name));
@@ -154,10 +154,10 @@ public final class NodeCertificates {
       if (!isThere || isReplaced(certificates(name).getFirst(), authority, wanted, isEarly, now)) {
         Identity issued = authority.issue(SUBJECT, wanted, now, VALIDITY);
         AtomicFileWriter.writeSecret(file(name), Pem.of(issued.key()) + Pem.of(issued.chain()));
-        made.add(name);
+        created.add(name);
       }
     }
-    return made;
+    return created;
   }
 
   private static boolean isReplaced(
@@ -237,16 +237,16 @@ public final class NodeCertificates {
         throw new IOException(file(name) + " contains no certificate");
       }
       return found;
-    } catch (GeneralSecurityException damaged) {
-      throw new IOException(file(name) + " is corrupt: " + damaged.getMessage(), damaged);
+    } catch (GeneralSecurityException e) {
+      throw new IOException(file(name) + " is corrupt: " + e.getMessage(), e);
     }
   }
 
   /** Returns whether two thirds of a certificate's validity period have passed. */
   static boolean isDue(X509Certificate certificate, Instant now) {
     Instant from = certificate.getNotBefore().toInstant();
-    Duration life = Duration.between(from, certificate.getNotAfter().toInstant());
-    return now.isAfter(from.plusSeconds(life.toSeconds() * 2 / 3));
+    Duration validity = Duration.between(from, certificate.getNotAfter().toInstant());
+    return now.isAfter(from.plusSeconds(validity.toSeconds() * 2 / 3));
   }
 
   private static Set<String> hosts(X509Certificate certificate) throws IOException {
@@ -257,8 +257,8 @@ public final class NodeCertificates {
         hosts.add(String.valueOf(name.get(1)));
       }
       return hosts;
-    } catch (GeneralSecurityException damaged) {
-      throw new IOException("cannot read the subject alternative names of a certificate", damaged);
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot read the subject alternative names of a certificate", e);
     }
   }
 }

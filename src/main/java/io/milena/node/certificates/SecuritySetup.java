@@ -69,15 +69,15 @@ public final class SecuritySetup {
   /** Renews the certificates that are due, and returns whether there were any. */
   private static boolean renew(NodeCertificates certificates, Set<String> hosts, Instant now)
       throws IOException {
-    List<String> made = certificates.renew(hosts, false, now);
-    if (made.contains(SecuredDefaults.AUTHORITY)) {
+    List<String> created = certificates.renew(hosts, false, now);
+    if (created.contains(SecuredDefaults.AUTHORITY)) {
       LOG.warn(
           "The cluster's CA certificate was renewed because the old one expires in a few years."
               + " Distribute the updated {} to clients before then",
           certificates.file(SecuredDefaults.TRUSTED));
     }
-    X509Certificate shown = certificates.certificates(SecuredDefaults.LISTENER).getFirst();
-    Duration left = Duration.between(now, shown.getNotAfter().toInstant());
+    X509Certificate presented = certificates.certificates(SecuredDefaults.LISTENER).getFirst();
+    Duration left = Duration.between(now, presented.getNotAfter().toInstant());
     if (left.compareTo(EXPIRY_WARNING) < 0) { // our own would have been renewed by now
       LOG.warn(
           "The certificate in {} expires in {} days and is not renewed automatically: install a"
@@ -85,6 +85,6 @@ public final class SecuritySetup {
           certificates.file(SecuredDefaults.LISTENER),
           left.toDays());
     }
-    return !made.isEmpty();
+    return !created.isEmpty();
   }
 }

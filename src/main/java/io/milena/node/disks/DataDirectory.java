@@ -323,7 +323,7 @@ public final class DataDirectory implements AutoCloseable {
   private boolean hasRemovedDirectories() {
     List<Path> missing = knownLogPaths();
     missing.removeAll(logPaths);
-    List<Path> gone = new ArrayList<>();
+    List<Path> removed = new ArrayList<>();
     for (Path path : missing) {
       if (LogDirectory.hasLogs(path)) {
         throw StartupException.wrongConfiguration(
@@ -333,16 +333,16 @@ public final class DataDirectory implements AutoCloseable {
                 + " kafka-reassign-partitions. To discard the logs, rename the directory");
       }
       if (!Files.isDirectory(path)) {
-        gone.add(path);
+        removed.add(path);
       }
     }
-    if (!gone.isEmpty()) {
+    if (!removed.isEmpty()) {
       LOG.warn(
           "Log directories {} are no longer in log.dirs and do not exist. Their replicas are"
               + " rebuilt from other nodes",
-          gone);
+          removed);
     }
-    return !gone.isEmpty();
+    return !removed.isEmpty();
   }
 
   private List<Path> knownLogPaths() {

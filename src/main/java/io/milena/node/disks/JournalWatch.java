@@ -50,7 +50,7 @@ public final class JournalWatch {
 
   private static String reason(JournalFailed event) {
     return switch (event.cause()) {
-      case JournalCorruptedException damaged -> damaged.getMessage() + RESTORE;
+      case JournalCorruptedException corrupt -> corrupt.getMessage() + RESTORE;
       case LostEntriesException lost -> lost.getMessage() + RESTORE;
       default ->
           "the metadata journal "

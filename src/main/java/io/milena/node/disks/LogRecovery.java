@@ -53,12 +53,12 @@ public final class LogRecovery {
   private static void await(
       CompletionStage<Void> stage, StartingFile starting, Supplier<String> doing) {
     CompletableFuture<Void> all = stage.toCompletableFuture();
-    for (int look = 1; !all.isDone(); look++) {
+    for (int round = 1; !all.isDone(); round++) {
       try {
         all.get(PROGRESS_INTERVAL.toSeconds(), TimeUnit.SECONDS);
       } catch (TimeoutException notYet) {
         starting.write(StartingFile.Awaits.ITSELF, doing.get());
-        if (look % CHECKS_PER_LINE == 0) {
+        if (round % CHECKS_PER_LINE == 0) {
           LOG.info("{}", doing.get());
         }
       } catch (InterruptedException interrupted) {

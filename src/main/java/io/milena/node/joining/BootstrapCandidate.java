@@ -49,14 +49,14 @@ public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
   /**
    * Returns this node's state after a round of requests.
    *
-   * @param answers the response from each join address, which may include this node's own; empty
+   * @param responses the response from each join address, which may include this node's own; empty
    *     where no candidate responded
    */
-  public BootstrapCandidate after(Collection<Optional<BootstrapCandidate>> answers) {
+  public BootstrapCandidate after(Collection<Optional<BootstrapCandidate>> responses) {
     Set<Uuid> found = new HashSet<>();
-    answers.forEach(answer -> answer.ifPresent(newcomer -> found.add(newcomer.token)));
+    responses.forEach(response -> response.ifPresent(joiner -> found.add(joiner.token)));
     // If two addresses lead to the same node, it is unknown which other node was intended.
-    boolean isComplete = found.size() == answers.size();
+    boolean isComplete = found.size() == responses.size();
     found.add(token);
     return new BootstrapCandidate(token, isComplete ? found : Set.of());
   }
@@ -65,12 +65,12 @@ public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
    * Returns whether this node bootstraps the cluster. It must only be called after this state has
    * been published to the other nodes.
    *
-   * @param answers the responses that were passed to {@link #after}
+   * @param responses the responses that were passed to {@link #after}
    */
-  public boolean bootstraps(Collection<Optional<BootstrapCandidate>> answers) {
+  public boolean bootstraps(Collection<Optional<BootstrapCandidate>> responses) {
     // A node whose only join address is its own may be a member that has lost its disk.
     return group.size() > 1
-        && answers.stream().allMatch(answer -> answer.filter(this::agrees).isPresent())
+        && responses.stream().allMatch(response -> response.filter(this::agrees).isPresent())
         && token.equals(Collections.min(group));
   }
 
@@ -81,12 +81,14 @@ public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
   /**
    * Returns a human-readable description of what prevents the bootstrap, and of the remedy.
    *
-   * @param answers the responses that were passed to {@link #after}, by address
+   * @param responses the responses that were passed to {@link #after}, by address
    */
-  String obstacle(Map<String, Optional<BootstrapCandidate>> answers) {
-    List<String> silent = names(answers, answer -> answer.isEmpty());
-    if (!silent.isEmpty()) {
-      return "no response yet from " + String.join(", ", silent) + ": Milena must be running there";
+  String blocker(Map<String, Optional<BootstrapCandidate>> responses) {
+    List<String> unresponsive = names(responses, response -> response.isEmpty());
+    if (!unresponsive.isEmpty()) {
+      return "no response yet from "
+          + String.join(", ", unresponsive)
+          + ": Milena must be running there";
     }
     if (group.size() == 1) {
       return "that is only this node: list the other nodes too, or bootstrap a single-node cluster"
@@ -95,7 +97,7 @@ public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
     if (group.isEmpty()) {
       return "some of these addresses lead to the same node: list each node once";
     }
-    List<String> different = names(answers, answer -> answer.filter(this::agrees).isEmpty());
+    List<String> different = names(responses, response -> response.filter(this::agrees).isEmpty());
     return different.isEmpty()
         ? "all nodes are reachable, and one of them is bootstrapping the cluster"
         : String.join(", ", different)
@@ -104,10 +106,10 @@ public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
   }
 
   private static List<String> names(
-      Map<String, Optional<BootstrapCandidate>> answers,
-      Predicate<Optional<BootstrapCandidate>> which) {
-    return answers.entrySet().stream()
-        .filter(answer -> which.test(answer.getValue()))
+      Map<String, Optional<BootstrapCandidate>> responses,
+      Predicate<Optional<BootstrapCandidate>> filter) {
+    return responses.entrySet().stream()
+        .filter(response -> filter.test(response.getValue()))
         .map(Map.Entry::getKey)
         .toList();
   }
@@ -140,8 +142,8 @@ public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
         group.add(new Uuid(body.getLong(), body.getLong()));
       }
       return new BootstrapCandidate(token, group);
-    } catch (BufferUnderflowException cut) {
-      throw new IOException("malformed response from a bootstrap candidate", cut);
+    } catch (BufferUnderflowException e) {
+      throw new IOException("malformed response from a bootstrap candidate", e);
     }
   }
 }

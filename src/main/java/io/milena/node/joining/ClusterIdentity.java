@@ -218,18 +218,18 @@ public record ClusterIdentity(
     List<ClusterInfo.Member> members = known.map(KnownNodes::members).orElse(List.of());
     ClusterSecret secret = ownedSecret(config, data, clusterId);
     // A secured node without certificates would send the request without TLS.
-    Optional<ClusterInfo> asked =
+    Optional<ClusterInfo> requested =
         config.isSecured() && config.security().ofNodes() == null
             ? Optional.empty()
             : ClusterSearch.ofMember(config, secret).queryOnce(MEMBER_REQUEST_TIMEOUT_MS);
-    if (asked.isPresent() && !asked.get().clusterId().equals(clusterId)) {
+    if (requested.isPresent() && !requested.get().clusterId().equals(clusterId)) {
       throw StartupException.wrongConfiguration(
           "data directory "
               + data.root()
               + " belongs to cluster "
               + clusterId
               + ", but the nodes to join belong to cluster "
-              + asked.get().clusterId()
+              + requested.get().clusterId()
               + ": join with an empty --data directory, or start without --join");
     }
     return new ClusterIdentity(
@@ -240,7 +240,7 @@ public record ClusterIdentity(
         owner.directoryId(),
         known.map(KnownNodes::founder).orElse(true),
         known.flatMap(file -> Optional.ofNullable(file.copyOf())).map(Uuid::fromString),
-        asked.map(ClusterInfo::nodes).orElse(members));
+        requested.map(ClusterInfo::nodes).orElse(members));
   }
 
   private static ClusterSecret joinedSecret(
@@ -274,9 +274,9 @@ public record ClusterIdentity(
   /** Loads the secret. All nodes of a cluster that predates secrets use the cluster ID instead. */
   private static ClusterSecret ownedSecret(NodeConfig config, DataDirectory data, Uuid clusterId) {
     try {
-      Optional<String> kept = SecretFile.read(data.metadata());
+      Optional<String> stored = SecretFile.read(data.metadata());
       return new ClusterSecret(
-          config.cluster().secret().or(() -> kept).orElseGet(clusterId::toString), clusterId);
+          config.cluster().secret().or(() -> stored).orElseGet(clusterId::toString), clusterId);
     } catch (IOException failure) {
       throw unusable(data.metadata(), failure);
     }

@@ -57,12 +57,12 @@ final class ClusterSearch {
   private final PrivateClient client;
   private final StartingFile starting;
   private final List<HostPort> names;
-  private final long begunNanos = System.nanoTime();
+  private final long startNanos = System.nanoTime();
 
   /** The state that this node reports to other nodes that are also searching for a cluster. */
   private volatile BootstrapCandidate self = BootstrapCandidate.begin();
 
-  private long nextReportNanos = begunNanos + FIRST_PROGRESS.toNanos();
+  private long nextReportNanos = startNanos + FIRST_PROGRESS.toNanos();
 
   /** Creates a search for a node without data. */
   ClusterSearch(NodeConfig config) {
@@ -119,17 +119,17 @@ final class ClusterSearch {
    *
    * @throws StartupException if the cluster rejects this node
    */
-  ClusterInfo joinWithToken(TokenJoinClient entrance) {
+  ClusterInfo joinWithToken(TokenJoinClient joinClient) {
     while (true) {
-      String obstacle = "";
+      String blocker = "";
       for (HostPort name : names) {
         try {
-          return entrance.join(name, JOIN_TIMEOUT_MS);
+          return joinClient.join(name, JOIN_TIMEOUT_MS);
         } catch (IOException notNow) {
-          obstacle = String.valueOf(notNow.getMessage());
+          blocker = String.valueOf(notNow.getMessage());
         }
       }
-      report(obstacle);
+      report(blocker);
       pause();
     }
   }
@@ -143,7 +143,7 @@ final class ClusterSearch {
     if (names.isEmpty()) {
       return Optional.empty();
     }
-    while (System.nanoTime() - begunNanos < BOOTSTRAP_DELAY.toNanos()) {
+    while (System.nanoTime() - startNanos < BOOTSTRAP_DELAY.toNanos()) {
       Optional<ClusterInfo> cluster = queryOnce(REQUEST_TIMEOUT_MS);
       if (cluster.isPresent()) {
         return cluster;
@@ -156,7 +156,7 @@ final class ClusterSearch {
   private Optional<ClusterInfo> bootstrapWithCandidates() {
     try (Listening _ = listen()) {
       while (true) {
-        Map<String, Optional<BootstrapCandidate>> answers = new LinkedHashMap<>();
+        Map<String, Optional<BootstrapCandidate>> responses = new LinkedHashMap<>();
         for (HostPort name : names) {
           try {
             return Optional.of(cluster(name, REQUEST_TIMEOUT_MS));
@@ -165,16 +165,16 @@ final class ClusterSearch {
             // A bootstrap candidate closes the connection. A node that keeps it open is starting
             // up.
             boolean mayBeNew = !(notNow.getCause() instanceof SocketTimeoutException);
-            answers.put(name.toString(), mayBeNew ? queryCandidate(name) : Optional.empty());
+            responses.put(name.toString(), mayBeNew ? queryCandidate(name) : Optional.empty());
           }
         }
-        BootstrapCandidate now = self.after(answers.values());
+        BootstrapCandidate now = self.after(responses.values());
         self = now;
-        if (now.bootstraps(answers.values())) {
+        if (now.bootstraps(responses.values())) {
           LOG.info("All of {} are new nodes, so this node bootstraps the cluster", names);
           return Optional.empty();
         }
-        report(now.obstacle(answers));
+        report(now.blocker(responses));
         pause();
       }
     }
@@ -248,9 +248,9 @@ final class ClusterSearch {
         timeoutMs);
   }
 
-  private void report(String obstacle) {
+  private void report(String blocker) {
     if (System.nanoTime() - nextReportNanos > 0) {
-      String waiting = "waiting for a cluster at " + names + ": " + obstacle;
+      String waiting = "waiting for a cluster at " + names + ": " + blocker;
       LOG.info("{}", waiting);
       starting.write(StartingFile.Awaits.OTHERS, waiting);
       nextReportNanos = System.nanoTime() + PROGRESS_INTERVAL.toNanos();

@@ -116,9 +116,9 @@ public final class PeerDiscovery implements AutoCloseable {
    * disclosed if the peer is at the address that this node has for it, which may take another
    * request. A copy of the cluster must not find the nodes of the original.
    */
-  public NodeAddressInfo respond(NodeAddressInfo asker) {
-    note(asker);
-    return isAtKnownAddress(asker)
+  public NodeAddressInfo respond(NodeAddressInfo requester) {
+    note(requester);
+    return isAtKnownAddress(requester)
         ? self
         : new NodeAddressInfo(self.clusterId(), self.nodeId(), ClusterAddress.UNKNOWN);
   }
@@ -160,17 +160,17 @@ public final class PeerDiscovery implements AutoCloseable {
   /**
    * Runs a task unless one with the same key is still running, which bounds the number of threads.
    */
-  private void once(Object what, Runnable task) {
-    if (inFlight.add(what)) {
+  private void once(Object detail, Runnable task) {
+    if (inFlight.add(detail)) {
       Thread.ofVirtual()
-          .name("milena-roll-call-" + what)
+          .name("milena-roll-call-" + detail)
           .start(() -> {
             try {
               task.run();
             } catch (RuntimeException failure) {
-              LOG.debug("Peer discovery failed for {}, and will be retried", what, failure);
+              LOG.debug("Peer discovery failed for {}, and will be retried", detail, failure);
             } finally {
-              inFlight.remove(what);
+              inFlight.remove(detail);
             }
           });
     }

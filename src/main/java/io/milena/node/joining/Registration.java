@@ -190,11 +190,11 @@ public final class Registration {
    */
   private <R extends MetadataReply> R submitUntilDecided(MetadataCommand<R> command) {
     CompletableFuture<R> reply = metadata.submit(command).toCompletableFuture();
-    Duration patience = FIRST_PROGRESS;
+    Duration timeout = FIRST_PROGRESS;
     while (true) {
       try {
         var _ =
-            CompletableFuture.anyOf(reply, disksFailed).get(patience.toSeconds(), TimeUnit.SECONDS);
+            CompletableFuture.anyOf(reply, disksFailed).get(timeout.toSeconds(), TimeUnit.SECONDS);
         if (reply.isDone()) {
           return reply.join();
         }
@@ -203,7 +203,7 @@ public final class Registration {
         Thread.currentThread().interrupt();
         throw new StartupException("interrupted while joining the metadata quorum", interrupted);
       } catch (TimeoutException notYet) {
-        patience = PROGRESS_INTERVAL;
+        timeout = PROGRESS_INTERVAL;
         reportWaiting();
       } catch (ExecutionException undecided) {
         reportWaiting();
@@ -253,11 +253,11 @@ public final class Registration {
     starting.write(awaits, doing);
   }
 
-  private void throwIfRejected(Errors error, String message, String what) {
+  private void throwIfRejected(Errors error, String message, String description) {
     if (error != Errors.NONE) {
       throw new StartupException(
           "the metadata quorum rejected the request to "
-              + what
+              + description
               + " node "
               + self.nodeId()
               + ": "

@@ -81,16 +81,16 @@ final class TokenJoinClient {
                 "PEM",
                 "ssl.truststore.certificates",
                 Pem.of(List.of(authority))));
-    JoinResponse admission =
+    JoinResponse joinResponse =
         JoinResponse.decode(
             PrivateClient.ofNonMember(new PeerSecurity(trusting), null)
                 .call(address, PrivateApi.JOIN, VERSION, request(), timeoutMs));
-    if (!admission.rejectionReason().isEmpty()) {
+    if (!joinResponse.rejectionReason().isEmpty()) {
       throw StartupException.wrongConfiguration(
-          "%s rejected the join request: %s".formatted(name, admission.rejectionReason()));
+          "%s rejected the join request: %s".formatted(name, joinResponse.rejectionReason()));
     }
-    certificates.join(admission);
-    return admission.cluster().orElseThrow();
+    certificates.join(joinResponse);
+    return joinResponse.cluster().orElseThrow();
   }
 
   private ByteBuffer request() throws IOException {

@@ -22,7 +22,7 @@ import org.apache.kafka.common.Uuid;
  * @param secret the secret with which nodes authenticate each other, and which joining nodes must
  *     have too; empty to generate one, which is then sent to joining nodes
  * @param voters the target number of voters in the metadata quorum
- * @param silenceTimeout the time without contact after which the metadata leader fences a node
+ * @param sessionTimeout the time without contact after which the metadata leader fences a node
  * @param balance the settings of load-based leader balancing
  */
 public record ClusterSettings(
@@ -32,7 +32,7 @@ public record ClusterSettings(
     Optional<Uuid> copy,
     Optional<String> secret,
     int voters,
-    Duration silenceTimeout,
+    Duration sessionTimeout,
     BalanceSettings balance) {
 
   /**
@@ -53,7 +53,7 @@ public record ClusterSettings(
   /**
    * The members of an idle metadata quorum exchange heartbeats every 0.4 s, and some may be late.
    */
-  private static final Duration SILENCE_TIMEOUT_MIN = Duration.ofSeconds(1);
+  private static final Duration SESSION_TIMEOUT_MIN = Duration.ofSeconds(1);
 
   /** A value for the join addresses that makes a new node bootstrap a cluster immediately. */
   public static final String JOIN_NONE = "none";
@@ -65,7 +65,7 @@ public record ClusterSettings(
   /** Returns a copy with the port that was actually bound. */
   ClusterSettings at(int port) {
     return new ClusterSettings(
-        address.withPort(port), bindHost, join, copy, secret, voters, silenceTimeout, balance);
+        address.withPort(port), bindHost, join, copy, secret, voters, sessionTimeout, balance);
   }
 
   /**
@@ -99,7 +99,7 @@ public record ClusterSettings(
         copy(merged),
         merged.hasPath(SECRET) ? Optional.of(merged.getString(SECRET)) : Optional.empty(),
         readInt(merged, "milena.metadata.voters", 99),
-        silenceTimeout(merged),
+        sessionTimeout(merged),
         BalanceSettings.of(merged));
   }
 
@@ -169,14 +169,14 @@ public record ClusterSettings(
     }
   }
 
-  private static Duration silenceTimeout(Config merged) {
+  private static Duration sessionTimeout(Config merged) {
     String setting = "milena.cluster.silence.timeout";
     try {
       Duration value = merged.getDuration(setting);
-      if (value.compareTo(SILENCE_TIMEOUT_MIN) < 0) {
+      if (value.compareTo(SESSION_TIMEOUT_MIN) < 0) {
         throw StartupException.wrongConfiguration(
             "%s is %d ms: it must be at least %d ms, because idle nodes send heartbeats every 400 ms"
-                .formatted(setting, value.toMillis(), SILENCE_TIMEOUT_MIN.toMillis()));
+                .formatted(setting, value.toMillis(), SESSION_TIMEOUT_MIN.toMillis()));
       }
       return value;
     } catch (ConfigException.WrongType | ConfigException.BadValue wrong) {

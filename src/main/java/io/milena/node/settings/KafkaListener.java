@@ -25,8 +25,10 @@ public record KafkaListener(
    * advertised.
    */
   public HostPort connectAddress() {
-    HostPort told = advertised.orElse(bind).connectAddress();
-    return told.port() == 0 ? told.withPort(bind.port()) : told;
+    HostPort advertisedAddress = advertised.orElse(bind).connectAddress();
+    return advertisedAddress.port() == 0
+        ? advertisedAddress.withPort(bind.port())
+        : advertisedAddress;
   }
 
   /** Returns a copy with the port that was actually bound. */

@@ -151,19 +151,22 @@ public final class NodeSecurity {
   /**
    * Returns the bind address of a listener together with its security requirements.
    *
-   * @param logins authenticates clients; null if the listener does not use SASL
+   * @param authenticator authenticates clients; null if the listener does not use SASL
    * @param principals the custom principal builder of a listener without SASL, if any
    */
   public ListenAddress address(
       KafkaListener listener,
-      @Nullable ListenerAuthenticator logins,
+      @Nullable ListenerAuthenticator authenticator,
       @Nullable PrincipalPlugin principals) {
     return new ListenAddress(
         listener.name(),
         listener.bind().host(),
         listener.bind().port(),
         new ListenerSecurity(
-            tls.get(listener.name()), logins, principals, controllers.contains(listener.name())));
+            tls.get(listener.name()),
+            authenticator,
+            principals,
+            controllers.contains(listener.name())));
   }
 
   /** Returns the TLS context of the HTTP port, or null if it is not encrypted. */

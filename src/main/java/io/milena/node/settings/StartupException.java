@@ -54,8 +54,8 @@ public class StartupException extends RuntimeException {
    * failure, the message names the root cause and explains how to get the stack trace.
    */
   public static StartupException of(Throwable failure) {
-    if (failure instanceof StartupException said) {
-      return said;
+    if (failure instanceof StartupException startupFailure) {
+      return startupFailure;
     }
     Throwable cause = failure;
     while (cause.getCause() != null) {

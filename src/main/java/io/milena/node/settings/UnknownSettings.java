@@ -35,11 +35,11 @@ public final class UnknownSettings {
   }
 
   private static String describe(String name, Collection<String> known) {
-    String meant =
+    String suggestion =
         Spelling.nearest(name, known, name.length() / 4)
             .map(each -> "did you mean " + each + "?")
             .orElse("check its spelling");
-    return "Ignoring the unknown setting %s: %s".formatted(name, meant);
+    return "Ignoring the unknown setting %s: %s".formatted(name, suggestion);
   }
 
   /** Returns the names of the {@code milena} settings, including those whose value is null. */

@@ -61,24 +61,24 @@ final class Elections {
   }
 
   /** Handles the confirmed crash of the leader by starting staggered pre-votes. */
-  void leaderGone(int gone) {
+  void leaderGone(int departed) {
     server.becomeFollower(server.epoch(), NO_NODE);
     if (server.mayCampaign()) {
-      startStaggeredPreVote(gone);
+      startStaggeredPreVote(departed);
     }
   }
 
   /**
-   * Starts a pre-vote immediately if this server is the first voter other than {@code gone}, and
-   * otherwise after a delay proportional to its rank.
+   * Starts a pre-vote immediately if this server is the first voter other than {@code departed},
+   * and otherwise after a delay proportional to its rank.
    */
-  private void startStaggeredPreVote(int gone) {
+  private void startStaggeredPreVote(int departed) {
     int rank = 0;
     for (int voter : server.log.membership().voters()) {
       if (voter == server.self()) {
         break;
       }
-      if (voter != gone) {
+      if (voter != departed) {
         rank++;
       }
     }

@@ -51,8 +51,8 @@ final class LeaderReads {
   }
 
   /** Records that a server has responded to a heartbeat of the given round. */
-  void responded(int nodeId, long answeredRound) {
-    if (answeredRound == round && round > confirmedRound) {
+  void responded(int nodeId, long acknowledgedRound) {
+    if (acknowledgedRound == round && round > confirmedRound) {
       responded.add(nodeId);
     }
   }

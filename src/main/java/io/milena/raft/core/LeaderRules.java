@@ -61,10 +61,10 @@ final class LeaderRules {
     if (leader.transferTarget.isPresent()) {
       return rejected(proposalId, ProposalOutcome.Reason.TRANSFERRING);
     }
-    boolean isRoom =
+    boolean hasCapacity =
         leader.uncommittedBytes == 0
             || leader.uncommittedBytes + payload.sizeBytes() <= server.config.uncommittedBytesMax();
-    if (!isRoom) {
+    if (!hasCapacity) {
       return rejected(proposalId, ProposalOutcome.Reason.TOO_MUCH_UNCOMMITTED);
     }
     append(leader, payload);
@@ -106,7 +106,7 @@ final class LeaderRules {
     }
   }
 
-  void peerGone(Leader leader, int nodeId) {
+  void peerExited(Leader leader, int nodeId) {
     Progress peer = leader.peers.get(nodeId);
     if (peer != null) {
       peer.gone();
@@ -309,7 +309,8 @@ final class LeaderRules {
     leader.ticksSinceHeartbeat = 0;
     // Responses to the previous heartbeat are one heartbeat interval old, so that interval does not
     // count as missed.
-    int ticksSilent = Math.max(0, server.electionElapsedTicks - server.config.heartbeatTicks());
+    int ticksSinceContact =
+        Math.max(0, server.electionElapsedTicks - server.config.heartbeatTicks());
     leader.peers.forEach((peer, progress) ->
         server.send(
             peer,
@@ -317,7 +318,7 @@ final class LeaderRules {
                 server.epoch(),
                 Math.min(progress.match(), server.log.commitIndex()),
                 leader.reads.round(),
-                ticksSilent)));
+                ticksSinceContact)));
   }
 
   /** Sends a peer as many pending entries as flow control allows. */

@@ -95,7 +95,7 @@ final class Progress {
    * advanced.
    */
   boolean acknowledged(long index) {
-    boolean isNews = index > match;
+    boolean hasChanged = index > match;
     match = Math.max(match, index);
     next = Math.max(next, index + 1);
     while (!inflight.isEmpty() && inflight.peekFirst() <= index) {
@@ -105,7 +105,7 @@ final class Progress {
     if (state == State.PROBE || isSnapshotDone) {
       reset(State.REPLICATE);
     }
-    return isNews;
+    return hasChanged;
   }
 
   /**
@@ -116,20 +116,20 @@ final class Progress {
   boolean rejected(long rejectedIndex, long possibleMatch) {
     return switch (state) {
       case REPLICATE -> {
-        boolean isNews = rejectedIndex > match;
-        if (isNews) {
+        boolean hasChanged = rejectedIndex > match;
+        if (hasChanged) {
           next = match + 1;
           reset(State.PROBE);
         }
-        yield isNews;
+        yield hasChanged;
       }
       case PROBE -> {
-        boolean isNews = next - 1 == rejectedIndex;
-        if (isNews) {
+        boolean hasChanged = next - 1 == rejectedIndex;
+        if (hasChanged) {
           next = Math.max(Math.min(rejectedIndex, possibleMatch + 1), match + 1);
           waiting = false;
         }
-        yield isNews;
+        yield hasChanged;
       }
       case SNAPSHOT -> false;
     };

@@ -212,7 +212,7 @@ public final class RaftCore {
         }
       }
       case Input.SnapshotTaken(long index, byte[] data) -> snapshotTaken(index, data);
-      case Input.PeerGone(int nodeId) -> peerGone(nodeId);
+      case Input.PeerExited(int nodeId) -> peerExited(nodeId);
     }
   }
 
@@ -283,9 +283,9 @@ public final class RaftCore {
     }
   }
 
-  private void peerGone(int nodeId) {
+  private void peerExited(int nodeId) {
     if (server.role() instanceof Leader leader) {
-      leaderRules.peerGone(leader, nodeId);
+      leaderRules.peerExited(leader, nodeId);
     } else if (server.leaderId() == nodeId) {
       elections.leaderGone(nodeId);
     }

@@ -219,10 +219,10 @@ final class RaftLog {
     }
   }
 
-  private void check(boolean condition, String what) {
+  private void check(boolean condition, String description) {
     if (!condition) {
       throw new IllegalStateException(
-          "Log from " + base + " to " + last() + ", commit " + commitIndex + ": " + what);
+          "Log from " + base + " to " + last() + ", commit " + commitIndex + ": " + description);
     }
   }
 

@@ -203,10 +203,10 @@ final class Server {
     }
   }
 
-  private void check(boolean condition, String what) {
+  private void check(boolean condition, String description) {
     if (!condition) {
       throw new IllegalStateException(
-          "Node " + self() + " in epoch " + epoch() + " as " + role + ": " + what);
+          "Node " + self() + " in epoch " + epoch() + " as " + role + ": " + description);
     }
   }
 }

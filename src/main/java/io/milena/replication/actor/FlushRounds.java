@@ -86,7 +86,7 @@ public final class FlushRounds {
 
   private void beginRoundIfDue() {
     List<Runnable> flushes;
-    long begun;
+    long startedAt;
     synchronized (this) {
       if (running > 0 || next.isEmpty()) {
         return;
@@ -94,7 +94,7 @@ public final class FlushRounds {
       flushes = next;
       next = new ArrayList<>();
       running = flushes.size();
-      begun = ++round;
+      startedAt = ++round;
       roundStartNanos = clock.monotonicNanos();
     }
     for (Runnable flush : flushes) {
@@ -102,7 +102,7 @@ public final class FlushRounds {
         try {
           flush.run();
         } finally {
-          onFlushEnded(begun);
+          onFlushEnded(startedAt);
         }
       });
     }

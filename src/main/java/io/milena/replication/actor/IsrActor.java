@@ -138,7 +138,7 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
               reporter.handle.replicaSetId(), reporter.partition(), epoch, node, nodeEpoch, now);
       case Lagging(Reporter reporter, int epoch, int node) ->
           isrManager.onLagging(reporter.handle.replicaSetId(), epoch, node, now);
-      case ProposalCompleted answered -> onProposalCompleted(answered, now);
+      case ProposalCompleted completed -> onProposalCompleted(completed, now);
       case Review _ -> onReview(now);
       case Wake _ -> isrManager.onTime(now);
     }
@@ -253,15 +253,15 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
     }
   }
 
-  private void onProposalCompleted(ProposalCompleted answered, long nowNanos) {
-    IsrProposal proposal = answered.proposal();
-    MetadataReply.Done reply = answered.reply();
+  private void onProposalCompleted(ProposalCompleted completed, long nowNanos) {
+    IsrProposal proposal = completed.proposal();
+    MetadataReply.Done reply = completed.reply();
     if (reply == null) {
       LOG.debug(
           "Replica set {}: the outcome of the ISR change to {} is unknown, retrying: {}",
           proposal.setId(),
           proposal.isr(),
-          String.valueOf(answered.failure()));
+          String.valueOf(completed.failure()));
     } else if (reply.error() == Errors.NONE) {
       LOG.info("ISR changed to {} for replica set {}", proposal.isr(), proposal.setId());
     } else {

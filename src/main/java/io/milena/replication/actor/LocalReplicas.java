@@ -147,9 +147,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    * @param spawner spawns the top-level actors
    */
   public void start(Spawner spawner, IsrProposalContext proposals) {
-    ActorRef<IsrActor.Command> keeper =
+    ActorRef<IsrActor.Command> isrManager =
         spawner.spawn(IsrActor.create(nodeId, assigned, proposals, clock), "in-sync");
-    inSync = keeper;
+    inSync = isrManager;
     failures.reportBy(LogReports.create(nodeId, proposals, io));
     DiskSpace diskSpace =
         new DiskSpace(
@@ -168,7 +168,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             checkpoints::writeRecoveryPointsSoon,
             diskSpace,
             failures::onOffline,
-            handle -> new IsrActor.Reporter(handle, keeper));
+            handle -> new IsrActor.Reporter(handle, isrManager));
     opener.startActorsBy(
         spawner.spawn(ReplicaSupervisor.create(maintenance, intervals, environment), "replicas"));
   }
@@ -238,9 +238,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   private void follow(MetadataDelta delta, MetadataImage image) {
-    ActorRef<IsrActor.Command> keeper = inSync;
-    if (keeper != null) {
-      keeper.tell(new IsrActor.Image(delta, image));
+    ActorRef<IsrActor.Command> isrManager = inSync;
+    if (isrManager != null) {
+      isrManager.tell(new IsrActor.Image(delta, image));
     }
     strays.onImage(image);
     roles.reconfigure(delta, image);
@@ -272,7 +272,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    * Handles partitions that a reassignment moved to another set, which may not include this node.
    */
   private void followMoves(TopicImage topic, MetadataImage image) {
-    List<ReplicaHandle> gone = new ArrayList<>();
+    List<ReplicaHandle> removed = new ArrayList<>();
     for (ReplicaHandle handle : assigned.ofTopic(topic.id())) {
       PartitionImage partition = topic.partitions().get(handle.partition().partition());
       if (partition.replicaSetId() == handle.replicaSetId()) {
@@ -283,10 +283,10 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
         assigned.changeSet(handle, set.id());
         roles.assign(handle, set, image);
       } else {
-        gone.add(handle);
+        removed.add(handle);
       }
     }
-    leave(gone, image);
+    leave(removed, image);
   }
 
   /** Removes replicas that are no longer assigned to this node, and deletes their logs. */
@@ -364,14 +364,14 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    * @param copiedBytes the bytes copied so far
    * @param offsetLag the number of offsets by which the copy lags behind the log
    */
-  public record Arriving(
+  public record MovingLog(
       TopicPartition partition, String directory, long copiedBytes, long offsetLag) {}
 
   /** Returns the logs that are being moved. This method is thread-safe. */
-  public List<Arriving> arriving() {
+  public List<MovingLog> arriving() {
     return moves.moving().stream()
         .map(move ->
-            new Arriving(
+            new MovingLog(
                 move.partition(),
                 move.target().path().toString(),
                 move.copiedBytes(),

@@ -246,7 +246,7 @@ final class LogCleaner {
           found[0] =
               CleanableLog.snapshot(
                   log, handle.view().lastStableOffset(), handle.view().highWatermark(), nowMs));
-    } catch (IOException gone) {
+    } catch (IOException e) {
       // The log was deleted or has failed, which the replica reports itself.
       return null;
     }
@@ -300,7 +300,7 @@ final class LogCleaner {
     boolean[] outdated = new boolean[1];
     try {
       due.handle().onActor(_ -> outdated[0] = due.log().isOutdated());
-    } catch (IOException gone) {
+    } catch (IOException e) {
       return;
     }
     if (outdated[0]) {

@@ -265,17 +265,17 @@ public final class LogDirectories {
         oneIs == otherIs
             ? one.freshness(partition).compareTo(other.freshness(partition)) >= 0
             : oneIs;
-    LogDirectory kept = takesOne ? one : other;
+    LogDirectory stored = takesOne ? one : other;
     LogDirectory dropped = takesOne ? other : one;
-    Path aside = dropped.quarantine(partition);
+    Path movedAside = dropped.quarantine(partition);
     dropped.force();
     LOG.warn(
         "Found two logs of {}. Using the more up-to-date one in {}; the other was moved to {}."
             + " Delete it when you no longer need it",
         partition,
-        kept.path(),
-        aside);
-    return kept;
+        stored.path(),
+        movedAside);
+    return stored;
   }
 
   /**
@@ -363,11 +363,11 @@ public final class LogDirectories {
   static Map<TopicPartition, Long> offsetsIn(
       LogDirectory directory,
       Collection<ReplicaHandle> replicas,
-      ToLongFunction<ReplicaHandle.Offsets> which) {
+      ToLongFunction<ReplicaHandle.Offsets> offsetOf) {
     Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
     for (ReplicaHandle handle : replicas) {
       if (directory.equals(handle.directory()) || directory.equals(handle.movingTo())) {
-        offsets.put(handle.partition(), which.applyAsLong(handle.offsets()));
+        offsets.put(handle.partition(), offsetOf.applyAsLong(handle.offsets()));
       }
     }
     return offsets;

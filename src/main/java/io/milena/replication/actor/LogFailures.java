@@ -89,20 +89,20 @@ final class LogFailures {
    * Repeats a report if the metadata disagrees with the replica's actual state. Reports, especially
    * retried ones, can be reordered, and a stale one would keep the replica out of the ISR forever.
    *
-   * @param saidOffline whether the metadata lists the replica of this incarnation as offline
+   * @param reportedOffline whether the metadata lists the replica of this incarnation as offline
    */
-  void compare(ReplicaHandle handle, boolean saidOffline) {
+  void compare(ReplicaHandle handle, boolean reportedOffline) {
     LogReports toGroup = reports;
     if (toGroup == null) {
       return;
     }
-    boolean isDamaged = repairs.has(handle);
+    boolean isCorrupt = repairs.has(handle);
     boolean isOpen =
         handle.opened().toCompletableFuture().isDone()
             && handle.view().role() != ReplicaRole.OFFLINE;
-    if (saidOffline && !isDamaged && isOpen) {
+    if (reportedOffline && !isCorrupt && isOpen) {
       io.execute(() -> toGroup.usable().add(handle));
-    } else if (!saidOffline && isDamaged) {
+    } else if (!reportedOffline && isCorrupt) {
       io.execute(() -> toGroup.corrupt().add(handle));
     }
   }

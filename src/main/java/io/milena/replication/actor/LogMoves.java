@@ -232,9 +232,9 @@ final class LogMoves {
 
   private void run(Move move) throws IOException, InterruptedException {
     ReplicaHandle handle = move.handle;
-    LogMove[] begun = new LogMove[1];
-    handle.onActor(log -> begun[0] = new LogMove(log, handle.topicId(), move.target, clock));
-    LogMove running = begun[0];
+    LogMove[] started = new LogMove[1];
+    handle.onActor(log -> started[0] = new LogMove(log, handle.topicId(), move.target, clock));
+    LogMove running = started[0];
     move.running = running;
     boolean moved = false;
     try {

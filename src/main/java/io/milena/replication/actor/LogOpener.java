@@ -189,13 +189,13 @@ final class LogOpener {
   private void settle(ReplicaHandle handle, PartitionLog.Opened opened) {
     try {
       repairs.settle(handle, opened);
-    } catch (RuntimeException refusal) {
+    } catch (RuntimeException e) {
       try {
         opened.log().discard();
       } catch (LogFailedException failure) {
-        refusal.addSuppressed(failure);
+        e.addSuppressed(failure);
       }
-      throw refusal;
+      throw e;
     }
   }
 

@@ -8,7 +8,7 @@ final class RecoverySummary {
   private int logs;
   private int checkedLogs;
   private long checkedBytes;
-  private long cutBytes;
+  private long truncatedBytes;
   private int rebuiltIndexes;
 
   synchronized void add(RecoveryReport report) {
@@ -17,13 +17,13 @@ final class RecoverySummary {
       checkedLogs++;
     }
     checkedBytes += report.scannedBytes();
-    cutBytes += report.truncatedBytes();
+    truncatedBytes += report.truncatedBytes();
     rebuiltIndexes += report.rebuiltIndexes();
   }
 
   /** Returns whether no recovery was needed, because the node is new or was shut down cleanly. */
   synchronized boolean untouched() {
-    return checkedBytes == 0 && cutBytes == 0;
+    return checkedBytes == 0 && truncatedBytes == 0;
   }
 
   /**
@@ -34,13 +34,13 @@ final class RecoverySummary {
    */
   synchronized String sentence(boolean cleanShutdown) {
     String read = "%d bytes in %d of %d logs".formatted(checkedBytes, checkedLogs, logs);
-    String cut =
-        cutBytes == 0
+    String truncated =
+        truncatedBytes == 0
             ? "no truncation was needed"
-            : "truncated " + cutBytes + " bytes of incomplete writes";
+            : "truncated " + truncatedBytes + " bytes of incomplete writes";
     return cleanShutdown
         ? "Rebuilt missing or corrupt indexes (%d) by reading %s; %s"
-            .formatted(rebuiltIndexes, read, cut)
-        : "The last run did not stop cleanly: checked " + read + "; " + cut;
+            .formatted(rebuiltIndexes, read, truncated)
+        : "The last run did not stop cleanly: checked " + read + "; " + truncated;
   }
 }

@@ -75,9 +75,9 @@ final class ReplicaCheckpoints {
    * every directory. Returns false on failure.
    */
   synchronized boolean writeRecoveryPoints() {
-    long begun = clock.monotonicNanos();
+    long startedAt = clock.monotonicNanos();
     boolean written = everywhere(this::writeRecoveryPoints);
-    lastNanos = clock.monotonicNanos() - begun;
+    lastNanos = clock.monotonicNanos() - startedAt;
     return written;
   }
 
@@ -137,8 +137,8 @@ final class ReplicaCheckpoints {
   }
 
   private Map<TopicPartition, Long> offsets(
-      LogDirectory directory, ToLongFunction<ReplicaHandle.Offsets> which) {
-    return LogDirectories.offsetsIn(directory, replicas.get(), which);
+      LogDirectory directory, ToLongFunction<ReplicaHandle.Offsets> offsetOf) {
+    return LogDirectories.offsetsIn(directory, replicas.get(), offsetOf);
   }
 
   private boolean everywhere(Consumer<LogDirectory> write) {

@@ -21,7 +21,7 @@ final class ReplicaMaintenance {
   private final AssignedReplicas replicas;
   private final LogDirectories directories;
   private final ReplicaCheckpoints checkpoints;
-  private volatile boolean begun;
+  private volatile boolean hasStarted;
 
   /** The hash of the last checkpointed high watermarks; see {@link #highWatermarks}. */
   private volatile long written;
@@ -43,12 +43,12 @@ final class ReplicaMaintenance {
    * retention could delete records that must now be retained.
    */
   void begin() {
-    begun = true;
+    hasStarted = true;
   }
 
   /** Triggers the maintenance of every replica's log. This method is thread-safe. */
   void maintain() {
-    if (!begun) {
+    if (!hasStarted) {
       return;
     }
     replicas.all().forEach(handle -> handle.tell(new ReplicaCommand.Maintain()));

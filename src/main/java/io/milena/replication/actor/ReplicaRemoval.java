@@ -43,7 +43,7 @@ final class ReplicaRemoval {
     final ReplicaHandle handle;
 
     /** Completes once the partition's name can be reused. */
-    final CompletableFuture<Void> gone = new CompletableFuture<>();
+    final CompletableFuture<Void> removed = new CompletableFuture<>();
 
     /** The replica's log, or empty if no actor had it open. */
     volatile Optional<PartitionLog> log = Optional.empty();
@@ -81,7 +81,7 @@ final class ReplicaRemoval {
   private boolean isPausing;
 
   /** The logs whose directories have been renamed for deletion. */
-  private final ArrayDeque<PartitionLog> aside = new ArrayDeque<>();
+  private final ArrayDeque<PartitionLog> deferred = new ArrayDeque<>();
 
   private boolean hasLeftovers;
 
@@ -118,7 +118,7 @@ final class ReplicaRemoval {
     }
     removed.isAwaited = true;
     wantCheckpoints();
-    return removed.gone;
+    return removed.removed;
   }
 
   /** Unregisters replicas and starts removing them. Must be called on the image thread. */
@@ -199,7 +199,7 @@ final class ReplicaRemoval {
   }
 
   private boolean hasFiles() {
-    return hasLeftovers || !aside.isEmpty();
+    return hasLeftovers || !deferred.isEmpty();
   }
 
   private void later(long delayMs) {
@@ -231,7 +231,7 @@ final class ReplicaRemoval {
   private void markForDeletion(Removed removed) {
     if (removed.log.isPresent()) {
       PartitionLog log = removed.log.get();
-      aside.add(log);
+      deferred.add(log);
       log.renameForDeletion();
       return;
     }
@@ -261,14 +261,14 @@ final class ReplicaRemoval {
     for (Removed removed : noted) {
       // Keep the entry if it belongs to a later removal of the same partition name.
       pendingRemoval.remove(removed.handle.partition(), removed);
-      removed.gone.complete(null);
+      removed.removed.complete(null);
     }
     noted.clear();
   }
 
   /** Deletes one log at a time, so that freeing a name takes priority. */
   private void deleteFiles() {
-    PartitionLog log = aside.poll();
+    PartitionLog log = deferred.poll();
     if (log == null) {
       hasLeftovers = false;
       strays.deleteFiles();

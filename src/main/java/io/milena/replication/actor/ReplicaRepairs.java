@@ -101,31 +101,32 @@ final class ReplicaRepairs {
    */
   void settle(ReplicaHandle handle, PartitionLog.Opened opened) {
     PartitionLog log = opened.log();
-    List<RecoveryReport.CorruptRange> damages = opened.report().corruptRanges();
+    List<RecoveryReport.CorruptRange> corruptions = opened.report().corruptRanges();
     Repair repair = repairs.get(handle);
     if (repair != null && repair.source() == RepairSource.LEADER) {
-      long lost = damages.isEmpty() ? Long.MAX_VALUE : damages.getFirst().firstOffset();
+      long lost = corruptions.isEmpty() ? Long.MAX_VALUE : corruptions.getFirst().firstOffset();
       long end = log.truncateTo(Math.min(lost, repair.firstLostOffset()));
       LOG.info(
           "Repairing {} by copying its lost records from offset {} on", handle.partition(), end);
       return;
     }
     boolean mayBeElsewhere = handle.hasOthers() && repair == null;
-    if (mayBeElsewhere && !damages.isEmpty()) {
+    if (mayBeElsewhere && !corruptions.isEmpty()) {
       throw LogFailedException.lostRecords(
-          log.directory(), damages.getFirst().toString(), damages.getFirst().firstOffset());
+          log.directory(), corruptions.getFirst().toString(), corruptions.getFirst().firstOffset());
     }
-    damages.forEach(damage -> logCorruption(damage, handle.partition()));
+    corruptions.forEach(corruption -> logCorruption(corruption, handle.partition()));
     ReplicaHandle.Offsets known = handle.offsets();
     long end = Math.max(known.recoveryPoint(), known.highWatermark());
     boolean isEmpty = log.logStartOffset() == log.logEndOffset();
     if (log.logEndOffset() >= end) {
       return;
     }
-    String what = "it ends at offset " + log.logEndOffset() + ", but had records up to " + end;
+    String description =
+        "it ends at offset " + log.logEndOffset() + ", but had records up to " + end;
     if (mayBeElsewhere) {
       if (isEmpty || log.logEndOffset() < known.recoveryPoint()) {
-        throw LogFailedException.lostRecords(log.directory(), what, log.logEndOffset());
+        throw LogFailedException.lostRecords(log.directory(), description, log.logEndOffset());
       }
       return; // Only unflushed records were lost, in a machine crash that the node's registration
       // reports.
@@ -134,21 +135,22 @@ final class ReplicaRepairs {
         "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. If you"
             + " have a backup, restore it while the node is stopped",
         handle.partition(),
-        what);
+        description);
     if (isEmpty) {
       // Do not reuse offsets, or consumers that have read up to there would miss new records.
       log.truncateFullyAndStartAt(end);
     }
   }
 
-  private static void logCorruption(RecoveryReport.CorruptRange damage, TopicPartition partition) {
+  private static void logCorruption(
+      RecoveryReport.CorruptRange corruption, TopicPartition partition) {
     LOG.error(
         "Partition {} stays online without some of its records: {}. Consumers get CORRUPT_MESSAGE"
             + " there until they seek to offset {}. If you have a backup of the file, restore it"
             + " while the node is stopped",
         partition,
-        damage,
-        damage.nextOffset());
+        corruption,
+        corruption.nextOffset());
   }
 
   /** Returns whether a replica has lost records and its log has not been reopened yet. */

@@ -43,12 +43,12 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
   private long started;
 
   static Behavior<Command> create(
-      ReplicaMaintenance chores,
+      ReplicaMaintenance maintenance,
       LocalReplicas.Intervals intervals,
       ReplicaActor.Environment environment) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(
-            timers -> new ReplicaSupervisor(context, timers, chores, intervals, environment)));
+            timers -> new ReplicaSupervisor(context, timers, maintenance, intervals, environment)));
   }
 
   private ReplicaSupervisor(
@@ -66,15 +66,15 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
   }
 
   private static void every(
-      TimerScheduler<Command> timers, MaintenanceTask chore, Duration interval) {
-    timers.startTimerWithFixedDelay(chore, chore, interval);
+      TimerScheduler<Command> timers, MaintenanceTask task, Duration interval) {
+    timers.startTimerWithFixedDelay(task, task, interval);
   }
 
   @Override
   public Behavior<Command> onMessage(Command command) {
     switch (command) {
       case Start start -> onStart(start);
-      case MaintenanceTask chore -> onMaintenanceTask(chore);
+      case MaintenanceTask task -> onMaintenanceTask(task);
     }
     return this;
   }
@@ -90,8 +90,8 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
     handle.attach(getContext().spawn(actor, handle.partition() + "-" + started, ON_DISPATCHER));
   }
 
-  private void onMaintenanceTask(MaintenanceTask chore) {
-    switch (chore) {
+  private void onMaintenanceTask(MaintenanceTask task) {
+    switch (task) {
       case MAINTAIN -> maintenance.maintain();
       case CHECKPOINT_HIGH_WATERMARKS ->
           environment.io().execute(maintenance::checkpointHighWatermarks);

@@ -28,7 +28,7 @@ final class StrayLogs {
   private static final int NAMED_MAX = 10;
 
   private enum Outcome {
-    KEPT,
+    RETAINED,
     DELETED,
     QUARANTINED
   }
@@ -73,7 +73,7 @@ final class StrayLogs {
         switch (dispose(directory, partition)) {
           case DELETED -> deleted.add(partition);
           case QUARANTINED -> quarantined.add(partition);
-          case KEPT -> {}
+          case RETAINED -> {}
         }
       } catch (LogFailedException failure) {
         LOG.warn("The unassigned log of {} remains: {}", partition, failure.getMessage());
@@ -91,7 +91,7 @@ final class StrayLogs {
     switch (dispose(directory, partition)) {
       case DELETED -> report(directory, List.of(partition), List.of());
       case QUARANTINED -> report(directory, List.of(), List.of(partition));
-      case KEPT -> {}
+      case RETAINED -> {}
     }
   }
 
@@ -101,7 +101,7 @@ final class StrayLogs {
     ReplicaHandle assigned = replicas.find(partition);
     if (!directory.has(partition)
         || (assigned != null && topicId.map(assigned.topicId()::equals).orElse(true))) {
-      return Outcome.KEPT;
+      return Outcome.RETAINED;
     }
     if (topicId.isPresent() && isRemovalRecorded(directory, partition, topicId.get())) {
       directories.markForDeletion(directory, partition);

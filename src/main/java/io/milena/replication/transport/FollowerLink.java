@@ -280,7 +280,7 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
           partition.handle, partition.replica.topicId(), partition.replica.partition().partition());
     }
     long end = view.log().logEndOffset();
-    long keptEnd = Math.min(view.durableEndOffset(), end);
+    long durableEnd = Math.min(view.durableEndOffset(), end);
     int newestEpoch = view.log().latestLeaderEpoch();
     long start = view.log().logStartOffset();
     if (!partition.positionSent
@@ -296,7 +296,7 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
       partition.sentLogEndOffset = end;
       partition.sentNewestEpoch = newestEpoch;
       partition.sentLogStartOffset = start;
-      partition.sentDurableEndOffset = keptEnd;
+      partition.sentDurableEndOffset = durableEnd;
       request.position(
           partition.handle,
           partition.version,
@@ -304,10 +304,10 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
           start,
           end,
           newestEpoch,
-          keptEnd);
-    } else if (keptEnd != partition.sentDurableEndOffset) {
-      partition.sentDurableEndOffset = keptEnd;
-      request.durable(partition.handle, keptEnd);
+          durableEnd);
+    } else if (durableEnd != partition.sentDurableEndOffset) {
+      partition.sentDurableEndOffset = durableEnd;
+      request.durable(partition.handle, durableEnd);
     }
   }
 

@@ -478,16 +478,16 @@ final class LeaderSession
   }
 
   @Override
-  public void hello(Uuid clusterId, int askedNodeId, int askingNodeId)
+  public void hello(Uuid clusterId, int targetNodeId, int requesterNodeId)
       throws MalformedFrameException {
     if (follower != UNKNOWN_NODE) {
       throw new MalformedFrameException("duplicate hello");
     }
-    if (askingNodeId < 0) {
-      throw new MalformedFrameException("invalid follower node ID " + askingNodeId);
+    if (requesterNodeId < 0) {
+      throw new MalformedFrameException("invalid follower node ID " + requesterNodeId);
     }
-    follower = askingNodeId;
-    sessionError = exchange.checkHello(clusterId, askedNodeId);
+    follower = requesterNodeId;
+    sessionError = exchange.checkHello(clusterId, targetNodeId);
   }
 
   @Override
@@ -530,11 +530,11 @@ final class LeaderSession
       long logStartOffset,
       long logEndOffset,
       int newestEpoch,
-      long keptEndOffset)
+      long durableEndOffset)
       throws MalformedFrameException {
     ServedPartition partition = partitions.get(handle);
     partition.updatePosition(
-        version, leaderEpoch, logStartOffset, logEndOffset, newestEpoch, keptEndOffset);
+        version, leaderEpoch, logStartOffset, logEndOffset, newestEpoch, durableEndOffset);
     if (sessionError == Errors.NONE) {
       resolve(partition);
       mark(partition);
@@ -542,14 +542,14 @@ final class LeaderSession
   }
 
   @Override
-  public void durable(int handle, long keptEndOffset) throws MalformedFrameException {
+  public void durable(int handle, long durableEndOffset) throws MalformedFrameException {
     ServedPartition partition = partitions.get(handle);
-    if (keptEndOffset > partition.logEndOffset) {
+    if (durableEndOffset > partition.logEndOffset) {
       throw new MalformedFrameException(
           "the follower's durable offset %d for %s exceeds its log end offset %d"
-              .formatted(keptEndOffset, partition, partition.logEndOffset));
+              .formatted(durableEndOffset, partition, partition.logEndOffset));
     }
-    partition.durableEndOffset = keptEndOffset;
+    partition.durableEndOffset = durableEndOffset;
     partition.unacknowledged = true;
     mark(partition);
   }

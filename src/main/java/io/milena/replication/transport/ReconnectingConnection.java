@@ -220,8 +220,8 @@ final class ReconnectingConnection implements PeerConnection.Listener {
     if (watched == null) {
       return;
     }
-    long silentNanos = clock.monotonicNanos() - watched.lastReadNanos();
-    if (silentNanos > TimeUnit.MILLISECONDS.toNanos(readTimeoutMs)) {
+    long idleNanos = clock.monotonicNanos() - watched.lastReadNanos();
+    if (idleNanos > TimeUnit.MILLISECONDS.toNanos(readTimeoutMs)) {
       watched.close("it sent nothing for " + readTimeoutMs + " ms");
     } else {
       watch();

@@ -90,38 +90,40 @@ final class ReplicaFetchFormat {
   private ReplicaFetchFormat() {}
 
   /** Reads an unsigned varint and checks that it fits into a non-negative int. */
-  static int readUnsigned(ByteBuffer from, String what) throws MalformedFrameException {
+  static int readUnsigned(ByteBuffer from, String description) throws MalformedFrameException {
     int value;
     try {
       value = ByteUtils.readUnsignedVarint(from);
     } catch (RuntimeException e) {
-      throw new MalformedFrameException(what + " cannot be read");
+      throw new MalformedFrameException(description + " cannot be read");
     }
     if (value < 0) {
       throw new MalformedFrameException(
-          what + " has the invalid value " + Integer.toUnsignedString(value));
+          description + " has the invalid value " + Integer.toUnsignedString(value));
     }
     return value;
   }
 
   /** Reads a varlong and checks that it is at least {@code min}. */
-  static long readLong(ByteBuffer from, long min, String what) throws MalformedFrameException {
+  static long readLong(ByteBuffer from, long min, String description)
+      throws MalformedFrameException {
     long value;
     try {
       value = ByteUtils.readVarlong(from);
     } catch (RuntimeException e) {
-      throw new MalformedFrameException(what + " cannot be read");
+      throw new MalformedFrameException(description + " cannot be read");
     }
     if (value < min) {
-      throw new MalformedFrameException(what + " has the invalid value " + value);
+      throw new MalformedFrameException(description + " has the invalid value " + value);
     }
     return value;
   }
 
   /** Checks that the frame has enough bytes left for a fixed-size field. */
-  static void require(ByteBuffer from, int bytes, String what) throws MalformedFrameException {
+  static void require(ByteBuffer from, int bytes, String description)
+      throws MalformedFrameException {
     if (from.remaining() < bytes) {
-      throw new MalformedFrameException("the frame ends within " + what);
+      throw new MalformedFrameException("the frame ends within " + description);
     }
   }
 

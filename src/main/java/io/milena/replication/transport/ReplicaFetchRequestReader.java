@@ -17,7 +17,8 @@ final class ReplicaFetchRequestReader {
   /** Receives the contents of a request in order. */
   interface Sink {
     /** Receives the cluster, leader and follower IDs from the first request of a connection. */
-    void hello(Uuid clusterId, int askedNodeId, int askingNodeId) throws MalformedFrameException;
+    void hello(Uuid clusterId, int targetNodeId, int requesterNodeId)
+        throws MalformedFrameException;
 
     /** Receives the follower's node epoch, which every request contains. */
     void nodeEpoch(long nodeEpoch) throws MalformedFrameException;
@@ -35,7 +36,7 @@ final class ReplicaFetchRequestReader {
      * @param version distinguishes this position from earlier ones with the same handle
      * @param logStartOffset the follower's log start offset, from 0 to {@code logEndOffset}
      * @param newestEpoch the latest leader epoch in the follower's log, or -1
-     * @param keptEndOffset the follower's durable end offset, from 0 to {@code logEndOffset}
+     * @param durableEndOffset the follower's durable end offset, from 0 to {@code logEndOffset}
      */
     void position(
         int handle,
@@ -44,10 +45,10 @@ final class ReplicaFetchRequestReader {
         long logStartOffset,
         long logEndOffset,
         int newestEpoch,
-        long keptEndOffset)
+        long durableEndOffset)
         throws MalformedFrameException;
 
-    void durable(int handle, long keptEndOffset) throws MalformedFrameException;
+    void durable(int handle, long durableEndOffset) throws MalformedFrameException;
   }
 
   private ReplicaFetchRequestReader() {}
@@ -109,13 +110,13 @@ final class ReplicaFetchRequestReader {
           "the log end offset overflows: length " + length + " from log start offset " + start);
     }
     long end = start + length;
-    long notKept = readLong(body, 0, "a distance to the durable end offset");
-    if (notKept > end) {
+    long notRetained = readLong(body, 0, "a distance to the durable end offset");
+    if (notRetained > end) {
       throw new MalformedFrameException(
-          "the durable end offset is negative: " + notKept + " below log end offset " + end);
+          "the durable end offset is negative: " + notRetained + " below log end offset " + end);
     }
     int newestEpoch = readUnsigned(body, "the latest epoch") - 1;
-    sink.position(handle, version, leaderEpoch, start, end, newestEpoch, end - notKept);
+    sink.position(handle, version, leaderEpoch, start, end, newestEpoch, end - notRetained);
   }
 
   private static Uuid uuid(ByteBuffer body) {

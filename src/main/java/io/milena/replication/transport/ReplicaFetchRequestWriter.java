@@ -14,13 +14,13 @@ final class ReplicaFetchRequestWriter {
   private int entries;
 
   /** Begins the first request of a connection. */
-  void beginWithHello(Uuid clusterId, int askedNodeId, int askingNodeId, long nodeEpoch) {
+  void beginWithHello(Uuid clusterId, int targetNodeId, int requesterNodeId, long nodeEpoch) {
     begin(ReplicaFetchFormat.HELLO);
     bytes
         .putLong(clusterId.getMostSignificantBits())
         .putLong(clusterId.getLeastSignificantBits())
-        .putInt(askedNodeId)
-        .putInt(askingNodeId);
+        .putInt(targetNodeId)
+        .putInt(requesterNodeId);
     ByteUtils.writeVarlong(nodeEpoch, bytes);
   }
 
@@ -61,19 +61,19 @@ final class ReplicaFetchRequestWriter {
       long logStartOffset,
       long logEndOffset,
       int newestEpoch,
-      long keptEndOffset) {
+      long durableEndOffset) {
     entry(handle, ReplicaFetchFormat.POSITION);
     bytes.put(version);
     ByteUtils.writeUnsignedVarint(leaderEpoch, bytes);
     ByteUtils.writeVarlong(logStartOffset, bytes);
     ByteUtils.writeVarlong(logEndOffset - logStartOffset, bytes);
-    ByteUtils.writeVarlong(Math.max(0, logEndOffset - keptEndOffset), bytes);
+    ByteUtils.writeVarlong(Math.max(0, logEndOffset - durableEndOffset), bytes);
     ByteUtils.writeUnsignedVarint(newestEpoch + 1, bytes);
   }
 
-  void durable(int handle, long keptEndOffset) {
+  void durable(int handle, long durableEndOffset) {
     entry(handle, ReplicaFetchFormat.DURABLE);
-    ByteUtils.writeVarlong(keptEndOffset, bytes);
+    ByteUtils.writeVarlong(durableEndOffset, bytes);
   }
 
   /** Returns the number of entries in the current request. */

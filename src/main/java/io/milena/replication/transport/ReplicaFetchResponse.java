@@ -42,9 +42,9 @@ final class ReplicaFetchResponse implements PrivateResponse {
   }
 
   /** Makes this an error response without entries. */
-  void reject(Errors refusal) {
+  void reject(Errors rejection) {
     begin();
-    error = refusal;
+    error = rejection;
   }
 
   /** Returns the number of record bytes added so far. */

@@ -121,19 +121,19 @@ public final class ReplicaFetchServer implements MetadataService.MetadataListene
   }
 
   /** Returns NONE if a hello is addressed to this cluster and node, or else the error. */
-  Errors checkHello(Uuid askedClusterId, int askedNodeId) {
-    if (!askedClusterId.equals(clusterId)) {
+  Errors checkHello(Uuid requestedClusterId, int targetNodeId) {
+    if (!requestedClusterId.equals(clusterId)) {
       return Errors.INCONSISTENT_CLUSTER_ID;
     }
-    return askedNodeId == nodeId ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;
+    return targetNodeId == nodeId ? Errors.NONE : Errors.NOT_LEADER_OR_FOLLOWER;
   }
 
   /**
    * Returns NONE if the follower is registered with this node epoch, or else the error. If this
    * node's image lags behind the registration, the follower is rejected too and retries.
    */
-  Errors checkRegistration(int askingNodeId, long nodeEpoch) {
-    NodeImage node = metadata.image().nodes().get(askingNodeId);
+  Errors checkRegistration(int requesterNodeId, long nodeEpoch) {
+    NodeImage node = metadata.image().nodes().get(requesterNodeId);
     if (node == null) {
       return Errors.BROKER_ID_NOT_REGISTERED;
     }

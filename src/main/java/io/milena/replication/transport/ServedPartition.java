@@ -91,7 +91,7 @@ final class ServedPartition implements Runnable {
       long newLogStartOffset,
       long newLogEndOffset,
       int newNewestEpoch,
-      long newKeptEndOffset) {
+      long newDurableEndOffset) {
     if (sentOffsetUpdate) {
       // The follower discards that response if it crossed with this position, so send it again.
       sentOffsetUpdate = false;
@@ -109,7 +109,7 @@ final class ServedPartition implements Runnable {
     logStartOffset = newLogStartOffset;
     logEndOffset = newLogEndOffset;
     newestEpoch = newNewestEpoch;
-    durableEndOffset = newKeptEndOffset;
+    durableEndOffset = newDurableEndOffset;
     agrees = false;
     unacknowledged = true;
   }

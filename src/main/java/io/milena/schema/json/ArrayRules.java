@@ -52,15 +52,16 @@ final class ArrayRules {
         term.has("unevaluatedItems") ? comparison.certain(facts, term, path) : Set.of();
     for (int index = 0; index <= rest && index < maxItems; index++) {
       Facts item = item(index);
-      Path place = path.member(index < rest ? "items/" + index : "items");
-      term.item(index).ifPresent(each -> differences.addAll(comparison.check(item, each, place)));
+      Path location = path.member(index < rest ? "items/" + index : "items");
+      term.item(index)
+          .ifPresent(each -> differences.addAll(comparison.check(item, each, location)));
       if (term.has("unevaluatedItems") && !evaluates(certain, term, index)) {
         Facts unevaluated = item;
         for (Term each : certain) {
           unevaluated = each.child("contains").map(unevaluated::andNot).orElse(unevaluated);
         }
         differences.addAll(
-            comparison.check(unevaluated, term.list("unevaluatedItems").getFirst(), place));
+            comparison.check(unevaluated, term.list("unevaluatedItems").getFirst(), location));
       }
     }
     if (term.has("contains") && !(containsEnough(term) && containsFewEnough(term))) {
@@ -73,11 +74,11 @@ final class ArrayRules {
 
   private boolean containsEnough(Term term) {
     Term wanted = term.list("contains").getFirst();
-    Path place = path.member("contains");
+    Path location = path.member("contains");
     int minItems = minItems();
     long certain =
         IntStream.range(0, Math.min(minItems, prefixLength + 1))
-            .filter(index -> comparison.proves(item(index), wanted, place))
+            .filter(index -> comparison.proves(item(index), wanted, location))
             .mapToLong(index -> index < prefixLength ? 1 : minItems - prefixLength)
             .sum();
     return certain >= minContains(term)
@@ -89,12 +90,12 @@ final class ArrayRules {
                     comparison.proves(
                         item(index).and(each.list("contains").getFirst(), facts.isWritten(each)),
                         wanted,
-                        place)));
+                        location)));
   }
 
   private boolean containsFewEnough(Term term) {
     Term counted = term.list("contains").getFirst();
-    Path place = path.member("contains");
+    Path location = path.member("contains");
     int limit = term.get("maxContains").asInt(Integer.MAX_VALUE);
     return maxItems() <= limit
         || facts
@@ -105,7 +106,7 @@ final class ArrayRules {
                     comparison.proves(
                         item(index).and(counted, false).exact(),
                         each.list("contains").getFirst(),
-                        place)));
+                        location)));
   }
 
   private boolean atEveryIndex(IntPredicate condition) {

@@ -158,7 +158,7 @@ sealed interface AvroLogicalType {
       if (value.isNumber()) {
         return value.decimalValue();
       }
-      if (value.isTextual() && ExactJson.isModestNumber(value.asText())) {
+      if (value.isTextual() && ExactJson.isBoundedNumber(value.asText())) {
         return new BigDecimal(value.asText());
       }
       throw new IllegalArgumentException("a decimal number");

@@ -68,10 +68,10 @@ final class AvroToJson implements AvroLogicalType.Input {
         | AvroRuntimeException
         | UnsupportedOperationException
         | InvalidPayloadException wrong) {
-      String place = out.getOutputContext().pathAsPointer().toString();
+      String path = out.getOutputContext().pathAsPointer().toString();
       throw new InvalidPayloadException(
           (wrong instanceof EOFException ? "the payload is truncated" : wrong.getMessage())
-              + (place.isEmpty() ? "" : ", at " + place));
+              + (path.isEmpty() ? "" : ", at " + path));
     }
   }
 

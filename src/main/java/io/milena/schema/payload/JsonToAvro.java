@@ -50,9 +50,9 @@ final class JsonToAvro {
         : new JsonToAvro(budget, isReadable && !isBare).whole(schema, value, "$");
   }
 
-  private byte[] whole(Schema schema, JsonNode value, String place) {
+  private byte[] whole(Schema schema, JsonNode value, String path) {
     try {
-      write(schema, value, place);
+      write(schema, value, path);
       return bytes.toByteArray();
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
@@ -86,9 +86,9 @@ final class JsonToAvro {
     return value.isTextual() && value.asText().chars().allMatch(each -> each <= 0xff);
   }
 
-  private void write(Schema schema, JsonNode value, String place) throws IOException {
+  private void write(Schema schema, JsonNode value, String path) throws IOException {
     budget.spend(
-        (long) Budget.VALUE + place.length() + (value.isTextual() ? value.asText().length() : 0));
+        (long) Budget.VALUE + path.length() + (value.isTextual() ? value.asText().length() : 0));
     AvroLogicalType logical = logicalType(schema);
     if (logical != null) {
       try {
@@ -97,11 +97,11 @@ final class JsonToAvro {
         budget.spend((long) bytes.size() - before);
         return;
       } catch (IllegalArgumentException expected) {
-        throw typeMismatch(value, place, String.valueOf(expected.getMessage()));
+        throw typeMismatch(value, path, String.valueOf(expected.getMessage()));
       }
     }
     if (!fits(schema, value)) {
-      throw typeMismatch(value, place, schema.getFullName());
+      throw typeMismatch(value, path, schema.getFullName());
     }
     switch (schema.getType()) {
       case NULL -> out.writeNull();
@@ -113,8 +113,8 @@ final class JsonToAvro {
       case BYTES -> out.writeBytes(value.asText().getBytes(StandardCharsets.ISO_8859_1));
       case FIXED -> out.writeFixed(value.asText().getBytes(StandardCharsets.ISO_8859_1));
       case ENUM -> out.writeEnum(schema.getEnumOrdinal(value.asText()));
-      case UNION -> union(schema, value, place);
-      case RECORD, ARRAY, MAP -> nested(schema, value, place);
+      case UNION -> union(schema, value, path);
+      case RECORD, ARRAY, MAP -> nested(schema, value, path);
     }
   }
 
@@ -122,42 +122,42 @@ final class JsonToAvro {
     return isReadable ? AvroLogicalType.of(schema) : null;
   }
 
-  private void nested(Schema schema, JsonNode value, String place) throws IOException {
+  private void nested(Schema schema, JsonNode value, String path) throws IOException {
     budget.enter();
     try {
       switch (schema.getType()) {
-        case ARRAY -> array(schema.getElementType(), value, place);
-        case MAP -> map(schema.getValueType(), value, place);
-        default -> record(schema, value, place);
+        case ARRAY -> array(schema.getElementType(), value, path);
+        case MAP -> map(schema.getValueType(), value, path);
+        default -> record(schema, value, path);
       }
     } finally {
       budget.leave();
     }
   }
 
-  private void array(Schema elements, JsonNode value, String place) throws IOException {
+  private void array(Schema elements, JsonNode value, String path) throws IOException {
     out.setItemCount(value.size());
     for (int i = 0; i < value.size(); i++) {
-      write(elements, value.get(i), place + "[" + i + "]");
+      write(elements, value.get(i), path + "[" + i + "]");
     }
     out.writeArrayEnd();
   }
 
-  private void map(Schema values, JsonNode value, String place) throws IOException {
+  private void map(Schema values, JsonNode value, String path) throws IOException {
     out.setItemCount(value.size());
     for (Map.Entry<String, JsonNode> each : value.properties()) {
       out.writeString(each.getKey());
-      write(values, each.getValue(), place + "." + each.getKey());
+      write(values, each.getValue(), path + "." + each.getKey());
     }
     out.writeMapEnd();
   }
 
-  private void record(Schema schema, JsonNode value, String place) throws IOException {
+  private void record(Schema schema, JsonNode value, String path) throws IOException {
     budget.spend(value.size());
     for (Map.Entry<String, JsonNode> each : value.properties()) {
       if (schema.getField(each.getKey()) == null) {
         throw new InvalidPayloadException(
-            "%s: %s has no field %s".formatted(place, schema.getFullName(), each.getKey()));
+            "%s: %s has no field %s".formatted(path, schema.getFullName(), each.getKey()));
       }
     }
     for (Schema.Field each : schema.getFields()) {
@@ -165,9 +165,9 @@ final class JsonToAvro {
           value.has(each.name()) ? value.get(each.name()) : Accessor.defaultValue(each);
       if (given == null) {
         throw new InvalidPayloadException(
-            "%s.%s is missing, and has no default".formatted(place, each.name()));
+            "%s.%s is missing, and has no default".formatted(path, each.name()));
       }
-      String field = place + "." + each.name();
+      String field = path + "." + each.name();
       if (isReadable && !value.has(each.name())) {
         // A schema's defaults are always in Avro's encoding.
         out.writeFixed(new JsonToAvro(budget, false).whole(each.schema(), given, field));
@@ -178,42 +178,42 @@ final class JsonToAvro {
   }
 
   /** Writes the branch that a wrapper names, or else the first branch that accepts the value. */
-  private void union(Schema schema, JsonNode value, String place) throws IOException {
+  private void union(Schema schema, JsonNode value, String path) throws IOException {
     List<Schema> branches = schema.getTypes();
     Integer named =
         value.isObject() && value.size() == 1
             ? schema.getIndexNamed(value.fieldNames().next())
             : null;
-    InvalidPayloadException refusal = null;
+    InvalidPayloadException failure = null;
     budget.spend(branches.size());
     // Where readable JSON has no wrapper, {"map": 1} is first of all a map with that key.
     boolean mayBeUnwrapped = named == null || (isReadable && AvroCodec.isUnambiguous(schema));
     for (int i = 0; mayBeUnwrapped && i < branches.size() && !budget.isSpent(); i++) {
       try {
         if (logicalType(branches.get(i)) != null || fits(branches.get(i), value)) {
-          byte[] written = new JsonToAvro(budget, isReadable).whole(branches.get(i), value, place);
+          byte[] written = new JsonToAvro(budget, isReadable).whole(branches.get(i), value, path);
           out.writeIndex(i);
           out.writeFixed(written);
           return;
         }
       } catch (InvalidPayloadException wrong) {
-        refusal = wrong;
+        failure = wrong;
       }
     }
     if (named == null) {
-      throw refusal != null
-          ? refusal
+      throw failure != null
+          ? failure
           : typeMismatch(
               value,
-              place,
+              path,
               branches.stream().map(Schema::getFullName).collect(Collectors.joining(" or ")));
     }
     out.writeIndex(named);
-    write(branches.get(named), value.elements().next(), place);
+    write(branches.get(named), value.elements().next(), path);
   }
 
-  private static InvalidPayloadException typeMismatch(JsonNode value, String place, String type) {
+  private static InvalidPayloadException typeMismatch(JsonNode value, String path, String type) {
     String found = value.isObject() ? "an object" : value.isArray() ? "an array" : value.toString();
-    return new InvalidPayloadException("%s: %s expected, not %s".formatted(place, type, found));
+    return new InvalidPayloadException("%s: %s expected, not %s".formatted(path, type, found));
   }
 }

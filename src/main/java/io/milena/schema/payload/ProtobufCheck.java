@@ -179,7 +179,7 @@ final class ProtobufCheck {
   private static void number(FieldDescriptor field, JsonNode value, Predicate<String> isName) {
     if (value.isTextual()
         && !isName.test(value.asText())
-        && !ExactJson.isModestNumber(value.asText())) {
+        && !ExactJson.isBoundedNumber(value.asText())) {
       throw new InvalidPayloadException("%s cannot be %s".formatted(field.getFullName(), value));
     }
   }

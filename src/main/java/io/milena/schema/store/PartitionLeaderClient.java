@@ -94,7 +94,7 @@ final class PartitionLeaderClient implements AutoCloseable {
    * partition has no leader.
    */
   <T extends ApiMessage> CompletionStage<T> call(
-      TopicPartition partition, ApiMessage request, Class<T> answer) {
+      TopicPartition partition, ApiMessage request, Class<T> responseType) {
     ApiKeys api = ApiKeys.forId(request.apiKey());
     ApiHandler handler = Objects.requireNonNull(handlers.get(api));
     Optional<NodeImage> leader = of(partition);
@@ -111,9 +111,9 @@ final class PartitionLeaderClient implements AutoCloseable {
                 thread,
                 this::after,
                 (_, _) -> true)
-            .invoke(handler, request, answer)
+            .invoke(handler, request, responseType)
         : peers
-            .call(null, leader.get().id(), api, version, CLIENT_ID, request, answer, TIMEOUT)
+            .call(null, leader.get().id(), api, version, CLIENT_ID, request, responseType, TIMEOUT)
             .whenCompleteAsync((_, _) -> {}, thread);
   }
 

@@ -82,9 +82,9 @@ final class ProduceValidation implements BatchInspector {
     CompletableFuture<Void> before = last.put(partition, passed);
     (before == null ? CompletableFuture.completedFuture(null) : before)
         .thenComposeAsync(_ -> validate(partition, records, deadlineNanos, false), threads)
-        .whenComplete((refusal, failure) -> {
+        .whenComplete((rejection, failure) -> {
           try {
-            then.accept(failure == null ? refusal.orElse(null) : retriableRejection());
+            then.accept(failure == null ? rejection.orElse(null) : retriableRejection());
           } finally {
             last.remove(partition, passed);
             passed.complete(null);
@@ -100,9 +100,9 @@ final class ProduceValidation implements BatchInspector {
    */
   private CompletableFuture<Optional<Rejected>> validate(
       TopicPartition partition, MemoryRecords records, long deadlineNanos, boolean isCurrent) {
-    List<SchemaValidation> asked = validationsOf(partition);
+    List<SchemaValidation> requested = validationsOf(partition);
     long beginNanos = clock.monotonicNanos();
-    if (asked.isEmpty()) {
+    if (requested.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     if (beginNanos - deadlineNanos > 0 && !isCurrent) {
@@ -110,12 +110,13 @@ final class ProduceValidation implements BatchInspector {
     }
     SchemaStore schemas = store.get();
     if (schemas.isLoaded()) {
-      SchemaRule rule = new SchemaRule(schemas.known(), schemas.codecs(), partition.topic(), asked);
-      Rejected refusal =
+      SchemaRule rule =
+          new SchemaRule(schemas.known(), schemas.codecs(), partition.topic(), requested);
+      Rejected rejection =
           RecordInspection.validate(
               records, rule, () -> clock.monotonicNanos() - beginNanos > WORK_NANOS_MAX);
       if (isCurrent || !rule.hasMissedSchemas()) {
-        return CompletableFuture.completedFuture(Optional.ofNullable(refusal));
+        return CompletableFuture.completedFuture(Optional.ofNullable(rejection));
       }
     }
     // The producer may have just registered the schema on another node.

@@ -75,9 +75,9 @@ public final class SchemaApi implements PrivateApi {
 
   /** Sends a request to a node using {@link PrivateClient#call}. */
   public static SchemaResponse call(
-      PrivateClient client, InetSocketAddress node, SchemaRequest question, int timeoutMs)
+      PrivateClient client, InetSocketAddress node, SchemaRequest request, int timeoutMs)
       throws IOException {
-    ByteBuffer body = ByteBuffer.wrap(Json.MAPPER.writeValueAsBytes(question));
+    ByteBuffer body = ByteBuffer.wrap(Json.MAPPER.writeValueAsBytes(request));
     return Json.MAPPER.readValue(
         Utils.toArray(client.call(node, PrivateApiKeys.SCHEMA, VERSION, body, timeoutMs)),
         SchemaResponse.class);
@@ -115,9 +115,9 @@ public final class SchemaApi implements PrivateApi {
       throw new MalformedFrameException(
           "the SCHEMA request exceeds the limit of " + REQUEST_BYTES_MAX + " bytes");
     }
-    byte[] question = Utils.toArray(body);
+    byte[] request = Utils.toArray(body);
     return CompletableFuture.completedFuture((Caller) context)
-        .thenComposeAsync(caller -> respond(caller, question))
+        .thenComposeAsync(caller -> respond(caller, request))
         .exceptionally(failure ->
             new SchemaResponse(
                 -1,
@@ -126,22 +126,22 @@ public final class SchemaApi implements PrivateApi {
                 "",
                 List.of(),
                 String.valueOf(Errors.maybeUnwrapException(failure).getMessage())))
-        .thenApply(
-            answer -> PrivateResponse.of(Utils.utf8(Json.MAPPER.valueToTree(answer).toString())));
+        .thenApply(response ->
+            PrivateResponse.of(Utils.utf8(Json.MAPPER.valueToTree(response).toString())));
   }
 
   private CompletionStage<SchemaResponse> respond(Caller caller, byte[] json) {
-    SchemaRequest question;
+    SchemaRequest request;
     try {
-      question = Json.MAPPER.readValue(json, SchemaRequest.class);
+      request = Json.MAPPER.readValue(json, SchemaRequest.class);
     } catch (IOException wrong) {
       return CompletableFuture.failedFuture(wrong);
     }
-    UUID guid = question.guid();
+    UUID guid = request.guid();
     return guid == null
-        ? question
+        ? request
             .choice()
-            .resolve(store.get(), caller, question.topic())
+            .resolve(store.get(), caller, request.topic())
             .thenApply(found -> respond(found.id(), found.version(), found.content()))
         : store
             .get()

@@ -53,8 +53,8 @@ final class SchemaAppendApi implements PrivateApi {
       return ByteBuffer.allocate(BYTES).putShort(error.code()).putLong(endOffset).array();
     }
 
-    static Outcome of(ByteBuffer answer) {
-      return new Outcome(Errors.forCode(answer.getShort()), answer.getLong());
+    static Outcome of(ByteBuffer response) {
+      return new Outcome(Errors.forCode(response.getShort()), response.getLong());
     }
   }
 
@@ -133,7 +133,7 @@ final class SchemaAppendApi implements PrivateApi {
                   new Outcome(
                       done.baseOffset() == expectedEnd ? Errors.NONE : Errors.OFFSET_OUT_OF_RANGE,
                       done.lastOffset() + 1);
-              case AppendOutcome.Rejected refused -> new Outcome(refused.error(), -1);
+              case AppendOutcome.Rejected rejected -> new Outcome(rejected.error(), -1);
               case AppendOutcome.Duplicate _, AppendOutcome.Unverified _ ->
                   new Outcome(Errors.UNKNOWN_SERVER_ERROR, -1);
             });

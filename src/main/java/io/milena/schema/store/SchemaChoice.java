@@ -81,7 +81,7 @@ public record SchemaChoice(
     String named = subject(topic, () -> codec(store, registry, known.content()).name());
     Stream<String> others =
         subject == null
-            ? known.places().stream().map(Registry.SubjectVersion::subject)
+            ? known.usages().stream().map(Registry.SubjectVersion::subject)
             : Stream.empty();
     return Stream.concat(Stream.of(named), others)
         .filter(each -> new SubjectPermissions(caller, registry).isVisible(each))

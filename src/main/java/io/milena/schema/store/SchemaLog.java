@@ -191,8 +191,8 @@ final class SchemaLog implements MetadataService.MetadataListener {
                 .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
                 .setTopics(List.of(topic)),
             ListOffsetsResponseData.class)
-        .thenApply(answer -> {
-          var end = answer.topics().getFirst().partitions().getFirst();
+        .thenApply(response -> {
+          var end = response.topics().getFirst().partitions().getFirst();
           Errors.forCode(end.errorCode()).maybeThrow();
           return end.offset();
         });
@@ -250,7 +250,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
             .setTopics(List.of(topic));
     leaders
         .call(PARTITION, request, FetchResponseData.class)
-        .thenAccept(answer -> take(from, position, answer))
+        .thenAccept(response -> take(from, position, response))
         .whenComplete((_, failure) -> {
           if (failure == null) {
             poll(from);
@@ -261,12 +261,12 @@ final class SchemaLog implements MetadataService.MetadataListener {
         });
   }
 
-  private void take(Source from, long position, FetchResponseData answer) {
+  private void take(Source from, long position, FetchResponseData response) {
     if (!from.equals(source)) {
       return;
     }
-    Errors.forCode(answer.errorCode()).maybeThrow();
-    PartitionData data = answer.responses().getFirst().partitions().getFirst();
+    Errors.forCode(response.errorCode()).maybeThrow();
+    PartitionData data = response.responses().getFirst().partitions().getFirst();
     if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
       // Records were deleted or the log was truncated, so reload what remains.
       state = new State(from.topicId(), Math.max(0, data.logStartOffset()), Registry.EMPTY);

@@ -135,29 +135,29 @@ public final class SchemaStore {
    * Runs a query against the in-memory state. If it fails, it is retried once after catching up
    * with the log.
    */
-  public <T> CompletionStage<T> read(Function<Registry, T> question) {
+  public <T> CompletionStage<T> read(Function<Registry, T> call) {
     CompletableFuture<Void> loaded = log.loaded();
     if (!loaded.isDone()) {
-      return loaded.thenComposeAsync(_ -> read(question));
+      return loaded.thenComposeAsync(_ -> read(call));
     }
     try {
-      return CompletableFuture.completedFuture(question.apply(log.state().registry()));
+      return CompletableFuture.completedFuture(call.apply(log.state().registry()));
     } catch (RegistryException | TopicAuthorizationException _) {
-      return log.catchUp().thenApplyAsync(_ -> question.apply(known()));
+      return log.catchUp().thenApplyAsync(_ -> call.apply(known()));
     }
   }
 
   /** Works like {@link #read}, but on a pool thread, for slow queries such as parsing schemas. */
-  public <T> CompletionStage<T> work(Function<Registry, T> question) {
+  public <T> CompletionStage<T> work(Function<Registry, T> call) {
     return on(
         queries,
         () -> {
           log.loaded().join();
           try {
-            return question.apply(log.state().registry());
+            return call.apply(log.state().registry());
           } catch (RegistryException | TopicAuthorizationException _) {
             log.catchUp().join();
-            return question.apply(log.state().registry());
+            return call.apply(log.state().registry());
           }
         });
   }
@@ -192,9 +192,9 @@ public final class SchemaStore {
   public CompletionStage<SchemaVersion> register(
       Caller caller, String subject, Registration.Submission sent) {
     return changeUnlessKnown(registry -> {
-      SubjectPermissions rights = new SubjectPermissions(caller, registry);
-      rights.require(AclOperation.WRITE, subject, sent.content());
-      rights.requireReferred(subject, sent.content());
+      SubjectPermissions permissions = new SubjectPermissions(caller, registry);
+      permissions.require(AclOperation.WRITE, subject, sent.content());
+      permissions.requireReferred(subject, sent.content());
       return withinHeapLimit(
           registry.textLength(), new Registration(registry).register(subject, sent));
     });
@@ -242,17 +242,17 @@ public final class SchemaStore {
     requireNoOtherWriter();
     IOException failure =
         new IOException("too many conflicts with concurrent writes from other nodes");
-    Decision<T> perhapsWritten = null;
+    Decision<T> possiblyWritten = null;
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       SchemaLog.State state = log.state();
       Decision<T> decision;
       try {
         decision = decide.apply(state.registry());
-      } catch (RegistryException refusal) {
-        if (perhapsWritten == null || refusal.status() != 404) {
-          throw refusal;
+      } catch (RegistryException e) {
+        if (possiblyWritten == null || e.status() != 404) {
+          throw e;
         }
-        return perhapsWritten.result(); // The attempt whose response was lost deleted it.
+        return possiblyWritten.result(); // The attempt whose response was lost deleted it.
       }
       if (decision.changes().isEmpty()) {
         return decision.result();
@@ -272,7 +272,7 @@ public final class SchemaStore {
         }
       } else if (outcome.error().exception() instanceof RetriableException) {
         // The leader is changing, or the topic has just been created.
-        perhapsWritten = decision;
+        possiblyWritten = decision;
         LockSupport.parkNanos(PAUSE.toNanos());
       } else if (outcome.error() == Errors.MESSAGE_TOO_LARGE) {
         throw new RegistryException(
@@ -316,8 +316,8 @@ public final class SchemaStore {
                 partition,
                 new DescribeGroupsRequestData().setGroups(List.of(OTHERS_GROUP)),
                 DescribeGroupsResponseData.class)
-            .thenApply(answer ->
-                answer.groups().stream()
+            .thenApply(response ->
+                response.groups().stream()
                     .anyMatch(
                         each -> each.protocolType().equals("sr") && !each.members().isEmpty()))
             .toCompletableFuture()

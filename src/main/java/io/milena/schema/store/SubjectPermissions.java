@@ -69,7 +69,7 @@ public final class SubjectPermissions {
 
   /** Checks whether the caller may see one of the subjects that have a schema. */
   public boolean isVisible(Registry.RegisteredSchema schema) {
-    return schema.places().stream().anyMatch(each -> isVisible(each.subject()));
+    return schema.usages().stream().anyMatch(each -> isVisible(each.subject()));
   }
 
   /**

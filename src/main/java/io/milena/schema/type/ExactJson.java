@@ -63,21 +63,21 @@ public final class ExactJson {
   }
 
   /** Returns whether a text is a number that is cheap to compute with. */
-  public static boolean isModestNumber(String text) {
+  public static boolean isBoundedNumber(String text) {
     try {
       return text.length() <= StreamReadConstraints.DEFAULT_MAX_NUM_LEN
-          && isModest(new BigDecimal(text));
+          && isWithinLimits(new BigDecimal(text));
     } catch (NumberFormatException _) {
       return false;
     }
   }
 
-  private static boolean isModest(BigDecimal number) {
+  private static boolean isWithinLimits(BigDecimal number) {
     return Math.abs((long) number.scale()) <= EXPONENT_MAX;
   }
 
   private static void checkNumbers(JsonNode value) throws JsonProcessingException {
-    if (value.isBigDecimal() && !isModest(value.decimalValue())) {
+    if (value.isBigDecimal() && !isWithinLimits(value.decimalValue())) {
       throw outOfRange();
     }
     for (JsonNode each : value) {

@@ -6,9 +6,9 @@ public final class InvalidSchemaException extends Exception {
   private static final long serialVersionUID = 1;
 
   /**
-   * @param why the reason, which should not mention the schema type
+   * @param reason the reason, which should not mention the schema type
    */
-  InvalidSchemaException(String why) {
-    super(why);
+  InvalidSchemaException(String reason) {
+    super(reason);
   }
 }

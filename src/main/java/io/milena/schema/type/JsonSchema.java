@@ -104,48 +104,48 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
     for (Map.Entry<String, JsonNode> field : schema.properties()) {
       String keyword = field.getKey();
       JsonNode value = field.getValue();
-      String place = path + "/" + keyword;
+      String location = path + "/" + keyword;
       if (MAPS.contains(keyword)) {
-        require(value.isObject(), place, "must be an object");
+        require(value.isObject(), location, "must be an object");
         for (Map.Entry<String, JsonNode> each : value.properties()) {
-          check(each.getValue(), place + "/" + each.getKey());
+          check(each.getValue(), location + "/" + each.getKey());
         }
       } else if (SchemaResources.SCHEMAS.contains(keyword)) {
         for (int i = 0; value.isArray() && i < value.size(); i++) {
-          check(value.get(i), place + "/" + i);
+          check(value.get(i), location + "/" + i);
         }
         if (!value.isArray()) {
-          check(value, place);
+          check(value, location);
         }
       } else {
-        check(keyword, value, place);
+        check(keyword, value, location);
       }
     }
   }
 
-  private void check(String keyword, JsonNode value, String place) throws InvalidSchemaException {
+  private void check(String keyword, JsonNode value, String path) throws InvalidSchemaException {
     switch (keyword) {
       case "type" -> {
         for (JsonNode each : value.isArray() ? value : List.of(value)) {
-          require(TYPES.contains(each.asText()), place, "unknown type " + each);
+          require(TYPES.contains(each.asText()), path, "unknown type " + each);
         }
       }
-      case "enum" -> require(value.isArray(), place, "must be an array");
-      case "pattern" -> require(value.isTextual(), place, "must be a string");
+      case "enum" -> require(value.isArray(), path, "must be an array");
+      case "pattern" -> require(value.isTextual(), path, "must be a string");
       case "maxLength", "minLength", "maxItems", "minItems", "maxProperties", "minProperties" ->
-          require(value.isNumber() && value.asLong() >= 0, place, "must be a non-negative number");
+          require(value.isNumber() && value.asLong() >= 0, path, "must be a non-negative number");
       case "maximum", "minimum", "multipleOf" ->
-          require(value.isNumber(), place, "must be a number");
+          require(value.isNumber(), path, "must be a number");
       default -> {
         // The meta-schema covers the other keywords.
       }
     }
   }
 
-  private static void require(boolean holds, String place, String otherwise)
+  private static void require(boolean holds, String path, String otherwise)
       throws InvalidSchemaException {
     if (!holds) {
-      throw new InvalidSchemaException(place + ": " + otherwise);
+      throw new InvalidSchemaException(path + ": " + otherwise);
     }
   }
 

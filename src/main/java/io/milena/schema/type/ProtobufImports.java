@@ -36,7 +36,7 @@ final class ProtobufImports {
 
   private final ProtobufSchema root;
   private final Map<String, FileDescriptor> linked = new HashMap<>();
-  private final Set<String> begun = new HashSet<>();
+  private final Set<String> started = new HashSet<>();
 
   ProtobufImports(ProtobufSchema root) {
     this.root = root;
@@ -111,7 +111,7 @@ final class ProtobufImports {
   private FileDescriptor imported(String name) throws InvalidSchemaException {
     FileDescriptor file = linked.get(name);
     if (file == null) {
-      if (!begun.add(name)) {
+      if (!started.add(name)) {
         throw new InvalidSchemaException(name + " imports itself");
       }
       String source =

@@ -288,13 +288,13 @@ public record ProtobufSchema(
    */
   private String withoutExtensions() {
     try {
-      ExtensionRegistry kept =
+      ExtensionRegistry retained =
           new ProtobufImports(parse("import \"confluent/meta.proto\";", List.of(), false))
               .options();
       FileDescriptorProto.Builder plain =
-          new ProtobufDescriptorWriter(this, kept).file("").toBuilder().clearExtension();
+          new ProtobufDescriptorWriter(this, retained).file("").toBuilder().clearExtension();
       plain.getMessageTypeBuilderList().forEach(ProtobufSchema::clearExtensions);
-      return ProtobufDescriptorReader.text(plain.build().toByteArray(), kept);
+      return ProtobufDescriptorReader.text(plain.build().toByteArray(), retained);
     } catch (InvalidSchemaException _) {
       return text; // Another registry may have written a schema that has no valid descriptor.
     }

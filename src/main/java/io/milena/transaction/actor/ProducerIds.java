@@ -91,18 +91,18 @@ public final class ProducerIds {
   public CompletionStage<Long> next() {
     CompletableFuture<Long> result = new CompletableFuture<>();
     long id = -1;
-    boolean refused = false;
+    boolean rejected = false;
     synchronized (lock) {
       if (waiting.isEmpty()) {
         id = take();
       }
       if (id < 0) {
-        refused = waiting.size() >= WAITING_COUNT_MAX || !waiting.add(result);
+        rejected = waiting.size() >= WAITING_COUNT_MAX || !waiting.add(result);
       }
     }
     if (id >= 0) {
       result.complete(id);
-    } else if (refused) {
+    } else if (rejected) {
       result.completeExceptionally(noBlock());
     }
     requestBlockIfLow();

@@ -106,7 +106,7 @@ public final class TransactionCoordinator {
           return CompletableFuture.completedFuture(
               request.apply(NO_PRODUCER_ID).errorResponse(Errors.forException(cause)));
         })
-        .thenCompose(answer -> answer);
+        .thenCompose(response -> response);
   }
 
   /** Returns whether any partition is still loading; see {@link Coordinator#isLoading}. */

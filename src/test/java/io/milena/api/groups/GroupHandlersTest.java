@@ -89,14 +89,14 @@ class GroupHandlersTest {
     fixture.close();
   }
 
-  private static <R extends ApiMessage> R ask(
+  private static <R extends ApiMessage> R roundTrip(
       Class<R> type, ApiKeys api, int version, ApiMessage request) {
     ApiHandler handler = handlers.get(api);
     ApiMessage received = api.messageType.newRequest();
     received.read(throughTheCodec(request, version), (short) version);
-    ApiMessage answer = get(handler.handle(new Context(api, (short) version), received));
+    ApiMessage response = get(handler.handle(new Context(api, (short) version), received));
     ApiMessage sent = api.messageType.newResponse();
-    sent.read(throughTheCodec(answer, version), (short) version);
+    sent.read(throughTheCodec(response, version), (short) version);
     return type.cast(sent);
   }
 
@@ -127,7 +127,7 @@ class GroupHandlersTest {
         version -> {
           FindCoordinatorRequestData request = new FindCoordinatorRequestData();
           FindCoordinatorResponseData response =
-              ask(
+              roundTrip(
                   FindCoordinatorResponseData.class,
                   ApiKeys.FIND_COORDINATOR,
                   version,
@@ -144,7 +144,7 @@ class GroupHandlersTest {
   void thereAreNoOtherCoordinators() {
     for (int keyType = 2; keyType <= 3; keyType++) {
       FindCoordinatorResponseData response =
-          ask(
+          roundTrip(
               FindCoordinatorResponseData.class,
               ApiKeys.FIND_COORDINATOR,
               6,
@@ -170,7 +170,7 @@ class GroupHandlersTest {
       assertThat(joined.members()).hasSize(1);
       String member = joined.memberId();
       SyncGroupResponseData synced =
-          ask(
+          roundTrip(
               SyncGroupResponseData.class,
               ApiKeys.SYNC_GROUP,
               Math.min(version, 5),
@@ -187,7 +187,7 @@ class GroupHandlersTest {
                               .setAssignment(new byte[] {5}))));
       assertThat(synced.assignment()).containsExactly(5);
       HeartbeatResponseData beat =
-          ask(
+          roundTrip(
               HeartbeatResponseData.class,
               ApiKeys.HEARTBEAT,
               Math.min(version, 4),
@@ -211,12 +211,12 @@ class GroupHandlersTest {
     request
         .protocols()
         .add(new JoinGroupRequestProtocol().setName("range").setMetadata(new byte[] {1}));
-    return ask(JoinGroupResponseData.class, ApiKeys.JOIN_GROUP, version, request);
+    return roundTrip(JoinGroupResponseData.class, ApiKeys.JOIN_GROUP, version, request);
   }
 
   private static void describe(String group, String member, int version) {
     DescribeGroupsResponseData described =
-        ask(
+        roundTrip(
             DescribeGroupsResponseData.class,
             ApiKeys.DESCRIBE_GROUPS,
             version,
@@ -233,7 +233,7 @@ class GroupHandlersTest {
   private static void leave(String group, String member, int version) {
     LeaveGroupRequestData request = new LeaveGroupRequestData().setGroupId(group);
     LeaveGroupResponseData left =
-        ask(
+        roundTrip(
             LeaveGroupResponseData.class,
             ApiKeys.LEAVE_GROUP,
             version,
@@ -242,15 +242,15 @@ class GroupHandlersTest {
                 : request.setMembers(List.of(new MemberIdentity().setMemberId(member))));
     assertThat(left.errorCode()).isEqualTo(Errors.NONE.code());
     LeaveGroupRequestData again = new LeaveGroupRequestData().setGroupId(group);
-    LeaveGroupResponseData refused =
-        ask(
+    LeaveGroupResponseData rejected =
+        roundTrip(
             LeaveGroupResponseData.class,
             ApiKeys.LEAVE_GROUP,
             version,
             version < 3
                 ? again.setMemberId(member)
                 : again.setMembers(List.of(new MemberIdentity().setMemberId(member))));
-    assertThat(version < 3 ? refused.errorCode() : refused.members().getFirst().errorCode())
+    assertThat(version < 3 ? rejected.errorCode() : rejected.members().getFirst().errorCode())
         .isEqualTo(Errors.UNKNOWN_MEMBER_ID.code());
   }
 
@@ -276,7 +276,7 @@ class GroupHandlersTest {
                         .setPartitionIndex(0)
                         .setCommittedOffset(42)
                         .setCommittedMetadata(null)));
-    return ask(
+    return roundTrip(
         OffsetCommitResponseData.class,
         ApiKeys.OFFSET_COMMIT,
         version,
@@ -299,7 +299,7 @@ class GroupHandlersTest {
             .setName("gone")
             .setPartitions(List.of(new OffsetCommitRequestPartition().setPartitionIndex(0)));
     OffsetCommitResponseData byName =
-        ask(
+        roundTrip(
             OffsetCommitResponseData.class,
             ApiKeys.OFFSET_COMMIT,
             9,
@@ -319,7 +319,7 @@ class GroupHandlersTest {
                       new OffsetCommitRequestPartition().setPartitionIndex(beyond),
                       new OffsetCommitRequestPartition().setPartitionIndex(0)));
       OffsetCommitResponseData committed =
-          ask(
+          roundTrip(
               OffsetCommitResponseData.class,
               ApiKeys.OFFSET_COMMIT,
               version,
@@ -347,7 +347,7 @@ class GroupHandlersTest {
                     new OffsetDeleteRequestPartition().setPartitionIndex(0),
                     new OffsetDeleteRequestPartition().setPartitionIndex(beyond))));
     OffsetDeleteResponseData deleted =
-        ask(
+        roundTrip(
             OffsetDeleteResponseData.class,
             ApiKeys.OFFSET_DELETE,
             0,
@@ -369,7 +369,7 @@ class GroupHandlersTest {
               continue;
             }
             OffsetFetchResponseData response =
-                ask(
+                roundTrip(
                     OffsetFetchResponseData.class,
                     ApiKeys.OFFSET_FETCH,
                     version,
@@ -378,10 +378,10 @@ class GroupHandlersTest {
               assertThat(response.topics().getFirst().partitions().getFirst().committedOffset())
                   .isEqualTo(42);
             } else {
-              OffsetFetchResponseData.OffsetFetchResponseTopics answer =
+              OffsetFetchResponseData.OffsetFetchResponseTopics result =
                   response.groups().getFirst().topics().getFirst();
-              assertThat(answer.partitions().getFirst().committedOffset()).isEqualTo(42);
-              assertThat(answer.topicId()).isEqualTo(version < 10 ? Uuid.ZERO_UUID : topic.id());
+              assertThat(result.partitions().getFirst().committedOffset()).isEqualTo(42);
+              assertThat(result.topicId()).isEqualTo(version < 10 ? Uuid.ZERO_UUID : topic.id());
             }
           }
         });
@@ -422,7 +422,7 @@ class GroupHandlersTest {
             .setTopicId(Uuid.randomUuid())
             .setPartitionIndexes(List.of(0));
     OffsetFetchResponseData response =
-        ask(
+        roundTrip(
             OffsetFetchResponseData.class,
             ApiKeys.OFFSET_FETCH,
             10,
@@ -450,12 +450,14 @@ class GroupHandlersTest {
             request.setTypesFilter(List.of("Classic"));
           }
           assertThat(
-                  ask(ListGroupsResponseData.class, ApiKeys.LIST_GROUPS, version, request).groups())
+                  roundTrip(ListGroupsResponseData.class, ApiKeys.LIST_GROUPS, version, request)
+                      .groups())
               .extracting(ListGroupsResponseData.ListedGroup::groupId)
               .contains("listed");
         });
     ListGroupsRequestData other = new ListGroupsRequestData().setTypesFilter(List.of("consumer"));
-    assertThat(ask(ListGroupsResponseData.class, ApiKeys.LIST_GROUPS, 5, other).groups()).isEmpty();
+    assertThat(roundTrip(ListGroupsResponseData.class, ApiKeys.LIST_GROUPS, 5, other).groups())
+        .isEmpty();
   }
 
   @Test
@@ -473,7 +475,7 @@ class GroupHandlersTest {
                         List.of(new OffsetDeleteRequestPartition().setPartitionIndex(0))));
           }
           OffsetDeleteResponseData deleted =
-              ask(
+              roundTrip(
                   OffsetDeleteResponseData.class,
                   ApiKeys.OFFSET_DELETE,
                   0,
@@ -484,7 +486,7 @@ class GroupHandlersTest {
               .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
           commit("doomed", 9, topic.id());
           DeleteGroupsResponseData response =
-              ask(
+              roundTrip(
                   DeleteGroupsResponseData.class,
                   ApiKeys.DELETE_GROUPS,
                   version,
@@ -510,7 +512,8 @@ class GroupHandlersTest {
             .setProtocolType("consumer")
             .setSessionTimeoutMs(60_000);
     request.protocols().add(new JoinGroupRequestProtocol().setName("range"));
-    JoinGroupResponseData joined = ask(JoinGroupResponseData.class, ApiKeys.JOIN_GROUP, 9, request);
+    JoinGroupResponseData joined =
+        roundTrip(JoinGroupResponseData.class, ApiKeys.JOIN_GROUP, 9, request);
     assertThat(Errors.forCode(joined.errorCode())).isEqualTo(Errors.NONE);
   }
 

@@ -108,7 +108,7 @@ class DescribeLogDirsHandlerTest {
             }));
   }
 
-  private static DescribeLogDirsRequestData asking(String topic, Integer... partitions) {
+  private static DescribeLogDirsRequestData requestFor(String topic, Integer... partitions) {
     DescribeLogDirsRequestData request = new DescribeLogDirsRequestData();
     request
         .topics()
@@ -159,13 +159,13 @@ class DescribeLogDirsHandlerTest {
 
   @Test
   void describesOnlyRequestedLocalReplicas() {
-    DescribeLogDirsResponseData some = connection.send(handler, 5, asking("a", 1, 77));
+    DescribeLogDirsResponseData some = connection.send(handler, 5, requestFor("a", 1, 77));
     assertThat(text(some.results().getFirst())).containsExactly("a-1 200 lag 4");
 
     DescribeLogDirsResponseData none =
         connection.send(handler, 5, new DescribeLogDirsRequestData());
     assertThat(text(none.results().getFirst())).isEmpty();
-    DescribeLogDirsResponseData unknown = connection.send(handler, 5, asking("nix", 0));
+    DescribeLogDirsResponseData unknown = connection.send(handler, 5, requestFor("nix", 0));
     assertThat(text(unknown.results().getFirst())).isEmpty();
   }
 }

@@ -20,12 +20,12 @@ class NodeDiagnosticsClientTest {
   private static final ReplicaStallReason FULL = new ReplicaStallReason(1, "t", 0, true, List.of());
 
   /** Simulates a node that never sends its report on producers. */
-  private static void answer(ServerSocket node) throws Exception {
+  private static void respond(ServerSocket node) throws Exception {
     try (Socket client = node.accept()) {
       DataInputStream in = new DataInputStream(client.getInputStream());
       int left = in.readInt() - Short.BYTES;
       if (in.readShort() != PrivateApiKeys.REPLICA_STALLS) {
-        answer(node);
+        respond(node);
         return;
       }
       in.skipNBytes(left);
@@ -53,16 +53,16 @@ class NodeDiagnosticsClientTest {
           Thread.ofVirtual()
               .start(() -> {
                 try {
-                  answer(answering);
+                  respond(answering);
                 } catch (Exception failure) {
                   throw new AssertionError(failure);
                 }
               });
-      NodeDiagnosticsClient.Diagnostics told =
+      NodeDiagnosticsClient.Diagnostics diagnostics =
           NodeDiagnosticsClient.query(
               PrivateClient.ANONYMOUS, Map.of(1, address(answering), 2, address(stuck)));
-      assertThat(told.stallReasons()).containsExactly(FULL);
-      assertThat(told.unresponsive()).containsExactly(2);
+      assertThat(diagnostics.stallReasons()).containsExactly(FULL);
+      assertThat(diagnostics.unresponsive()).containsExactly(2);
       node.join();
     }
   }

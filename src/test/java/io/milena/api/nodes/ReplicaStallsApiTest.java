@@ -52,7 +52,7 @@ class ReplicaStallsApiTest {
             });
   }
 
-  private CompletableFuture<? extends PrivateResponse> ask() {
+  private CompletableFuture<? extends PrivateResponse> roundTrip() {
     List<Replica> replicas = List.of(replica(0), replica(1), replica(2));
     ReplicaDirectory directory =
         new ReplicaDirectory() {
@@ -71,19 +71,19 @@ class ReplicaStallsApiTest {
         .toCompletableFuture();
   }
 
-  private static List<ReplicaStallReason> read(PrivateResponse answer) throws Exception {
-    ByteBuffer bytes = ByteBuffer.allocate(answer.memoryBytes());
-    answer.write(new ByteBufferAccessor(bytes));
+  private static List<ReplicaStallReason> read(PrivateResponse response) throws Exception {
+    ByteBuffer bytes = ByteBuffer.allocate(response.memoryBytes());
+    response.write(new ByteBufferAccessor(bytes));
     return ReplicaStallReason.decode(bytes.flip());
   }
 
   @Test
   void reportsOnlyStalledHighWatermark() throws Exception {
-    CompletableFuture<? extends PrivateResponse> answer = ask();
-    assertThat(answer).isNotDone();
+    CompletableFuture<? extends PrivateResponse> response = roundTrip();
+    assertThat(response).isNotDone();
     highWatermarks[1] = 6;
     scheduled.getFirst().run();
-    assertThat(read(answer.join()))
+    assertThat(read(response.join()))
         .containsExactly(new ReplicaStallReason(1, "t", 2, false, List.of(3)));
   }
 
@@ -92,7 +92,7 @@ class ReplicaStallsApiTest {
     highWatermarks[1] = 9;
     highWatermarks[2] = 9;
     isFull = true;
-    assertThat(read(ask().join()))
+    assertThat(read(roundTrip().join()))
         .containsExactly(new ReplicaStallReason(1, "t", 0, true, List.of()));
     assertThat(scheduled).isEmpty();
   }

@@ -103,9 +103,9 @@ class ClosestReplicaTest {
         Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, behaviour));
   }
 
-  private static PartitionData only(CompletableFuture<FetchResponseData> answer) {
-    assertThat(answer).isDone();
-    return answer.join().responses().getFirst().partitions().getFirst();
+  private static PartitionData only(CompletableFuture<FetchResponseData> response) {
+    assertThat(response).isDone();
+    return response.join().responses().getFirst().partitions().getFirst();
   }
 
   @Test

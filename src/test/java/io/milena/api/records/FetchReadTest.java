@@ -39,10 +39,10 @@ class FetchReadTest {
   @Test
   void respondsWithErrorOnFailureDuringWakeUp() {
     TestConnection connection = TestConnection.onInsideListener();
-    CompletableFuture<FetchResponseData> answer = fetchThatWaits(connection);
+    CompletableFuture<FetchResponseData> response = fetchThatWaits(connection);
     viewIsBroken = true;
     List.copyOf(listeners).forEach(Runnable::run);
-    assertThat(answer).isCompletedExceptionally();
+    assertThat(response).isCompletedExceptionally();
     assertThat(listeners).isEmpty();
     assertThat(connection.pendingTimers()).isZero();
   }
@@ -50,10 +50,10 @@ class FetchReadTest {
   @Test
   void respondsWithErrorOnFailureAtTimeout() {
     TestConnection connection = TestConnection.onInsideListener();
-    CompletableFuture<FetchResponseData> answer = fetchThatWaits(connection);
+    CompletableFuture<FetchResponseData> response = fetchThatWaits(connection);
     viewIsBroken = true;
     connection.advance(500);
-    assertThat(answer).isCompletedExceptionally();
+    assertThat(response).isCompletedExceptionally();
     assertThat(listeners).isEmpty();
   }
 
@@ -88,9 +88,10 @@ class FetchReadTest {
   }
 
   private Errors toldError(int version) {
-    CompletableFuture<FetchResponseData> answer =
+    CompletableFuture<FetchResponseData> response =
         fetch(TestConnection.onInsideListener(), version, new FetchPartition());
-    return Errors.forCode(answer.join().responses().getFirst().partitions().getFirst().errorCode());
+    return Errors.forCode(
+        response.join().responses().getFirst().partitions().getFirst().errorCode());
   }
 
   /**
@@ -98,9 +99,9 @@ class FetchReadTest {
    * read.
    */
   private long toldHighWatermark() {
-    CompletableFuture<FetchResponseData> answer =
+    CompletableFuture<FetchResponseData> response =
         fetch(TestConnection.onInsideListener(), new FetchPartition().setFetchOffset(1_000));
-    return answer.join().responses().getFirst().partitions().getFirst().highWatermark();
+    return response.join().responses().getFirst().partitions().getFirst().highWatermark();
   }
 
   /** Returns a log to which nothing has been appended in the current leader epoch. */
@@ -117,10 +118,10 @@ class FetchReadTest {
   }
 
   private CompletableFuture<FetchResponseData> fetchThatWaits(TestConnection connection) {
-    CompletableFuture<FetchResponseData> answer = fetch(connection, new FetchPartition());
-    assertThat(answer).isNotDone();
+    CompletableFuture<FetchResponseData> response = fetch(connection, new FetchPartition());
+    assertThat(response).isNotDone();
     assertThat(listeners).hasSize(1);
-    return answer;
+    return response;
   }
 
   private CompletableFuture<FetchResponseData> fetch(

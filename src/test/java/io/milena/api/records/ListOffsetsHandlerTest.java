@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how one partition affects the others in a ListOffsets request. */
 class ListOffsetsHandlerTest {
 
-  private static final int DAMAGED = 1;
+  private static final int CORRUPT = 1;
 
   /** A flipped bit in a compressed batch is detected when a timestamp lookup decompresses it. */
   @Test
@@ -54,16 +54,16 @@ class ListOffsetsHandlerTest {
                 List.of(
                     new ListOffsetsTopic()
                         .setName("topic")
-                        .setPartitions(List.of(partition(0), partition(DAMAGED)))));
-    ListOffsetsResponseData answer =
+                        .setPartitions(List.of(partition(0), partition(CORRUPT)))));
+    ListOffsetsResponseData response =
         TestConnection.onInsideListener()
             .send(
                 new ListOffsetsHandler(new LeaderLookup(1, DirectMetadata.withNodes(1), directory)),
                 9,
                 request);
-    var partitions = answer.topics().getFirst().partitions();
+    var partitions = response.topics().getFirst().partitions();
     assertThat(partitions.get(0).offset()).isEqualTo(3);
-    assertThat(Errors.forCode(partitions.get(DAMAGED).errorCode()))
+    assertThat(Errors.forCode(partitions.get(CORRUPT).errorCode()))
         .isEqualTo(Errors.KAFKA_STORAGE_ERROR);
   }
 
@@ -86,11 +86,11 @@ class ListOffsetsHandlerTest {
                         .setName("topic")
                         .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1)))));
 
-    CompletionStage<ListOffsetsResponseData> refused = connection.sendAsync(handler, 9, request);
+    CompletionStage<ListOffsetsResponseData> rejected = connection.sendAsync(handler, 9, request);
     connection.advance(999);
-    assertThat(refused.toCompletableFuture()).isNotDone();
+    assertThat(rejected.toCompletableFuture()).isNotDone();
     connection.advance(1);
-    assertThat(refused.toCompletableFuture().join().toString())
+    assertThat(rejected.toCompletableFuture().join().toString())
         .as("it has waited for long enough")
         .contains("errorCode=" + Errors.NOT_LEADER_OR_FOLLOWER.code());
 
@@ -147,7 +147,7 @@ class ListOffsetsHandlerTest {
         proxy(
             LogView.class,
             (_, _, _) -> {
-              if (partition == DAMAGED) {
+              if (partition == CORRUPT) {
                 throw new KafkaException("Not in GZIP format");
               }
               return Optional.of(new LogView.TimestampedOffset(3, 1_700_000_000_000L, 0));

@@ -8,28 +8,28 @@ import org.junit.jupiter.api.Test;
 
 class PendingVerificationQueuesTest {
 
-  private static final Key PLACE = new Key(new TopicPartition("t", 0), 7);
+  private static final Key KEY = new Key(new TopicPartition("t", 0), 7);
 
   private final PendingVerificationQueues<Integer> lines =
       new PendingVerificationQueues<>(Integer::compare);
 
   @Test
   void nothingWaitsWithoutQueue() {
-    assertThat(lines.tryEnqueue(PLACE, 0)).isFalse();
+    assertThat(lines.tryEnqueue(KEY, 0)).isFalse();
     assertThat(lines.isEmpty()).isTrue();
   }
 
   /** Batch 1 was already in flight when the queue was created; batch 2 arrived afterwards. */
   @Test
   void queuedBatchesFollowTheFirstOneAtATimeInOrder() {
-    assertThat(lines.isFirst(PLACE, 0)).isTrue();
-    assertThat(lines.tryEnqueue(PLACE, 2)).isTrue();
-    assertThat(lines.isFirst(PLACE, 1)).isFalse();
-    assertThat(lines.tryEnqueue(new Key(PLACE.partition(), 8), 2)).as("another producer").isFalse();
-    assertThat(lines.next(PLACE)).isEqualTo(1);
-    assertThat(lines.isFirst(PLACE, 1)).as("the previous batch was rejected").isTrue();
-    assertThat(lines.next(PLACE)).isEqualTo(2);
-    assertThat(lines.next(PLACE)).isNull();
+    assertThat(lines.isFirst(KEY, 0)).isTrue();
+    assertThat(lines.tryEnqueue(KEY, 2)).isTrue();
+    assertThat(lines.isFirst(KEY, 1)).isFalse();
+    assertThat(lines.tryEnqueue(new Key(KEY.partition(), 8), 2)).as("another producer").isFalse();
+    assertThat(lines.next(KEY)).isEqualTo(1);
+    assertThat(lines.isFirst(KEY, 1)).as("the previous batch was rejected").isTrue();
+    assertThat(lines.next(KEY)).isEqualTo(2);
+    assertThat(lines.next(KEY)).isNull();
     assertThat(lines.isEmpty()).isTrue();
   }
 }

@@ -41,15 +41,15 @@ class ProduceHandlerTest {
 
   @Test
   void releasesBufferOnceAllPartitionsAreWrittenBeforeAcknowledgement() {
-    CompletableFuture<ProduceResponseData> answer = produce(2);
+    CompletableFuture<ProduceResponseData> response = produce(2);
     appends.get(0).onWritten().run();
     assertThat(connection.releases()).as("the other partition's bytes are in use").isZero();
     appends.get(1).onWritten().run();
     assertThat(connection.releases()).isOne();
-    assertThat(answer).isNotDone();
+    assertThat(response).isNotDone();
     appends.get(0).outcome().complete(new AppendOutcome.Appended(5, 5, -1));
     appends.get(1).outcome().complete(new AppendOutcome.Appended(6, 6, -1));
-    assertThat(answer.join().responses().iterator().next().partitionResponses())
+    assertThat(response.join().responses().iterator().next().partitionResponses())
         .extracting(ProduceResponseData.PartitionProduceResponse::baseOffset)
         .containsExactly(5L, 6L);
     assertThat(connection.releases()).isOne();
@@ -57,13 +57,13 @@ class ProduceHandlerTest {
 
   @Test
   void partitionThatCompletesImmediatelyDoesNotRetainBuffer() {
-    CompletableFuture<ProduceResponseData> answer = produce(2);
+    CompletableFuture<ProduceResponseData> response = produce(2);
     appends.get(0).outcome().complete(new AppendOutcome.Duplicate(1, 1, -1));
     assertThat(connection.releases()).isZero();
     appends.get(1).onWritten().run();
     assertThat(connection.releases()).isOne();
     appends.get(1).outcome().complete(new AppendOutcome.Appended(6, 6, -1));
-    assertThat(answer).isCompleted();
+    assertThat(response).isCompleted();
     assertThat(connection.releases()).isOne();
   }
 
@@ -90,10 +90,10 @@ class ProduceHandlerTest {
   }
 
   private CompletableFuture<ProduceResponseData> produce(int partitions) {
-    CompletableFuture<ProduceResponseData> answer = send(partitions);
-    assertThat(answer).isNotDone();
+    CompletableFuture<ProduceResponseData> response = send(partitions);
+    assertThat(response).isNotDone();
     assertThat(appends).hasSize(partitions);
-    return answer;
+    return response;
   }
 
   private CompletableFuture<ProduceResponseData> send(int partitions) {

@@ -55,9 +55,9 @@ class TokenHandlersTest {
     return handlers.stream().filter(handler -> handler.api() == api).findFirst().orElseThrow();
   }
 
-  private CreateDelegationTokenResponseData create(KafkaPrincipal who, String renewerType) {
+  private CreateDelegationTokenResponseData create(KafkaPrincipal principal, String renewerType) {
     return connection
-        .as(who)
+        .as(principal)
         .send(
             of(handlers, ApiKeys.CREATE_DELEGATION_TOKEN),
             3,
@@ -70,27 +70,29 @@ class TokenHandlersTest {
                             .setPrincipalName("ben"))));
   }
 
-  private RenewDelegationTokenResponseData renew(KafkaPrincipal who, byte[] hmac) {
+  private RenewDelegationTokenResponseData renew(KafkaPrincipal principal, byte[] hmac) {
     return connection
-        .as(who)
+        .as(principal)
         .send(
             of(handlers, ApiKeys.RENEW_DELEGATION_TOKEN),
             2,
             new RenewDelegationTokenRequestData().setHmac(hmac).setRenewPeriodMs(-1));
   }
 
-  private ExpireDelegationTokenResponseData expire(KafkaPrincipal who, byte[] hmac, long periodMs) {
+  private ExpireDelegationTokenResponseData expire(
+      KafkaPrincipal principal, byte[] hmac, long periodMs) {
     return connection
-        .as(who)
+        .as(principal)
         .send(
             of(handlers, ApiKeys.EXPIRE_DELEGATION_TOKEN),
             2,
             new ExpireDelegationTokenRequestData().setHmac(hmac).setExpiryTimePeriodMs(periodMs));
   }
 
-  private DescribeDelegationTokenResponseData describe(KafkaPrincipal who, KafkaPrincipal owner) {
+  private DescribeDelegationTokenResponseData describe(
+      KafkaPrincipal principal, KafkaPrincipal owner) {
     return connection
-        .as(who)
+        .as(principal)
         .send(
             of(handlers, ApiKeys.DESCRIBE_DELEGATION_TOKEN),
             3,
@@ -140,10 +142,10 @@ class TokenHandlersTest {
   @Test
   void deniedTokenRequestReportsReason() {
     KafkaPrincipal byToken = new KafkaPrincipal("User", "ana", true);
-    for (KafkaPrincipal who : List.of(KafkaPrincipal.ANONYMOUS, byToken)) {
-      assertThat(create(who, "User").errorCode())
+    for (KafkaPrincipal principal : List.of(KafkaPrincipal.ANONYMOUS, byToken)) {
+      assertThat(create(principal, "User").errorCode())
           .isEqualTo(Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED.code());
-      assertThat(renew(who, new byte[0]).expiryTimestampMs()).isEqualTo(-1);
+      assertThat(renew(principal, new byte[0]).expiryTimestampMs()).isEqualTo(-1);
     }
     assertThat(create(ANA, "Group").errorCode()).isEqualTo(Errors.INVALID_PRINCIPAL_TYPE.code());
     CreateDelegationTokenResponseData withoutSecret =

@@ -54,7 +54,7 @@ class MetadataHandlerTest {
     return new MetadataRequestData().setTopics(topics);
   }
 
-  private MetadataResponseData ask(int version, MetadataRequestData request) {
+  private MetadataResponseData roundTrip(int version, MetadataRequestData request) {
     return connection.send(handler, version, request);
   }
 
@@ -66,7 +66,7 @@ class MetadataHandlerTest {
   void everyVersionDescribesTopicsAndNodes() {
     Uuid id = metadata.topic("orders", 2, 3);
     for (int version = handler.minVersion(); version <= handler.maxVersion(); version++) {
-      MetadataResponseData response = ask(version, byName("orders"));
+      MetadataResponseData response = roundTrip(version, byName("orders"));
 
       assertThat(response.brokers()).as("version %s", version).hasSize(3);
       MetadataResponseBroker first = response.brokers().find(1);
@@ -103,17 +103,17 @@ class MetadataHandlerTest {
     metadata.topic("a", 1, 1);
     metadata.topic("b", 1, 1);
 
-    assertThat(ask(0, byName()).topics()).hasSize(2);
-    assertThat(ask(1, byName()).topics()).isEmpty();
-    assertThat(ask(13, byName()).topics()).isEmpty();
-    assertThat(ask(13, new MetadataRequestData().setTopics(null)).topics()).hasSize(2);
+    assertThat(roundTrip(0, byName()).topics()).hasSize(2);
+    assertThat(roundTrip(1, byName()).topics()).isEmpty();
+    assertThat(roundTrip(13, byName()).topics()).isEmpty();
+    assertThat(roundTrip(13, new MetadataRequestData().setTopics(null)).topics()).hasSize(2);
   }
 
   @Test
   void autoCreatesTopicAndDescribesItInSameResponse() {
     for (int version = handler.minVersion(); version <= handler.maxVersion(); version++) {
       String name = "auto" + version;
-      MetadataResponseTopic topic = ask(version, byName(name)).topics().find(name);
+      MetadataResponseTopic topic = roundTrip(version, byName(name)).topics().find(name);
 
       assertThat(topic.errorCode()).as("version %s", version).isZero();
       assertThat(topic.partitions()).hasSize(1);
@@ -123,7 +123,7 @@ class MetadataHandlerTest {
 
   @Test
   void nothingIsCreatedWhenTheClientOrTheNodeForbidsIt() {
-    assertThat(error(ask(13, byName("no").setAllowAutoTopicCreation(false)), "no"))
+    assertThat(error(roundTrip(13, byName("no").setAllowAutoTopicCreation(false)), "no"))
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
 
     MetadataHandler forbidding =
@@ -136,7 +136,7 @@ class MetadataHandlerTest {
 
   @Test
   void rejectsInvalidNamesWithoutCreatingTopics() {
-    MetadataResponseData response = ask(13, byName("bad name", "", "good"));
+    MetadataResponseData response = roundTrip(13, byName("bad name", "", "good"));
 
     assertThat(error(response, "bad name")).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
     assertThat(error(response, "")).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
@@ -148,7 +148,8 @@ class MetadataHandlerTest {
   void rejectsCollidingTopicName() {
     metadata.topic("a.b", 1, 1);
 
-    assertThat(error(ask(13, byName("a_b")), "a_b")).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
+    assertThat(error(roundTrip(13, byName("a_b")), "a_b"))
+        .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
   }
 
   @Test
@@ -170,7 +171,7 @@ class MetadataHandlerTest {
     assertThat(metadata.commands()).hasSize(1);
 
     metadata.release();
-    assertThat(error(ask(13, byName("slow")), "slow")).isEqualTo(Errors.NONE);
+    assertThat(error(roundTrip(13, byName("slow")), "slow")).isEqualTo(Errors.NONE);
     assertThat(metadata.commands()).hasSize(1);
     assertThat(connection.pendingTimers()).isZero();
   }
@@ -188,7 +189,7 @@ class MetadataHandlerTest {
   @Test
   void createsInternalTopicsWithRequiredSettings() {
     MetadataResponseTopic topic =
-        ask(13, byName(Topic.GROUP_METADATA_TOPIC_NAME))
+        roundTrip(13, byName(Topic.GROUP_METADATA_TOPIC_NAME))
             .topics()
             .find(Topic.GROUP_METADATA_TOPIC_NAME);
 
@@ -209,7 +210,7 @@ class MetadataHandlerTest {
   void findsTopicsByIdAndReportsUnknownIds() {
     Uuid id = metadata.topic("orders", 1, 1);
     Uuid unknown = new Uuid(9, 9);
-    MetadataResponseData response = ask(12, byId(id, unknown, id));
+    MetadataResponseData response = roundTrip(12, byId(id, unknown, id));
 
     assertThat(response.topics()).hasSize(2);
     assertThat(error(response, "orders")).isEqualTo(Errors.NONE);
@@ -224,10 +225,10 @@ class MetadataHandlerTest {
 
   @Test
   void idsBeforeVersionTwelveAndTopicsWithNeitherAreInvalid() {
-    assertThatThrownBy(() -> ask(11, byId(new Uuid(9, 9))))
+    assertThatThrownBy(() -> roundTrip(11, byId(new Uuid(9, 9))))
         .hasCauseInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("version 11");
-    assertThatThrownBy(() -> ask(12, byId(Uuid.ZERO_UUID)))
+    assertThatThrownBy(() -> roundTrip(12, byId(Uuid.ZERO_UUID)))
         .hasCauseInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("must have a name or an ID");
   }
@@ -236,7 +237,7 @@ class MetadataHandlerTest {
   void fencedNodesAreHiddenAndTheirReplicasOffline() {
     metadata.topic("orders", 1, 3);
     metadata.fenceNode(1);
-    MetadataResponseData response = ask(13, byName("orders"));
+    MetadataResponseData response = roundTrip(13, byName("orders"));
 
     assertThat(response.brokers().find(1)).isNull();
     assertThat(response.controllerId()).isNotEqualTo(1).isPositive();
@@ -246,7 +247,7 @@ class MetadataHandlerTest {
     assertThat(partition.leaderId()).isIn(2, 3);
 
     MetadataResponsePartition old =
-        ask(0, byName("orders")).topics().find("orders").partitions().getFirst();
+        roundTrip(0, byName("orders")).topics().find("orders").partitions().getFirst();
     assertThat(old.replicaNodes()).containsExactlyInAnyOrder(2, 3);
     assertThat(old.errorCode()).isEqualTo(Errors.REPLICA_NOT_AVAILABLE.code());
   }
@@ -258,7 +259,7 @@ class MetadataHandlerTest {
       metadata.fenceNode(id);
     }
     MetadataResponsePartition partition =
-        ask(13, byName("orders")).topics().find("orders").partitions().getFirst();
+        roundTrip(13, byName("orders")).topics().find("orders").partitions().getFirst();
 
     assertThat(partition.errorCode()).isEqualTo(Errors.LEADER_NOT_AVAILABLE.code());
     assertThat(partition.leaderId()).isEqualTo(-1);
@@ -285,18 +286,18 @@ class MetadataHandlerTest {
   @Test
   void reportsAllOperationsAsAuthorizedOnlyOnRequest() {
     metadata.topic("orders", 1, 1);
-    MetadataResponseData asked =
-        ask(
+    MetadataResponseData response =
+        roundTrip(
             8,
             byName("orders")
                 .setIncludeTopicAuthorizedOperations(true)
                 .setIncludeClusterAuthorizedOperations(true));
-    assertThat(asked.clusterAuthorizedOperations()).isEqualTo(8096);
-    assertThat(asked.topics().find("orders").topicAuthorizedOperations()).isEqualTo(3576);
+    assertThat(response.clusterAuthorizedOperations()).isEqualTo(8096);
+    assertThat(response.topics().find("orders").topicAuthorizedOperations()).isEqualTo(3576);
 
-    MetadataResponseData notAsked = ask(8, byName("orders"));
-    assertThat(notAsked.clusterAuthorizedOperations()).isEqualTo(Integer.MIN_VALUE);
-    assertThat(notAsked.topics().find("orders").topicAuthorizedOperations())
+    MetadataResponseData notQueried = roundTrip(8, byName("orders"));
+    assertThat(notQueried.clusterAuthorizedOperations()).isEqualTo(Integer.MIN_VALUE);
+    assertThat(notQueried.topics().find("orders").topicAuthorizedOperations())
         .isEqualTo(Integer.MIN_VALUE);
   }
 }

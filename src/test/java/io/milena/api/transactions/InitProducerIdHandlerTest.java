@@ -41,7 +41,7 @@ class InitProducerIdHandlerTest {
     return new InitProducerIdRequestData().setTransactionalId(null);
   }
 
-  private InitProducerIdResponseData ask(int version, InitProducerIdRequestData request) {
+  private InitProducerIdResponseData roundTrip(int version, InitProducerIdRequestData request) {
     return connection.send(handler, version, request);
   }
 
@@ -49,7 +49,7 @@ class InitProducerIdHandlerTest {
   void everyVersionGetsANewIdWithEpochZero() {
     Set<Long> ids = new HashSet<>();
     for (int version = handler.minVersion(); version <= handler.maxVersion(); version++) {
-      InitProducerIdResponseData response = ask(version, request());
+      InitProducerIdResponseData response = roundTrip(version, request());
 
       assertThat(response.errorCode()).as("version %s", version).isZero();
       assertThat(response.producerEpoch()).isZero();
@@ -71,27 +71,28 @@ class InitProducerIdHandlerTest {
 
   @Test
   void requestsNextBlockBeforeCurrentOneIsExhausted() {
-    ask(5, request());
+    roundTrip(5, request());
     metadata.hold();
-    int asked = metadata.commands().size();
+    int requested = metadata.commands().size();
     for (int i = 1; i < BLOCK_SIZE; i++) {
-      assertThat(ask(5, request()).errorCode()).isZero();
+      assertThat(roundTrip(5, request()).errorCode()).isZero();
     }
-    assertThat(metadata.commands()).hasSize(asked + 1);
+    assertThat(metadata.commands()).hasSize(requested + 1);
   }
 
   @Test
   void producersWaitForBlockInArrivalOrder() {
     metadata.hold();
-    List<CompletionStage<InitProducerIdResponseData>> answers = new ArrayList<>();
+    List<CompletionStage<InitProducerIdResponseData>> responses = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      answers.add(connection.sendAsync(handler, 5, request()));
+      responses.add(connection.sendAsync(handler, 5, request()));
     }
-    assertThat(answers).noneMatch(answer -> answer.toCompletableFuture().isDone());
+    assertThat(responses).noneMatch(response -> response.toCompletableFuture().isDone());
     assertThat(metadata.commands()).hasSize(1);
 
     metadata.release();
-    assertThat(answers.stream().map(answer -> answer.toCompletableFuture().join().producerId()))
+    assertThat(
+            responses.stream().map(response -> response.toCompletableFuture().join().producerId()))
         .containsExactly(0L, 1L, 2L);
   }
 
@@ -101,7 +102,8 @@ class InitProducerIdHandlerTest {
     for (int i = 0; i < ProducerIds.WAITING_COUNT_MAX; i++) {
       connection.sendAsync(handler, 5, request());
     }
-    assertThat(ask(5, request()).errorCode()).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
+    assertThat(roundTrip(5, request()).errorCode())
+        .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
   }
 
   @Test
@@ -126,9 +128,9 @@ class InitProducerIdHandlerTest {
   /** As in Kafka 4.4, only a producer with a transactional id can have its epoch bumped. */
   @Test
   void aRecoveringProducerWithoutTransactionalIdGetsANewId() {
-    long first = ask(5, request()).producerId();
+    long first = roundTrip(5, request()).producerId();
     InitProducerIdResponseData response =
-        ask(5, request().setProducerId(first).setProducerEpoch((short) 3));
+        roundTrip(5, request().setProducerId(first).setProducerEpoch((short) 3));
 
     assertThat(response.errorCode()).isZero();
     assertThat(response.producerId()).isNotEqualTo(first);
@@ -137,20 +139,20 @@ class InitProducerIdHandlerTest {
 
   @Test
   void idWithoutEpochAndEmptyTransactionalIdAreInvalid() {
-    assertThat(ask(5, request().setProducerId(1)).errorCode())
+    assertThat(roundTrip(5, request().setProducerId(1)).errorCode())
         .isEqualTo(Errors.INVALID_REQUEST.code());
-    assertThat(ask(5, request().setProducerEpoch((short) 1)).errorCode())
+    assertThat(roundTrip(5, request().setProducerEpoch((short) 1)).errorCode())
         .isEqualTo(Errors.INVALID_REQUEST.code());
-    assertThat(ask(5, request().setTransactionalId("")).errorCode())
+    assertThat(roundTrip(5, request().setTransactionalId("")).errorCode())
         .isEqualTo(Errors.INVALID_REQUEST.code());
   }
 
   /** Older clients expect INVALID_PRODUCER_EPOCH. */
   @Test
   void translatesCoordinatorResultForClientVersion() {
-    assertThat(ask(4, request().setTransactionalId("t")).errorCode())
+    assertThat(roundTrip(4, request().setTransactionalId("t")).errorCode())
         .isEqualTo(Errors.PRODUCER_FENCED.code());
-    assertThat(ask(3, request().setTransactionalId("t")).errorCode())
+    assertThat(roundTrip(3, request().setTransactionalId("t")).errorCode())
         .isEqualTo(Errors.INVALID_PRODUCER_EPOCH.code());
     assertThat(metadata.commands()).isEmpty();
   }

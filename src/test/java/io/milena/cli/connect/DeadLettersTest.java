@@ -45,8 +45,8 @@ class DeadLettersTest {
         for (String value : List.of("genuine", "forged")) {
           ProducerRecord<String, String> letter = new ProducerRecord<>("a-errors", value);
           Map.of("topic", "payments", "partition", "0", "offset", "0", "connector.name", "a")
-              .forEach((name, said) ->
-                  letter.headers().add("__connect.errors." + name, Utils.utf8(said)));
+              .forEach((name, message) ->
+                  letter.headers().add("__connect.errors." + name, Utils.utf8(message)));
           producer.send(letter).get();
         }
       }

@@ -20,7 +20,7 @@ class FencedMembersTest {
   private final SharedMetadata metadata = new SharedMetadata();
   private final FencedMembers rules = new FencedMembers(SELF);
 
-  private Set<MemberIdentity> look(boolean otherIsReachable) {
+  private Set<MemberIdentity> check(boolean otherIsReachable) {
     return rules.toDown(
         metadata::image, List.of(new Seen(SELF, true), new Seen(OTHER, otherIsReachable)));
   }
@@ -29,37 +29,37 @@ class FencedMembersTest {
   void memberThatIsFencedAfterItWasLiveIsDowned() {
     metadata.start(SELF);
     metadata.start(OTHER);
-    assertThat(look(true)).isEmpty();
+    assertThat(check(true)).isEmpty();
     metadata.fence(2);
-    assertThat(look(true)).containsExactly(OTHER);
+    assertThat(check(true)).containsExactly(OTHER);
   }
 
   @Test
   void liveMemberIsNotDownedEvenIfUnreachable() {
     metadata.start(OTHER);
-    assertThat(look(false)).isEmpty();
+    assertThat(check(false)).isEmpty();
   }
 
   @Test
   void startingMemberIsNotDownedWhileReachable() {
-    assertThat(look(true)).isEmpty();
+    assertThat(check(true)).isEmpty();
     metadata.register(OTHER);
-    assertThat(look(true)).isEmpty();
-    assertThat(look(false)).containsExactly(OTHER);
+    assertThat(check(true)).isEmpty();
+    assertThat(check(false)).containsExactly(OTHER);
   }
 
   @Test
   void previousIncarnationIsDownedAfterNodeRegistersAgain() {
     metadata.start(OTHER);
-    assertThat(look(true)).isEmpty();
+    assertThat(check(true)).isEmpty();
     metadata.register(new MemberIdentity(2, new Uuid(2, 2)));
-    assertThat(look(true)).containsExactly(OTHER);
+    assertThat(check(true)).containsExactly(OTHER);
   }
 
   @Test
   void newIncarnationOfFencedNodeIsNotDowned() {
     metadata.start(OTHER);
-    look(true);
+    check(true);
     metadata.fence(2);
     MemberIdentity again = new MemberIdentity(2, new Uuid(2, 2));
     assertThat(rules.toDown(metadata::image, List.of(new Seen(again, true)))).isEmpty();
@@ -70,9 +70,9 @@ class FencedMembersTest {
   @Test
   void nodeNeverDownsItself() {
     metadata.start(SELF);
-    look(true);
+    check(true);
     metadata.fence(1);
-    assertThat(look(true)).doesNotContain(SELF);
+    assertThat(check(true)).doesNotContain(SELF);
   }
 
   @Test
@@ -96,6 +96,6 @@ class FencedMembersTest {
                 },
                 List.of(new Seen(OTHER, true))))
         .isEmpty();
-    assertThat(look(true)).isEmpty();
+    assertThat(check(true)).isEmpty();
   }
 }

@@ -36,7 +36,7 @@ class DueTimeSchedulerTest {
 
   @Test
   void tasksRunWhenTheyAreDueAndNotOnceTheyAreCancelled() throws Exception {
-    long begun = System.nanoTime();
+    long startedAt = System.nanoTime();
     Cancellable cancelled = scheduler.scheduleOnce(SHORT, () -> done.add("cancelled"), here);
     assertThat(cancelled.cancel()).isTrue();
     assertThat(cancelled.isCancelled()).isTrue();
@@ -46,7 +46,7 @@ class DueTimeSchedulerTest {
 
     assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("1");
     assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("2");
-    assertThat(System.nanoTime() - begun).isGreaterThanOrEqualTo(SHORT.toNanos() * 2);
+    assertThat(System.nanoTime() - startedAt).isGreaterThanOrEqualTo(SHORT.toNanos() * 2);
     // Tasks run on one thread, so the previous task has finished when this one starts.
     scheduler.scheduleOnce(SHORT, () -> done.add("3"), here);
     assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("3");

@@ -95,8 +95,9 @@ class PipelineTest {
   void icebergSinkClientsGetWorkerCredentialsAndRequiredPermissions() {
     WorkerGroup group = new WorkerGroup("team");
     String text = "connector.class=IcebergSink\ntopics=t\n";
-    Set<String> login = Set.of("sasl.jaas.config");
-    Map<String, String> settings = ConnectorSettings.of(of("a.properties", text), group, login);
+    Set<String> credentials = Set.of("sasl.jaas.config");
+    Map<String, String> settings =
+        ConnectorSettings.of(of("a.properties", text), group, credentials);
 
     assertThat(settings)
         .containsEntry("iceberg.kafka.sasl.jaas.config", "${worker:sasl.jaas.config}")
@@ -112,7 +113,9 @@ class PipelineTest {
             "TRANSACTIONAL_ID connect-team.a-control-");
     assertThat(
             ConnectorSettings.of(
-                of("a.properties", text + "iceberg.kafka.bootstrap.servers=other:1"), group, login))
+                of("a.properties", text + "iceberg.kafka.bootstrap.servers=other:1"),
+                group,
+                credentials))
         .as("the password is not sent to another cluster")
         .doesNotContainKey("iceberg.kafka.sasl.jaas.config");
   }

@@ -40,7 +40,7 @@ class SearchSinkTaskTest {
 
   private static final String PLACEHOLDER = "__debezium_unavailable_value";
 
-  private final Queue<String> answers = new ConcurrentLinkedQueue<>();
+  private final Queue<String> responses = new ConcurrentLinkedQueue<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final List<Long> deadLetters = new ArrayList<>();
   private final SearchSinkTask task = new SearchSinkTask(() -> this.nowMs);
@@ -61,7 +61,7 @@ class SearchSinkTaskTest {
                       ? exchange.getRequestURI().toString()
                       : new String(exchange.getRequestBody().readAllBytes(), UTF_8));
               exchange.sendResponseHeaders(200, 0);
-              exchange.getResponseBody().write(answers.remove().getBytes(UTF_8));
+              exchange.getResponseBody().write(responses.remove().getBytes(UTF_8));
               exchange.close();
             });
     engine.start();
@@ -100,7 +100,7 @@ class SearchSinkTaskTest {
 
   @Test
   void keysAreIdsOffsetsAreVersionsAndTombstonesDelete() {
-    answer(200, 201, 200);
+    enqueueResponse(200, 201, 200);
     task.put(
         List.of(
             record(5, Map.of("id", 7), Map.of("a", "b\nc")),
@@ -127,23 +127,23 @@ class SearchSinkTaskTest {
             record(1, "a", "no fields"),
             record(2, "b", Map.of()),
             record(3, "c", Map.of()));
-    answer(400, status);
+    enqueueResponse(400, status);
     assertThatThrownBy(() -> task.put(batch)).isInstanceOf(RetriableException.class);
-    answer(400, 201);
+    enqueueResponse(400, 201);
     task.put(batch);
     assertThat(deadLetters).containsExactly(0L, 1L, 2L);
   }
 
   @Test
   void responseWithMissingDocumentsAcknowledgesNone() {
-    answer();
+    enqueueResponse();
     assertThatThrownBy(() -> task.put(List.of(record(0, "a", Map.of()))))
         .isInstanceOf(RetriableException.class);
   }
 
   @Test
   void anAliasWithoutAnIndexMakesNoDeadLetters() {
-    answers.add(
+    responses.add(
         "{\"items\": [{\"index\": {\"status\": 400, \"error\": {\"reason\": \"no write index is"
             + " defined for alias [t]\"}}}]}");
     assertThatThrownBy(() -> task.put(List.of(record(0, "a", Map.of()))))
@@ -153,7 +153,7 @@ class SearchSinkTaskTest {
   @Test
   void updatesAndDeletesOverrideAHigherVersionInTheIndex() {
     respond(conflict(100), conflict(100), conflict(900));
-    answer(200, 200);
+    enqueueResponse(200, 200);
     task.put(
         List.of(
             record(1, "a", Map.of("n", 1)), record(2, "a", Map.of("n", 2)), record(3, "b", null)));
@@ -189,7 +189,7 @@ class SearchSinkTaskTest {
     if (wasFrozen) {
       nowMs += 30_000;
     } else {
-      answer(503);
+      enqueueResponse(503);
       assertThatThrownBy(() -> task.put(batch)).isInstanceOf(RetriableException.class);
     }
     for (int retry = 0; retry < 2; retry++, nowMs += 5_000) {
@@ -198,7 +198,7 @@ class SearchSinkTaskTest {
     }
     assertThat(requests).noneMatch(request -> request.contains("\"version\":7"));
     respond(conflict(7));
-    answer(200);
+    enqueueResponse(200);
     task.put(batch);
     assertThat(requests.getLast()).contains("\"version\":7");
   }
@@ -206,9 +206,9 @@ class SearchSinkTaskTest {
   @ParameterizedTest
   @MethodSource("placeholders")
   void aValueThatTheDatabaseDidNotLogIsTakenFromTheStoredDocument(Object placeholder) {
-    answer(201);
-    answers.add("{\"_source\": {\"after\": {\"body\": [1.10]}}}");
-    answer(200);
+    enqueueResponse(201);
+    responses.add("{\"_source\": {\"after\": {\"body\": [1.10]}}}");
+    enqueueResponse(200);
     task.put(
         List.of(
             record(1, "a/ b", Map.of()),
@@ -228,8 +228,8 @@ class SearchSinkTaskTest {
 
   @Test
   void aPlaceholderWithoutAStoredValueIsReportedButTextThatMentionsItIsWritten() {
-    answers.add("{}");
-    answer(201);
+    responses.add("{}");
+    enqueueResponse(201);
     task.put(
         List.of(
             record(1, "a", Map.of("body", PLACEHOLDER)),
@@ -257,9 +257,9 @@ class SearchSinkTaskTest {
   void anIgnoredTombstoneIsCountedOnceAlthoughItsBatchIsRetried() {
     configure("behavior.on.null.values", "ignore");
     List<SinkRecord> batch = List.of(record(1, "a", null), record(2, "b", Map.of()));
-    answer(429);
+    enqueueResponse(429);
     assertThatThrownBy(() -> task.put(batch)).isInstanceOf(RetriableException.class);
-    answer(201);
+    enqueueResponse(201);
     task.put(batch);
     assertThat(
             metrics
@@ -281,7 +281,7 @@ class SearchSinkTaskTest {
   @Test
   void anUpsertMergesFields() {
     configure("write.method", "upsert");
-    answer(200, 200);
+    enqueueResponse(200, 200);
     task.put(List.of(record(1, "a", Map.of("n", 1)), record(2, "a", null)));
     assertThat(requests)
         .containsExactly(
@@ -297,12 +297,12 @@ class SearchSinkTaskTest {
         .formatted(version);
   }
 
-  private void answer(int... statuses) {
+  private void enqueueResponse(int... statuses) {
     respond(IntStream.of(statuses).mapToObj("{\"status\": %d}"::formatted).toArray(String[]::new));
   }
 
   private void respond(String... items) {
-    answers.add(
+    responses.add(
         Stream.of(items)
             .map("{\"index\": %s}"::formatted)
             .collect(Collectors.joining(",", "{\"items\": [", "]}")));

@@ -157,7 +157,7 @@ public final class FakeReplica implements Replica {
   }
 
   @Override
-  public CompletionStage<Void> onLeaderResponse(LeaderResponse answer) {
+  public CompletionStage<Void> onLeaderResponse(LeaderResponse response) {
     throw new UnsupportedOperationException();
   }
 

@@ -81,9 +81,9 @@ class PartitionActorTest {
         new PartitionActor.DeliverEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic"))));
     until(() -> replica.listenerCount() == 1);
     // Once this message is handled, all earlier messages have been handled too.
-    StateMachineActor.Serve<DescribedGroup> refused = describe();
-    partition.tell(new PartitionActor.Route(refused));
-    assertThat(Errors.forCode(get(refused.future()).errorCode()))
+    StateMachineActor.Serve<DescribedGroup> rejected = describe();
+    partition.tell(new PartitionActor.Route(rejected));
+    assertThat(Errors.forCode(get(rejected.future()).errorCode()))
         .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
     replica.setLagging(false);
     until(() -> !routes.listings().isEmpty());
@@ -109,9 +109,9 @@ class PartitionActorTest {
     ActorRef<PartitionActor.Command> partition = startPartition();
     until(() -> !routes.listings().isEmpty());
     commit(partition);
-    CompletableFuture<Void> told = new CompletableFuture<>();
+    CompletableFuture<Void> notified = new CompletableFuture<>();
     replica.beforeAppends(() -> {
-      get(told);
+      get(notified);
       throw new IllegalStateException("as the test wants it");
     });
     StateMachineActor.Serve<OffsetCommitResponseData> breaking = commitRequest();
@@ -124,7 +124,7 @@ class PartitionActorTest {
             new GroupRequest.Describe("other", (short) 6), new CompletableFuture<>());
     partition.tell(new PartitionActor.Route(other));
     get(other.future());
-    told.complete(null);
+    notified.complete(null);
     get(breaking.future());
     replica.beforeAppends(() -> {});
     until(() -> committed(partition) == -1);
@@ -187,7 +187,7 @@ class PartitionActorTest {
 
   /** Returns the committed offset, -1 if there is none, or {@link #LOADING}. */
   private static long committed(ActorRef<PartitionActor.Command> partition) {
-    OffsetFetchRequestGroup asked =
+    OffsetFetchRequestGroup requested =
         new OffsetFetchRequestGroup()
             .setGroupId("g")
             .setTopics(
@@ -197,12 +197,12 @@ class PartitionActorTest {
                         .setPartitionIndexes(List.of(0))));
     StateMachineActor.Serve<OffsetFetchResponseGroup> serve =
         new StateMachineActor.Serve<>(
-            new GroupRequest.FetchOffsets(asked, false), new CompletableFuture<>());
+            new GroupRequest.FetchOffsets(requested, false), new CompletableFuture<>());
     partition.tell(new PartitionActor.Route(serve));
-    OffsetFetchResponseGroup answer = get(serve.future());
-    return answer.errorCode() == Errors.COORDINATOR_LOAD_IN_PROGRESS.code()
+    OffsetFetchResponseGroup response = get(serve.future());
+    return response.errorCode() == Errors.COORDINATOR_LOAD_IN_PROGRESS.code()
         ? LOADING
-        : answer.topics().getFirst().partitions().getFirst().committedOffset();
+        : response.topics().getFirst().partitions().getFirst().committedOffset();
   }
 
   private ActorRef<PartitionActor.Command> startPartition() {

@@ -75,10 +75,10 @@ class TransactionBodyTest {
         "{\"group\": \"\", \"position\": \"a:0=3\"}       | specify the field group",
         "{\"group\": \"g\", \"position\": \"a:0=3\", \"member\": \"m\"} | send both or neither"
       })
-  void rejectsInvalidRequests(String body, String why) {
+  void rejectsInvalidRequests(String body, String reason) {
     assertThatThrownBy(() -> parse(body))
         .isInstanceOf(InputException.class)
-        .hasMessageContaining(why);
+        .hasMessageContaining(reason);
   }
 
   @Test
@@ -87,9 +87,9 @@ class TransactionBodyTest {
         "{\"records\":[{\"topic\":\"a\",\"value\":\"%s\"},{\"topic\":\"a\"}]}"
             .formatted("x".repeat(1_000))
             .getBytes(StandardCharsets.UTF_8);
-    List<Long> asked = new ArrayList<>();
-    var _ = TransactionBody.parse(body, asked::add);
-    assertThat(asked).hasSize(2);
-    assertThat(asked.getFirst() - asked.getLast()).isEqualTo(1_000);
+    List<Long> requested = new ArrayList<>();
+    var _ = TransactionBody.parse(body, requested::add);
+    assertThat(requested).hasSize(2);
+    assertThat(requested.getFirst() - requested.getLast()).isEqualTo(1_000);
   }
 }

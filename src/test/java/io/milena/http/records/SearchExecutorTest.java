@@ -22,7 +22,7 @@ class SearchExecutorTest {
         Stream.generate(() -> searchers.run(found::join)).limit(3 + 32).toList();
     assertThatThrownBy(() -> searchers.run(found::join))
         .isInstanceOfSatisfying(
-            HttpFailure.class, refusal -> assertThat(refusal.status()).isEqualTo(503));
+            HttpFailure.class, rejection -> assertThat(rejection.status()).isEqualTo(503));
     found.complete("page");
     admitted.forEach(each -> assertThat(each.toCompletableFuture().join()).isEqualTo("page"));
   }

@@ -33,7 +33,7 @@ class HttpLoopTest {
   private static final Duration LONG = Duration.ofMinutes(1);
 
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-  private final List<HttpSocket> begun = new ArrayList<>();
+  private final List<HttpSocket> started = new ArrayList<>();
   private final List<Socket> clients = new ArrayList<>();
   private final QuotaManager quotas = new QuotaManager(QuotaWindow.DEFAULT, QuotaWindow.DEFAULT);
   private HttpLoop loop;
@@ -52,7 +52,7 @@ class HttpLoopTest {
             new HttpQuotas(quotas, clock, (_, _) -> {}),
             clock,
             tasks::add,
-            begun::add);
+            started::add);
     loop.start();
   }
 
@@ -61,7 +61,7 @@ class HttpLoopTest {
     for (Socket client : clients) {
       client.close();
     }
-    begun.forEach(HttpSocket::close);
+    started.forEach(HttpSocket::close);
     loop.stop();
   }
 
@@ -87,7 +87,7 @@ class HttpLoopTest {
       serveNext();
       assertThat(tasks).hasSizeLessThanOrEqualTo(4);
     }
-    assertThat(begun).doesNotHaveDuplicates().hasSize(20);
+    assertThat(started).doesNotHaveDuplicates().hasSize(20);
   }
 
   @Test
@@ -98,13 +98,13 @@ class HttpLoopTest {
       connect().getOutputStream().write('G');
       serveNext();
     }
-    begun.subList(0, 10).forEach(HttpSocket::admitted);
+    started.subList(0, 10).forEach(HttpSocket::admitted);
 
     clock.advanceMs(6_000);
 
     Await.until(() -> loop.connections() <= 10 + 100 / 4, "strangers are closed");
     assertThat(loop.connections()).isEqualTo(35);
-    for (HttpSocket admitted : begun.subList(0, 10)) {
+    for (HttpSocket admitted : started.subList(0, 10)) {
       assertThat(admitted.read()).containsExactly('G');
     }
   }
@@ -121,7 +121,7 @@ class HttpLoopTest {
       serveNext();
     }
 
-    assertThat(begun).filteredOn(HttpSocket::isBeyondQuota).containsExactly(begun.getLast());
+    assertThat(started).filteredOn(HttpSocket::isBeyondQuota).containsExactly(started.getLast());
   }
 
   @Test

@@ -139,6 +139,6 @@ class RecordFilterTest {
   }
 
   private static RecordFilter filter(String name, String filter) {
-    return new RecordFilter(asked -> asked.equals(name) ? List.of(filter) : List.of());
+    return new RecordFilter(requested -> requested.equals(name) ? List.of(filter) : List.of());
   }
 }

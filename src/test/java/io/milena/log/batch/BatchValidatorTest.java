@@ -116,8 +116,9 @@ class BatchValidatorTest {
     assertThat(rejected(validate(MemoryRecords.EMPTY)).error()).isEqualTo(Errors.INVALID_RECORD);
     byte[] whole = Batches.copyOf(Batches.batch().of(records(3)));
     for (int length = 1; length < whole.length; length++) {
-      MemoryRecords cut = MemoryRecords.readableRecords(ByteBuffer.wrap(whole, 0, length).slice());
-      assertThat(rejected(validate(cut)).error()).isEqualTo(Errors.CORRUPT_MESSAGE);
+      MemoryRecords truncated =
+          MemoryRecords.readableRecords(ByteBuffer.wrap(whole, 0, length).slice());
+      assertThat(rejected(validate(truncated)).error()).isEqualTo(Errors.CORRUPT_MESSAGE);
     }
   }
 
@@ -128,8 +129,8 @@ class BatchValidatorTest {
     byte[] two = Arrays.copyOf(whole, 2 * whole.length);
     System.arraycopy(whole, 0, two, whole.length, whole.length);
     for (int length = whole.length; length < two.length; length++) {
-      ByteBuffer cut = ByteBuffer.wrap(Arrays.copyOf(two, length));
-      BatchValidation.Valid valid = valid(validate(MemoryRecords.readableRecords(cut)));
+      ByteBuffer truncated = ByteBuffer.wrap(Arrays.copyOf(two, length));
+      BatchValidation.Valid valid = valid(validate(MemoryRecords.readableRecords(truncated)));
       assertThat(Batches.copyOf(valid.records())).as("%d bytes", length).isEqualTo(whole);
     }
   }
@@ -167,7 +168,7 @@ class BatchValidatorTest {
 
   @Test
   void rejectsInconsistentHeader() {
-    MemoryRecords sound = Batches.batch().by(5, 0, 0).of(records(3));
+    MemoryRecords valid = Batches.batch().by(5, 0, 0).of(records(3));
     int[] fields = {
       BatchLayout.RECORD_COUNT + 3,
       BatchLayout.LAST_OFFSET_DELTA + 3,
@@ -176,13 +177,13 @@ class BatchValidatorTest {
     };
     for (int field : fields) {
       int flip = field == BatchLayout.BASE_SEQUENCE ? 0x80 : 1;
-      assertThat(rejected(validate(changed(sound, field, flip, true))).error())
+      assertThat(rejected(validate(changed(valid, field, flip, true))).error())
           .as("field at " + field)
           .isEqualTo(Errors.INVALID_RECORD);
     }
     int attributesLow = BatchLayout.ATTRIBUTES + 1;
     for (int flip : new int[] {5, 7}) {
-      assertThat(rejected(validate(changed(sound, attributesLow, flip, true))).error())
+      assertThat(rejected(validate(changed(valid, attributesLow, flip, true))).error())
           .as("attribute " + flip)
           .isEqualTo(Errors.INVALID_RECORD);
     }
@@ -207,12 +208,12 @@ class BatchValidatorTest {
 
   @Test
   void rejectsRecordsThatDoNotMatchHeader() {
-    MemoryRecords sound = Batches.batch().of(records(3));
+    MemoryRecords valid = Batches.batch().of(records(3));
     int firstLength = BatchLayout.HEADER_BYTES;
-    assertThat(rejected(validate(changed(sound, firstLength, 2, true))).error())
+    assertThat(rejected(validate(changed(valid, firstLength, 2, true))).error())
         .isEqualTo(Errors.INVALID_RECORD);
     int firstOffsetDelta = BatchLayout.HEADER_BYTES + 3;
-    assertThat(rejected(validate(changed(sound, firstOffsetDelta, 2, true))).error())
+    assertThat(rejected(validate(changed(valid, firstOffsetDelta, 2, true))).error())
         .isEqualTo(Errors.INVALID_RECORD);
   }
 
@@ -271,7 +272,7 @@ class BatchValidatorTest {
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip"})
   void clearsAttributesThatProducersMayNotSet(String compression) {
-    byte[] sound =
+    byte[] valid =
         Batches.copyOf(
             Batches.batch().compressed(Compression.of(compression).build()).of(records(3)));
     for (int bit = 3; bit < Short.SIZE; bit++) {
@@ -282,13 +283,13 @@ class BatchValidatorTest {
       int position = BatchLayout.ATTRIBUTES + (bit < Byte.SIZE ? 1 : 0);
       MemoryRecords copied =
           changed(
-              MemoryRecords.readableRecords(ByteBuffer.wrap(sound)),
+              MemoryRecords.readableRecords(ByteBuffer.wrap(valid)),
               position,
               bit < Byte.SIZE ? flag : flag >> Byte.SIZE,
               true);
       assertThat(Batches.copyOf(valid(validate(copied)).records()))
           .as("bit %d", bit)
-          .isEqualTo(sound);
+          .isEqualTo(valid);
     }
   }
 
@@ -311,9 +312,9 @@ class BatchValidatorTest {
   @ParameterizedTest
   @ValueSource(strings = {"none", "lz4"})
   void correctsWrongMaximumTimestamp(String compression) {
-    MemoryRecords sound =
+    MemoryRecords intact =
         Batches.batch().compressed(Compression.of(compression).build()).of(records(3));
-    MemoryRecords records = changed(sound, BatchLayout.MAX_TIMESTAMP + 7, 64, true);
+    MemoryRecords records = changed(intact, BatchLayout.MAX_TIMESTAMP + 7, 64, true);
     BatchValidation.Valid valid = valid(validate(records));
     assertThat(valid.maxTimestampMs()).isEqualTo(NOW + 2);
     RecordBatch batch = valid.records().batches().iterator().next();
@@ -403,16 +404,16 @@ class BatchValidatorTest {
   @ValueSource(strings = {"gzip", "snappy", "lz4", "zstd"})
   void rejectsCompressedRecordsThatDoNotMatchHeader(String compression) {
     MemoryRecords plain = Batches.batch().of(records(3));
-    byte[] sound = recordBytes(plain);
-    valid(validate(packed(plain, compression, sound)));
+    byte[] valid = recordBytes(plain);
+    valid(validate(packed(plain, compression, valid)));
 
-    byte[] cut = Arrays.copyOf(sound, sound.length - 1);
-    assertThat(rejected(validate(packed(plain, compression, cut))).message())
+    byte[] truncated = Arrays.copyOf(valid, valid.length - 1);
+    assertThat(rejected(validate(packed(plain, compression, truncated))).message())
         .contains("record 2 of 3 is malformed");
-    byte[] longer = Arrays.copyOf(sound, sound.length + 1);
+    byte[] longer = Arrays.copyOf(valid, valid.length + 1);
     assertThat(rejected(validate(packed(plain, compression, longer))).message())
         .contains("more bytes follow the last of 3 records");
-    byte[] otherDelta = sound.clone();
+    byte[] otherDelta = valid.clone();
     otherDelta[3] ^= 2;
     assertThat(rejected(validate(packed(plain, compression, otherDelta))).message())
         .contains("record 0 of 3 is malformed");
@@ -466,9 +467,9 @@ class BatchValidatorTest {
 
   @Test
   void rejectsSnappyChunkThatClaimsGigabytesWithoutReadingIt() {
-    MemoryRecords sound =
+    MemoryRecords valid =
         Batches.batch().compressed(Compression.of("snappy").build()).of(records(9));
-    ByteBuffer buffer = ByteBuffer.wrap(Batches.copyOf(sound));
+    ByteBuffer buffer = ByteBuffer.wrap(Batches.copyOf(valid));
     buffer.putInt(BatchLayout.HEADER_BYTES + 16, Integer.MAX_VALUE - 9);
     BatchLayout.rewriteCrc(buffer, 0, buffer.limit());
     assertThat(
@@ -504,7 +505,7 @@ class BatchValidatorTest {
       if (mend) {
         BatchLayout.rewriteCrc(buffer, 0, bytes.length);
       }
-      boolean sound =
+      boolean isValid =
           BatchLayout.sizeBytes(buffer, 0) == bytes.length
               && BatchLayout.storedCrc(buffer, 0)
                   == BatchLayout.computedCrc(buffer, 0, bytes.length);
@@ -517,7 +518,7 @@ class BatchValidatorTest {
       }
       if (validation instanceof BatchValidation.Valid valid) {
         accepted++;
-        assertThat(sound).as("seed %d, run %d", seed, run).isTrue();
+        assertThat(isValid).as("seed %d, run %d", seed, run).isTrue();
         valid.records().batches().iterator().next().ensureValid();
       }
     }

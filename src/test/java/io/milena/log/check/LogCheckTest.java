@@ -106,19 +106,19 @@ class LogCheckTest {
     }
   }
 
-  private static void cutFile(Path file, long bytes) throws IOException {
+  private static void truncateFile(Path file, long bytes) throws IOException {
     try (RandomAccessFile log = new RandomAccessFile(file.toFile(), "rw")) {
       log.setLength(log.length() - bytes);
     }
   }
 
-  private static void assertFound(LogCondition found, Kind kind, String file, String what) {
+  private static void assertFound(LogCondition found, Kind kind, String file, String description) {
     assertThat(found.findings())
         .as("%s", found)
         .anySatisfy(finding -> {
           assertThat(finding.kind()).isEqualTo(kind);
           assertThat(finding.file()).isEqualTo(file);
-          assertThat(finding.what()).contains(what);
+          assertThat(finding.what()).contains(description);
         });
   }
 
@@ -149,10 +149,10 @@ class LogCheckTest {
   @Test
   void tornTailBelowRecoveryPointIsReportedAndTruncatedOnlyOnDemand() throws Exception {
     Path last = file(baseOffsets().getLast(), LogFiles.LOG);
-    cutFile(last, 10);
+    truncateFile(last, 10);
 
     LogCondition found = LogCheck.check(directory);
-    assertFound(found, Kind.DAMAGED, last.getFileName().toString(), "is truncated after");
+    assertFound(found, Kind.CORRUPT, last.getFileName().toString(), "is truncated after");
     assertThat(found.endOffset()).isEqualTo(END - RECORDS);
     assertThat(found.knownEndOffset()).isEqualTo(END);
 
@@ -168,7 +168,7 @@ class LogCheckTest {
     Files.delete(root.resolve(LogDirectory.CLEAN_SHUTDOWN));
     checkpoint(baseOffsets().getLast());
     Path last = file(baseOffsets().getLast(), LogFiles.LOG);
-    cutFile(last, 10);
+    truncateFile(last, 10);
     LogCondition found = LogCheck.check(directory);
     assertThat(found.isValid()).isTrue();
     assertFound(found, Kind.NOTE, last.getFileName().toString(), "automatically truncates");
@@ -179,12 +179,12 @@ class LogCheckTest {
   void detectsAnyFlippedBitAndTruncationKeepsEarlierBatches() throws Exception {
     long seed = 20_261_121;
     Random random = new Random(seed);
-    Path sound = root.resolve("sound");
-    copy(directory, sound);
+    Path valid = root.resolve("sound");
+    copy(directory, valid);
     for (int run = 0; run < 60; run++) {
-      String where = "seed " + seed + ", run " + run;
+      String location = "seed " + seed + ", run " + run;
       LogFiles.deleteRecursively(directory);
-      copy(sound, directory);
+      copy(valid, directory);
       checkpoint(END);
       List<Long> bases = baseOffsets();
       int segment = random.nextInt(bases.size());
@@ -196,13 +196,13 @@ class LogCheckTest {
       long expectedEnd = bases.get(segment) + (long) batch * RECORDS;
 
       LogCondition found = LogCheck.check(directory);
-      assertThat(found.has(Kind.DAMAGED)).as(where).isTrue();
-      assertThat(found.endOffset()).as(where).isEqualTo(expectedEnd);
-      assertThat(found.knownEndOffset()).as(where).isEqualTo(END);
+      assertThat(found.has(Kind.CORRUPT)).as(location).isTrue();
+      assertThat(found.endOffset()).as(location).isEqualTo(expectedEnd);
+      assertThat(found.knownEndOffset()).as(location).isEqualTo(END);
       LogRepair.repair(found, true);
       LogCondition after = LogCheck.check(directory);
-      assertThat(after.isValid()).as(where + ": " + after.findings()).isTrue();
-      assertThat(after.endOffset()).as(where).isEqualTo(expectedEnd);
+      assertThat(after.isValid()).as(location + ": " + after.findings()).isTrue();
+      assertThat(after.endOffset()).as(location).isEqualTo(expectedEnd);
       assertHoldsFirst(reopen(), expectedEnd);
     }
   }
@@ -264,7 +264,7 @@ class LogCheckTest {
   void detectsAndRebuildsWrongIndexes() throws Exception {
     List<Long> bases = baseOffsets();
     flip(file(bases.get(0), LogFiles.OFFSET_INDEX), 7);
-    cutFile(file(bases.get(1), LogFiles.TIME_INDEX), 1);
+    truncateFile(file(bases.get(1), LogFiles.TIME_INDEX), 1);
     flip(file(bases.get(2), LogFiles.TIME_INDEX), 10);
     Files.delete(file(bases.get(3), LogFiles.OFFSET_INDEX));
 
@@ -276,7 +276,7 @@ class LogCheckTest {
             LogFiles.prefix(bases.get(0)) + LogFiles.OFFSET_INDEX,
             LogFiles.prefix(bases.get(1)) + LogFiles.TIME_INDEX,
             LogFiles.prefix(bases.get(2)) + LogFiles.TIME_INDEX);
-    assertThat(found.has(Kind.DAMAGED)).isFalse();
+    assertThat(found.has(Kind.CORRUPT)).isFalse();
     assertThat(LogRepair.repair(found, false)).hasSize(3);
     PartitionLog log = reopen();
     assertHoldsFirst(log, END);

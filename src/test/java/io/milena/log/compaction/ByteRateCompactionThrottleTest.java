@@ -28,10 +28,10 @@ class ByteRateCompactionThrottleTest {
   void delaysInProportionToBytes() {
     SteppingClock clock = new SteppingClock();
     ByteRateCompactionThrottle pace = new ByteRateCompactionThrottle(clock, 1_000_000);
-    long begun = clock.monotonicNanos();
+    long startedAt = clock.monotonicNanos();
     assertThat(pace.proceed(500)).isTrue();
     assertThat(pace.proceed(500)).isTrue();
-    assertThat(clock.monotonicNanos() - begun)
+    assertThat(clock.monotonicNanos() - startedAt)
         .isBetween(TimeUnit.MICROSECONDS.toNanos(900), TimeUnit.MICROSECONDS.toNanos(1_300));
   }
 
@@ -39,14 +39,14 @@ class ByteRateCompactionThrottleTest {
   void changedLimitAppliesToWaitingThread() throws InterruptedException {
     // Uses a real clock. At 1 byte/s the first run would take 30 years, but it must end promptly.
     ByteRateCompactionThrottle pace = new ByteRateCompactionThrottle(Clock.system(), 1);
-    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch started = new CountDownLatch(1);
     Thread waiting =
         Thread.ofPlatform()
             .start(() -> {
-              begun.countDown();
+              started.countDown();
               pace.proceed(1_000_000_000L);
             });
-    begun.await();
+    started.await();
     pace.bytesPerSecond(1e18);
     waiting.join(60_000);
     assertThat(waiting.isAlive()).isFalse();

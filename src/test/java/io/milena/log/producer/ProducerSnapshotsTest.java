@@ -77,8 +77,8 @@ class ProducerSnapshotsTest {
     snapshots.take(states, true);
     Path newest = directory.resolve("00000000000000000002.snapshot");
     byte[] bytes = Files.readAllBytes(newest);
-    for (int cut = 0; cut < bytes.length; cut++) {
-      Files.write(newest, java.util.Arrays.copyOf(bytes, cut));
+    for (int truncateAt = 0; truncateAt < bytes.length; truncateAt++) {
+      Files.write(newest, java.util.Arrays.copyOf(bytes, truncateAt));
       ProducerStates loaded = new ProducerStates(0);
       ProducerSnapshots reopened = ProducerSnapshots.open(directory);
       reopened.reload(loaded, 0, 2, 0, EXPIRATION_MS);

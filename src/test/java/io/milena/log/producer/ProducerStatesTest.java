@@ -185,11 +185,11 @@ class ProducerStatesTest {
   @Test
   void transactionBeginsAfterCoordinatorVerification() {
     MemoryRecords first = transactional(PID, 0, 1);
-    long question = question(check(first));
-    assertThat(question(check(first))).as("the same question").isEqualTo(question);
-    assertThat(check(states, verified(question + 1), first))
+    long query = query(check(first));
+    assertThat(query(check(first))).as("the same question").isEqualTo(query);
+    assertThat(check(states, verified(query + 1), first))
         .isInstanceOf(AppendOutcome.Unverified.class);
-    assertThat(check(states, verified(question), first)).isNull();
+    assertThat(check(states, verified(query), first)).isNull();
     append(first);
     assertThat(check(transactional(PID, 1, 1))).as("the transaction is open").isNull();
   }
@@ -201,10 +201,10 @@ class ProducerStatesTest {
     append(Batches.marker(0, PID, 1, 0, ControlRecordType.COMMIT));
     MemoryRecords first = Batches.batch().by(PID, 1, 0).transactional().ofCount(2);
     MemoryRecords second = Batches.batch().by(PID, 1, 2).transactional().ofCount(2);
-    long question = question(check(first));
-    assertThat(question(check(second))).isEqualTo(question);
+    long query = query(check(first));
+    assertThat(query(check(second))).isEqualTo(query);
     append(first);
-    assertThat(check(states, verified(question), second)).isNull();
+    assertThat(check(states, verified(query), second)).isNull();
   }
 
   /** An unknown producer may start at any sequence, so an overtaken first batch would be lost. */
@@ -212,21 +212,22 @@ class ProducerStatesTest {
   void writesFirstBatchOfUnknownProducerFirst() {
     MemoryRecords first = transactional(PID, 0, 2);
     MemoryRecords second = transactional(PID, 2, 2);
-    long question = question(check(first));
-    assertThat(question(check(second))).isEqualTo(question);
-    assertThat(error(check(states, verified(question), second)))
+    long query = query(check(first));
+    assertThat(query(check(second))).isEqualTo(query);
+    assertThat(error(check(states, verified(query), second)))
         .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-    assertThat(check(states, verified(question), first)).isNull();
+    assertThat(check(states, verified(query), first)).isNull();
   }
 
   /** With KIP-890, the sequence restarts with each transaction. */
   @Test
   void aProducerWithAnEpochPerTransactionBeginsWithItsFirstBatch() {
     MemoryRecords second = transactional(PID, 1, 1);
-    AppendOrigin asked = AppendOrigin.verified(question(check(second)), true);
-    assertThat(error(check(states, asked, second))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    AppendOrigin requested = AppendOrigin.verified(query(check(second)), true);
+    assertThat(error(check(states, requested, second)))
+        .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     MemoryRecords first = transactional(PID, 0, 1);
-    assertThat(check(states, asked, first)).isNull();
+    assertThat(check(states, requested, first)).isNull();
     append(first);
     assertThat(check(second)).isNull();
   }
@@ -234,30 +235,29 @@ class ProducerStatesTest {
   @Test
   void replacingProducerDoesNotClearFirstBatchRequirement() {
     MemoryRecords second = Batches.batch().by(PID, 1, 2).transactional().ofCount(2);
-    question(check(Batches.batch().by(PID, 1, 0).transactional().ofCount(2)));
-    question(check(transactional(PID, 5, 1)));
-    long question = question(check(second));
-    assertThat(error(check(states, verified(question), second)))
+    query(check(Batches.batch().by(PID, 1, 0).transactional().ofCount(2)));
+    query(check(transactional(PID, 5, 1)));
+    long query = query(check(second));
+    assertThat(error(check(states, verified(query), second)))
         .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
   }
 
   /** The verification of one transaction must not admit a late batch into the next. */
   @Test
   void verificationIsValidUntilNextMarker() {
-    long question = question(check(transactional(PID, 0, 1)));
+    long query = query(check(transactional(PID, 0, 1)));
     append(Batches.marker(0, PID, 0, 0, ControlRecordType.ABORT));
-    assertThat(question(check(states, verified(question), transactional(PID, 0, 1))))
-        .isNotEqualTo(question);
+    assertThat(query(check(states, verified(query), transactional(PID, 0, 1)))).isNotEqualTo(query);
   }
 
   /** Older clients have one epoch for all their transactions, and offsets have no sequence. */
   @Test
   void coordinatorDoesNotReopenTransactionThatEndedSinceVerification() {
     MemoryRecords offsets = transactional(PID, 0, 1);
-    AppendOrigin asked = AppendOrigin.within(states.expectTransaction(PID, (short) 0));
-    assertThat(check(states, asked, offsets)).isNull();
+    AppendOrigin requested = AppendOrigin.within(states.expectTransaction(PID, (short) 0));
+    assertThat(check(states, requested, offsets)).isNull();
     append(Batches.marker(0, PID, 0, 0, ControlRecordType.COMMIT));
-    assertThat(check(states, asked, offsets)).isInstanceOf(AppendOutcome.Unverified.class);
+    assertThat(check(states, requested, offsets)).isInstanceOf(AppendOutcome.Unverified.class);
   }
 
   /** KIP-1228: markers have the epoch of the producer's next transaction. */
@@ -273,11 +273,11 @@ class ProducerStatesTest {
         .isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
   }
 
-  private static AppendOrigin verified(long question) {
-    return AppendOrigin.verified(question, false);
+  private static AppendOrigin verified(long query) {
+    return AppendOrigin.verified(query, false);
   }
 
-  private static long question(@Nullable AppendOutcome outcome) {
+  private static long query(@Nullable AppendOutcome outcome) {
     assertThat(outcome).isInstanceOf(AppendOutcome.Unverified.class);
     return ((AppendOutcome.Unverified) java.util.Objects.requireNonNull(outcome)).verification();
   }
@@ -366,9 +366,9 @@ class ProducerStatesTest {
         offset += count;
         real.update(log.getLast().buffer(), 0);
       }
-      int kept = 25 + random.nextInt(16);
+      int retained = 25 + random.nextInt(16);
       ProducerStates expected = new ProducerStates(0);
-      log.subList(0, kept).forEach(batch -> expected.update(batch.buffer(), 0));
+      log.subList(0, retained).forEach(batch -> expected.update(batch.buffer(), 0));
       if (real.truncateTo(expected.endOffset())) {
         known++;
         assertThat(real.endOffset()).isEqualTo(expected.endOffset());

@@ -3,13 +3,13 @@ package io.milena.metadata.actor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.TestInbox;
-import io.milena.metadata.actor.MetadataGroup.Answered;
-import io.milena.metadata.actor.MetadataGroup.Command;
-import io.milena.metadata.actor.MetadataGroup.Decided;
-import io.milena.metadata.actor.MetadataGroup.Forward;
-import io.milena.metadata.actor.MetadataGroup.Outcome;
-import io.milena.metadata.actor.MetadataGroup.Request;
-import io.milena.metadata.actor.MetadataGroup.Unavailable;
+import io.milena.metadata.actor.MetadataQuorum.Command;
+import io.milena.metadata.actor.MetadataQuorum.Decided;
+import io.milena.metadata.actor.MetadataQuorum.Forward;
+import io.milena.metadata.actor.MetadataQuorum.ForwardResponse;
+import io.milena.metadata.actor.MetadataQuorum.Outcome;
+import io.milena.metadata.actor.MetadataQuorum.Request;
+import io.milena.metadata.actor.MetadataQuorum.Unavailable;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import java.time.Duration;
@@ -24,10 +24,11 @@ class ForwardingTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final TestInbox<Command> self = TestInbox.create();
-  private final TestInbox<Outcome> asker = TestInbox.create();
+  private final TestInbox<Outcome> requester = TestInbox.create();
   private final Forwarding forwarding = new Forwarding(self.getRef(), 1, TIMEOUT);
   private final Request leaving =
-      new Request(new MetadataCommand.LeaveInSync(1, 7), new ReplyTarget.Local(asker.getRef()), 3);
+      new Request(
+          new MetadataCommand.LeaveInSync(1, 7), new ReplyTarget.Local(requester.getRef()), 3);
 
   @Test
   void retriesCommandAfterLeaderIsLost() {
@@ -41,14 +42,14 @@ class ForwardingTest {
   void removalOfLeadingVoterIsNotTreatedAsLost() {
     MetadataCommand.ChangeVoter removal =
         new MetadataCommand.ChangeVoter(1, Uuid.randomUuid(), false);
-    Request request = new Request(removal, new ReplyTarget.Local(asker.getRef()), 3);
+    Request request = new Request(removal, new ReplyTarget.Local(requester.getRef()), 3);
     long requestId = forwarding.forward(request, 4, 0).requestId();
     Decided decided = new Decided(new MetadataReply.Done(Errors.NONE, ""));
 
     assertThat(forwarding.onNewEpoch(5)).isEmpty();
-    forwarding.onResponse(new Answered(requestId, decided, 9), 9);
+    forwarding.onResponse(new ForwardResponse(requestId, decided, 9), 9);
 
-    assertThat(asker.getAllReceived()).isEqualTo(List.of(decided));
+    assertThat(requester.getAllReceived()).isEqualTo(List.of(decided));
   }
 
   /**
@@ -59,11 +60,11 @@ class ForwardingTest {
   void commandWithLostResponseIsNotRetriedLongAfterTimeout() {
     forwarding.forward(leaving, 4, 0);
     forwarding.expire(TIMEOUT.toNanos());
-    assertThat(asker.hasMessages()).isFalse();
+    assertThat(requester.hasMessages()).isFalse();
 
     forwarding.expire(TIMEOUT.toNanos() + 1);
 
-    assertThat(asker.receiveMessage()).isInstanceOf(Unavailable.class);
+    assertThat(requester.receiveMessage()).isInstanceOf(Unavailable.class);
     assertThat(forwarding.onNewEpoch(5)).isEmpty();
   }
 
@@ -93,10 +94,10 @@ class ForwardingTest {
     long requestId = forwarding.forward(leaving, 4, 0).requestId();
     Decided decided = new Decided(new MetadataReply.Done(Errors.NONE, ""));
 
-    forwarding.onResponse(new Answered(requestId, decided, 9), 8);
-    assertThat(asker.hasMessages()).isFalse();
+    forwarding.onResponse(new ForwardResponse(requestId, decided, 9), 8);
+    assertThat(requester.hasMessages()).isFalse();
     forwarding.onImageApplied(9);
 
-    assertThat(asker.getAllReceived()).isEqualTo(List.of(decided));
+    assertThat(requester.getAllReceived()).isEqualTo(List.of(decided));
   }
 }

@@ -52,7 +52,7 @@ class RaftSerializerTest {
     TestKit.shutdownActorSystem(system);
   }
 
-  static List<Object> kept() {
+  static List<Object> persisted() {
     HardState hardState = new HardState(3, 1);
     Snapshot snapshot =
         new Snapshot(

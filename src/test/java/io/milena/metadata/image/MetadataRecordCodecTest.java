@@ -297,8 +297,8 @@ class MetadataRecordCodecTest {
   void rejectsTruncatedInputAndTrailingBytes() {
     byte[] bytes = encode(ONE_OF_EACH);
     for (int length = 0; length < bytes.length; length++) {
-      byte[] cut = Arrays.copyOf(bytes, length);
-      assertThatThrownBy(() -> MetadataRecordCodec.decode(cut))
+      byte[] truncated = Arrays.copyOf(bytes, length);
+      assertThatThrownBy(() -> MetadataRecordCodec.decode(truncated))
           .isInstanceOf(UnreadableBytesException.class);
     }
     byte[] longer = Arrays.copyOf(bytes, bytes.length + 1);

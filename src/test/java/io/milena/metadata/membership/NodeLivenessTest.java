@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Test;
 class NodeLivenessTest {
 
   private static final long INTERVAL = TimeUnit.MILLISECONDS.toNanos(50);
-  private static final long SILENCE = TimeUnit.MILLISECONDS.toNanos(1_200);
+  private static final long SESSION_TIMEOUT = TimeUnit.MILLISECONDS.toNanos(1_200);
 
   private final MetadataFixture group = MetadataFixture.withNodes(3);
-  private final NodeLiveness liveness = new NodeLiveness(0, SILENCE);
+  private final NodeLiveness liveness = new NodeLiveness(0, SESSION_TIMEOUT);
 
   private long epoch(int node) {
     return group.image().nodes().get(node).nodeEpoch();
@@ -35,10 +35,10 @@ class NodeLivenessTest {
    * Runs the given number of ticks at the normal rate, with a heartbeat from the given nodes in
    * each.
    */
-  private void ticks(int count, int... heard) {
+  private void ticks(int count, int... received) {
     for (int i = 0; i < count; i++) {
       liveness.advanceClock(INTERVAL);
-      for (int node : heard) {
+      for (int node : received) {
         liveness.recordHeartbeat(node);
       }
     }
@@ -169,7 +169,7 @@ class NodeLivenessTest {
   @Test
   void noNodeIsFencedWithoutTimeout() {
     NodeLiveness patient = new NodeLiveness(0, 0);
-    patient.advanceClock(1_000 * SILENCE);
+    patient.advanceClock(1_000 * SESSION_TIMEOUT);
     assertThat(patient.fenceDecisions(group.image())).isEmpty();
   }
 }

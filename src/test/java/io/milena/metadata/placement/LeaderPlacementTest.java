@@ -125,15 +125,15 @@ class LeaderPlacementTest {
   void entityOfRemovedSetIsPlacedOnAnyLiveNodeAndStops() {
     MetadataFixture group = MetadataFixture.withNodes(3);
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1, 2))));
-    int gone = group.image().next().replicaSetId() - 1;
+    int departed = group.image().next().replicaSetId() - 1;
     MetadataImage without =
         MetadataReplay.apply(
                 group.image(),
                 group.image().appliedIndex() + 1,
-                List.of(new MetadataRecord.ReplicaSetRemoved(gone)))
+                List.of(new MetadataRecord.ReplicaSetRemoved(departed)))
             .image();
-    assertThat(LeaderPlacement.place(without, gone, Set.of(2, 1))).hasValue(1);
-    assertThat(LeaderPlacement.place(without, gone + 1, Set.of(2, 1)))
+    assertThat(LeaderPlacement.place(without, departed, Set.of(2, 1))).hasValue(1);
+    assertThat(LeaderPlacement.place(without, departed + 1, Set.of(2, 1)))
         .as("a set that this node does not know yet")
         .isEmpty();
   }
@@ -160,10 +160,10 @@ class LeaderPlacementTest {
   @Test
   void releasesRemovedSetsInSmallBatches() {
     MetadataFixture group = MetadataFixture.withNodes(1);
-    Set<Integer> gone = Set.of(100, 101, 102, 103, 104);
-    Map<Integer, Set<Integer>> placed = Map.of(0, gone);
+    Set<Integer> departed = Set.of(100, 101, 102, 103, 104);
+    Map<Integer, Set<Integer>> placed = Map.of(0, departed);
     assertThat(LeaderPlacement.misplaced(group.image(), placed, Set.of(), 10, _ -> true))
-        .isEqualTo(gone);
+        .isEqualTo(departed);
     assertThat(LeaderPlacement.misplaced(group.image(), placed, Set.of(100), 3, _ -> true))
         .hasSize(2)
         .doesNotContain(100);

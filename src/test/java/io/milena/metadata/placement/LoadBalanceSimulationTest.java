@@ -31,11 +31,11 @@ import org.junit.jupiter.api.Test;
 class LoadBalanceSimulationTest {
 
   private static final List<Long> SEEDS = Seeds.range(60);
-  private static final int STORMY_LOOKS = 250;
-  private static final int CALM_LOOKS = 800;
+  private static final int FAULT_ROUNDS = 250;
+  private static final int CALM_ROUNDS = 800;
 
   /** The number of final planner checks during which no leader may move. */
-  private static final int REST_LOOKS = 200;
+  private static final int REST_ROUNDS = 200;
 
   @Test
   void leadersFollowLoadAndConverge() {
@@ -47,7 +47,7 @@ class LoadBalanceSimulationTest {
         run.storm();
         run.calm();
       } catch (RuntimeException | AssertionError e) {
-        throw new AssertionError("seed " + seed + ", look " + run.look, e);
+        throw new AssertionError("seed " + seed + ", look " + run.round, e);
       }
       moves += run.decided;
       accepted += run.accepted;
@@ -80,7 +80,7 @@ class LoadBalanceSimulationTest {
     private final Map<Integer, List<Integer>> known = new HashMap<>();
     private final Queue<Late> late = new ArrayDeque<>();
     private LoadBalance planner = new LoadBalance(true);
-    private int look;
+    private int round;
     private int plannerSince;
     private int decided;
     private int accepted;
@@ -114,7 +114,7 @@ class LoadBalanceSimulationTest {
     }
 
     void storm() {
-      for (int i = 0; i < STORMY_LOOKS; i++) {
+      for (int i = 0; i < FAULT_ROUNDS; i++) {
         drift(false);
         switch (random.nextInt(60)) {
           case 0, 1 -> group.fence(random.nextInt(nodes));
@@ -122,7 +122,7 @@ class LoadBalanceSimulationTest {
           case 3 -> group.submit(new MetadataCommand.ElectLeaders(false, Optional.empty()));
           case 4 -> {
             planner = new LoadBalance(true);
-            plannerSince = look;
+            plannerSince = round;
           }
           case 5 -> reportOffline();
           default -> {}
@@ -142,13 +142,13 @@ class LoadBalanceSimulationTest {
         group.fence(node);
         bringBack(node);
       }
-      int from = look;
-      while (look < from + CALM_LOOKS) {
+      int from = round;
+      while (round < from + CALM_ROUNDS) {
         catchUp();
         drift0();
         step(true);
       }
-      assertThat(lastDecidedAt).isLessThan(look - REST_LOOKS);
+      assertThat(lastDecidedAt).isLessThan(round - REST_ROUNDS);
       assertThat(group.image().replicaSets().values()).noneMatch(ReplicaSetImage::detached);
       assertNothingBetterIsNear();
     }
@@ -213,7 +213,7 @@ class LoadBalanceSimulationTest {
 
     /** Runs one planner check and lets sharding and the metadata quorum act on the result. */
     private void step(boolean sharding) {
-      look++;
+      round++;
       if (sharding) {
         shard();
       }
@@ -232,20 +232,20 @@ class LoadBalanceSimulationTest {
       for (ReplicaSetImage set : sets()) {
         List<Integer> now = List.of(set.leader(), set.placedLeader());
         if (!now.equals(known.put(set.id(), now))) {
-          changedAt.put(set.id(), look);
+          changedAt.put(set.id(), round);
         }
       }
     }
 
     private void check(LoadBalance.Move move) {
       decided++;
-      lastDecidedAt = look;
+      lastDecidedAt = round;
       ReplicaSetImage set = group.image().replicaSets().get(move.setId());
       assertThat(set.isr()).contains(move.nodeId() < 0 ? set.replicas().getFirst() : move.nodeId());
       assertThat(set.detached()).isFalse();
-      assertThat(look - changedAt.get(set.id()))
+      assertThat(round - changedAt.get(set.id()))
           .isGreaterThanOrEqualTo(LoadBalance.COOLDOWN_CHECKS);
-      assertThat(look - plannerSince).isGreaterThan(LoadBalance.COOLDOWN_CHECKS);
+      assertThat(round - plannerSince).isGreaterThan(LoadBalance.COOLDOWN_CHECKS);
       assertThat(move.reason()).contains("set " + set.id());
     }
 

@@ -32,9 +32,9 @@ class LoadBalanceTest {
     loads.put(group.setOf(topic, 0).id(), load);
   }
 
-  private Optional<LoadBalance.Move> look(int looks) {
+  private Optional<LoadBalance.Move> check(int checks) {
     Optional<LoadBalance.Move> move = Optional.empty();
-    for (int i = 0; i < looks && move.isEmpty(); i++) {
+    for (int i = 0; i < checks && move.isEmpty(); i++) {
       move = planner.check(group.image(), loads);
     }
     return move;
@@ -56,8 +56,8 @@ class LoadBalanceTest {
   private LoadBalance.Move placeB() {
     load("a", MUCH);
     load("b", MUCH / 2);
-    assertThat(look(LoadBalance.COOLDOWN_CHECKS)).isEmpty();
-    LoadBalance.Move move = look(LoadBalance.SUSTAINED_CHECKS).orElseThrow();
+    assertThat(check(LoadBalance.COOLDOWN_CHECKS)).isEmpty();
+    LoadBalance.Move move = check(LoadBalance.SUSTAINED_CHECKS).orElseThrow();
     assertThat(group.submit(move.command()).error()).isEqualTo(Errors.NONE);
     follow("b");
     return move;
@@ -73,26 +73,26 @@ class LoadBalanceTest {
         .isEqualTo(
             "node 0 has a load of 0.30 cores and the mean is 0.10: moving replica set 1 (load 0.10)"
                 + " to node 2 (load 0.00)");
-    assertThat(look(200)).isEmpty();
+    assertThat(check(200)).isEmpty();
   }
 
   @Test
   void oneSetWithAllTheLoadStays() {
     load("a", MUCH);
-    assertThat(look(200)).isEmpty();
+    assertThat(check(200)).isEmpty();
   }
 
   @Test
   void aShortBurstMovesNothing() {
-    assertThat(look(100)).isEmpty();
+    assertThat(check(100)).isEmpty();
     load("a", MUCH);
     load("b", MUCH);
-    assertThat(look(LoadBalance.SUSTAINED_CHECKS - 1)).isEmpty();
+    assertThat(check(LoadBalance.SUSTAINED_CHECKS - 1)).isEmpty();
     load("b", 0);
-    assertThat(look(1)).isEmpty();
+    assertThat(check(1)).isEmpty();
     load("b", MUCH);
-    assertThat(look(LoadBalance.SUSTAINED_CHECKS - 1)).isEmpty();
-    assertThat(look(1)).isPresent();
+    assertThat(check(LoadBalance.SUSTAINED_CHECKS - 1)).isEmpty();
+    assertThat(check(1)).isPresent();
   }
 
   @Test
@@ -100,10 +100,10 @@ class LoadBalanceTest {
     group.fence(2);
     load("a", MUCH);
     load("b", MUCH / 2);
-    assertThat(look(100)).get().extracting(LoadBalance.Move::nodeId).isEqualTo(1);
+    assertThat(check(100)).get().extracting(LoadBalance.Move::nodeId).isEqualTo(1);
     // The node has restarted but is not in sync.
     group.start(2, Optional.empty());
-    assertThat(look(LoadBalance.SUSTAINED_CHECKS).orElseThrow().nodeId()).isEqualTo(1);
+    assertThat(check(LoadBalance.SUSTAINED_CHECKS).orElseThrow().nodeId()).isEqualTo(1);
   }
 
   @Test
@@ -111,14 +111,14 @@ class LoadBalanceTest {
     placeB();
     load("a", 0);
     load("b", 0);
-    assertThat(look(LoadBalance.COOLDOWN_CHECKS)).isEmpty();
-    LoadBalance.Move back = look(LoadBalance.SUSTAINED_CHECKS).orElseThrow();
+    assertThat(check(LoadBalance.COOLDOWN_CHECKS)).isEmpty();
+    LoadBalance.Move back = check(LoadBalance.SUSTAINED_CHECKS).orElseThrow();
     assertThat(back.nodeId()).isEqualTo(ReplicaSetImage.NO_LEADER);
     assertThat(back.reason())
         .startsWith("moving replica set 1 back to its preferred leader, node 0");
     group.submit(back.command());
     follow("b");
-    assertThat(look(200)).isEmpty();
+    assertThat(check(200)).isEmpty();
   }
 
   @Test
@@ -127,7 +127,9 @@ class LoadBalanceTest {
     load("a", 0);
     load("c", 0);
     assertThat(
-            look(LoadBalance.COOLDOWN_CHECKS + LoadBalance.SUSTAINED_CHECKS).orElseThrow().nodeId())
+            check(LoadBalance.COOLDOWN_CHECKS + LoadBalance.SUSTAINED_CHECKS)
+                .orElseThrow()
+                .nodeId())
         .isEqualTo(ReplicaSetImage.NO_LEADER);
   }
 
@@ -135,10 +137,10 @@ class LoadBalanceTest {
   void disablingBalancingRevertsPlacements() {
     placeB();
     planner = new LoadBalance(false);
-    LoadBalance.Move back = look(1).orElseThrow();
+    LoadBalance.Move back = check(1).orElseThrow();
     group.submit(back.command());
     assertThat(group.setOf("b", 0).isPlaced()).isFalse();
-    assertThat(look(100)).isEmpty();
+    assertThat(check(100)).isEmpty();
   }
 
   @Test

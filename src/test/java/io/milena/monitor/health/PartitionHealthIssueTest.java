@@ -20,18 +20,18 @@ class PartitionHealthIssueTest {
 
   @Test
   void groupsPartitionsMissingSameReplicaIntoOneIssue() {
-    List<PartitionHealthIssue> troubles =
+    List<PartitionHealthIssue> issues =
         find(
             partition(0, 1, List.of(1, 2, 3), List.of(1, 2)),
             partition(1, 2, List.of(2, 3, 1), List.of(2, 1)),
             partition(2, 2, List.of(2, 3, 1), List.of(1, 2)),
             partition(4, 2, List.of(2, 3, 1), List.of(1, 2)));
-    assertThat(troubles)
+    assertThat(issues)
         .singleElement()
-        .satisfies(trouble -> {
-          assertThat(trouble.kind()).isEqualTo(PartitionHealthIssue.Kind.UNDER_REPLICATED);
-          assertThat(trouble.ranges()).isEqualTo("0-2,4");
-          assertThat(trouble.reason())
+        .satisfies(issue -> {
+          assertThat(issue.kind()).isEqualTo(PartitionHealthIssue.Kind.UNDER_REPLICATED);
+          assertThat(issue.ranges()).isEqualTo("0-2,4");
+          assertThat(issue.reason())
               .isEqualTo(
                   "available with 2 of 3 replicas in sync; node 3 is fenced: stopped, unreachable"
                       + " or starting");
@@ -50,12 +50,12 @@ class PartitionHealthIssueTest {
 
   @Test
   void reportsThatAcksAllIsRejectedBelowMinIsr() {
-    List<PartitionHealthIssue> troubles = find(partition(0, 1, List.of(1, 2, 9), List.of(1)));
-    assertThat(troubles)
+    List<PartitionHealthIssue> issues = find(partition(0, 1, List.of(1, 2, 9), List.of(1)));
+    assertThat(issues)
         .singleElement()
-        .satisfies(trouble -> {
-          assertThat(trouble.kind()).isEqualTo(PartitionHealthIssue.Kind.BELOW_MIN_IN_SYNC);
-          assertThat(trouble.reason())
+        .satisfies(issue -> {
+          assertThat(issue.kind()).isEqualTo(PartitionHealthIssue.Kind.BELOW_MIN_IN_SYNC);
+          assertThat(issue.reason())
               .contains(
                   "acks=all requests are rejected",
                   "only node 1 is in sync, and min.insync.replicas is 2",
@@ -110,25 +110,25 @@ class PartitionHealthIssueTest {
     ReplicaStallReason waits = new ReplicaStallReason(1, "t", 0, false, List.of(2));
     assertThat(PartitionHealthIssue.find(List.of(whole), NODES, MIN_IN_SYNC, List.of(waits)))
         .singleElement()
-        .satisfies(trouble -> {
-          assertThat(trouble.kind()).isEqualTo(PartitionHealthIssue.Kind.HELD_BACK);
-          assertThat(trouble.reason()).contains("node 2 is in the ISR but is not fetching");
+        .satisfies(issue -> {
+          assertThat(issue.kind()).isEqualTo(PartitionHealthIssue.Kind.HELD_BACK);
+          assertThat(issue.reason()).contains("node 2 is in the ISR but is not fetching");
         });
     ReplicaStallReason full = new ReplicaStallReason(2, "t", 0, true, List.of());
     assertThat(PartitionHealthIssue.find(List.of(whole), NODES, MIN_IN_SYNC, List.of(full, waits)))
         .singleElement()
-        .satisfies(trouble ->
-            assertThat(trouble.reason()).endsWith("no new records: the disk of node 2 is full"));
+        .satisfies(issue ->
+            assertThat(issue.reason()).endsWith("no new records: the disk of node 2 is full"));
   }
 
   @Test
   void nodeDiagnosticsRoundTrip() throws Exception {
-    List<ReplicaStallReason> said =
+    List<ReplicaStallReason> messages =
         List.of(
             new ReplicaStallReason(1, "t", 0, true, List.of()),
             new ReplicaStallReason(1, "other", 7, false, List.of(2, 3)));
-    assertThat(ReplicaStallReason.decode(ByteBuffer.wrap(ReplicaStallReason.encode(said))))
-        .isEqualTo(said);
+    assertThat(ReplicaStallReason.decode(ByteBuffer.wrap(ReplicaStallReason.encode(messages))))
+        .isEqualTo(messages);
   }
 
   @Test

@@ -24,19 +24,19 @@ class AuthenticationStateTest {
           List.of("PLAIN", "SCRAM-SHA-256"), Map.of("SCRAM-SHA-256", SESSION_MS), 100, 1_000);
   private static final byte[] TOKEN = {1, 2};
 
-  private final AuthenticationState login = new AuthenticationState(RULES);
+  private final AuthenticationState authentication = new AuthenticationState(RULES);
 
   private static Outcome accepted(KafkaPrincipal principal, Long expiresMs) {
     return new Outcome.Accepted(TOKEN, principal, expiresMs);
   }
 
   private boolean serves(ApiKeys api, long nowNanos) {
-    return login.rejectionReason(api.id, nowNanos) == null;
+    return authentication.rejectionReason(api.id, nowNanos) == null;
   }
 
   private SaslAuthenticateResponseData logIn(String mechanism, Outcome outcome) {
-    assertThat(login.handshake(mechanism, (short) 1).errorCode()).isZero();
-    return login.respond(outcome, 0, 0);
+    assertThat(authentication.handshake(mechanism, (short) 1).errorCode()).isZero();
+    return authentication.respond(outcome, 0, 0);
   }
 
   @Test
@@ -46,52 +46,54 @@ class AuthenticationStateTest {
           .as(api.name)
           .isEqualTo(api == ApiKeys.API_VERSIONS || api == ApiKeys.SASL_HANDSHAKE);
     }
-    assertThat(login.rejectionReason(ApiKeys.METADATA.id, 0))
+    assertThat(authentication.rejectionReason(ApiKeys.METADATA.id, 0))
         .contains("Metadata", "PLAIN or SCRAM-SHA-256", "security.protocol");
   }
 
   @Test
   void acceptsOnlySaslAuthenticateAfterHandshake() {
-    login.handshake("PLAIN", (short) 1);
+    authentication.handshake("PLAIN", (short) 1);
     for (ApiKeys api : ApiKeys.values()) {
       assertThat(serves(api, 0)).as(api.name).isEqualTo(api == ApiKeys.SASL_AUTHENTICATE);
     }
-    assertThat(login.respond(new Outcome.Challenge(TOKEN), 0, 0).authBytes()).isEqualTo(TOKEN);
+    assertThat(authentication.respond(new Outcome.Challenge(TOKEN), 0, 0).authBytes())
+        .isEqualTo(TOKEN);
     assertThat(serves(ApiKeys.METADATA, 0)).isFalse();
   }
 
   @Test
   void servesAuthenticatedClient() {
-    SaslAuthenticateResponseData answer = logIn("PLAIN", accepted(ANA, null));
-    assertThat(answer)
+    SaslAuthenticateResponseData response = logIn("PLAIN", accepted(ANA, null));
+    assertThat(response)
         .isEqualTo(new SaslAuthenticateResponseData().setAuthBytes(TOKEN).setSessionLifetimeMs(0));
-    assertThat(login.principal()).isEqualTo(ANA);
+    assertThat(authentication.principal()).isEqualTo(ANA);
     assertThat(serves(ApiKeys.METADATA, Long.MAX_VALUE)).isTrue();
   }
 
   @Test
   void rejectsDisabledMechanismAndListsEnabledOnes() {
-    assertThat(login.handshake("GSSAPI", (short) 1))
+    assertThat(authentication.handshake("GSSAPI", (short) 1))
         .isEqualTo(
             new SaslHandshakeResponseData()
                 .setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code())
                 .setMechanisms(RULES.mechanisms()));
-    assertThat(login.phase()).isEqualTo(AuthenticationState.Phase.FAILED);
-    assertThat(login.failure()).contains("'GSSAPI'", "sasl.mechanism", "PLAIN or SCRAM-SHA-256");
+    assertThat(authentication.phase()).isEqualTo(AuthenticationState.Phase.FAILED);
+    assertThat(authentication.failure())
+        .contains("'GSSAPI'", "sasl.mechanism", "PLAIN or SCRAM-SHA-256");
     assertThat(serves(ApiKeys.SASL_HANDSHAKE, 0)).isFalse();
   }
 
   @Test
   void authenticationErrorHidesInternalDetails() {
-    SaslAuthenticateResponseData answer =
+    SaslAuthenticateResponseData response =
         logIn("SCRAM-SHA-256", new Outcome.Rejected(null, "there is no such user"));
-    assertThat(answer.errorCode()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
-    assertThat(answer.errorMessage())
+    assertThat(response.errorCode()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
+    assertThat(response.errorMessage())
         .isEqualTo(
             "Authentication failed during authentication due to invalid credentials with SASL"
                 + " mechanism SCRAM-SHA-256");
-    assertThat(login.failure()).isEqualTo("there is no such user");
-    assertThat(login.principal()).isNull();
+    assertThat(authentication.failure()).isEqualTo("there is no such user");
+    assertThat(authentication.principal()).isNull();
   }
 
   /** KIP-368. */
@@ -101,12 +103,12 @@ class AuthenticationStateTest {
         .isEqualTo(SESSION_MS);
     long endNanos = TimeUnit.MILLISECONDS.toNanos(SESSION_MS);
     assertThat(serves(ApiKeys.FETCH, endNanos)).isTrue();
-    assertThat(login.rejectionReason(ApiKeys.FETCH.id, endNanos + 1))
+    assertThat(authentication.rejectionReason(ApiKeys.FETCH.id, endNanos + 1))
         .contains("User:ana", "connections.max.reauth.ms");
     assertThat(serves(ApiKeys.SASL_HANDSHAKE, endNanos + 1)).isTrue();
 
-    login.handshake("SCRAM-SHA-256", (short) 1);
-    login.respond(accepted(ANA, null), SESSION_MS, endNanos + 1);
+    authentication.handshake("SCRAM-SHA-256", (short) 1);
+    authentication.respond(accepted(ANA, null), SESSION_MS, endNanos + 1);
     assertThat(serves(ApiKeys.FETCH, 2 * endNanos)).isTrue();
   }
 
@@ -119,27 +121,29 @@ class AuthenticationStateTest {
   @Test
   void reauthenticationCannotChangePrincipal() {
     logIn("PLAIN", accepted(ANA, null));
-    SaslAuthenticateResponseData answer =
+    SaslAuthenticateResponseData response =
         logIn("PLAIN", accepted(new KafkaPrincipal("User", "bob"), null));
-    assertThat(answer.errorMessage())
+    assertThat(response.errorMessage())
         .isEqualTo("Cannot change principals during re-authentication from User.ana: User.bob");
-    assertThat(login.phase()).isEqualTo(AuthenticationState.Phase.FAILED);
+    assertThat(authentication.phase()).isEqualTo(AuthenticationState.Phase.FAILED);
   }
 
   @Test
   void reauthenticationCannotChangeMechanism() {
     logIn("PLAIN", accepted(ANA, null));
-    assertThat(login.handshake("SCRAM-SHA-256", (short) 1).mechanisms()).containsExactly("PLAIN");
-    assertThat(login.phase()).isEqualTo(AuthenticationState.Phase.FAILED);
+    assertThat(authentication.handshake("SCRAM-SHA-256", (short) 1).mechanisms())
+        .containsExactly("PLAIN");
+    assertThat(authentication.phase()).isEqualTo(AuthenticationState.Phase.FAILED);
   }
 
   @Test
   void clusterNodeNeedsNoSaslAuthentication() {
-    assertThat(login.rejectionReason(PrivateApi.NODE_PROOF, 0)).isNull();
-    assertThat(login.rejectionReason(PrivateApi.KEY_MIN, 0)).contains("an inter-node request");
-    login.authenticateAsNode();
-    assertThat(login.rejectionReason(PrivateApi.KEY_MIN, 0)).isNull();
-    assertThat(login.principal()).isNull();
+    assertThat(authentication.rejectionReason(PrivateApi.NODE_PROOF, 0)).isNull();
+    assertThat(authentication.rejectionReason(PrivateApi.KEY_MIN, 0))
+        .contains("an inter-node request");
+    authentication.authenticateAsNode();
+    assertThat(authentication.rejectionReason(PrivateApi.KEY_MIN, 0)).isNull();
+    assertThat(authentication.principal()).isNull();
   }
 
   /** For any sequence of requests, no other API is served until authentication succeeds. */

@@ -154,10 +154,10 @@ class SaslExchangeTest {
   private static boolean plain(Users users, String user, String password) {
     Outcome outcome =
         new SaslExchange("PLAIN", users).evaluate(("\0" + user + "\0" + password).getBytes(UTF_8));
-    if (outcome instanceof Outcome.Rejected refused) {
-      assertThat(refused.message())
+    if (outcome instanceof Outcome.Rejected rejected) {
+      assertThat(rejected.message())
           .isEqualTo("Authentication failed: Invalid username or password");
-      assertThat(refused.reason()).doesNotContain(password);
+      assertThat(rejected.reason()).doesNotContain(password);
     }
     return outcome instanceof Outcome.Accepted;
   }

@@ -44,24 +44,24 @@ class TlsContextTest {
   @Test
   void errorsNameTheProblemWithoutSecrets() throws Exception {
     Map<String, String> good = authority.of("node");
-    assertThat(refusal(good, "ssl.keystore.password", "wrong-secret"))
+    assertThat(rejection(good, "ssl.keystore.password", "wrong-secret"))
         .contains("ssl.keystore", "password was incorrect")
         .doesNotContain("wrong-secret");
-    assertThat(refusal(good, "ssl.truststore.password", "wrong-secret"))
+    assertThat(rejection(good, "ssl.truststore.password", "wrong-secret"))
         .contains("ssl.truststore", "password was incorrect")
         .doesNotContain("wrong-secret");
-    assertThat(refusal(good, "ssl.keystore.location", "/is/not/there"))
+    assertThat(rejection(good, "ssl.keystore.location", "/is/not/there"))
         .contains("ssl.keystore.location of listener OUT is /is/not/there", "correct the path");
-    assertThat(refusal(good, "ssl.principal.mapping.rules", "RULE:nonsense"))
+    assertThat(rejection(good, "ssl.principal.mapping.rules", "RULE:nonsense"))
         .contains("ssl.principal.mapping.rules");
-    assertThat(refusal(good, "ssl.client.auth", "maybe")).contains("ssl.client.auth");
-    assertThat(refusal(authority.trusting(), "ssl.client.auth", "none"))
+    assertThat(rejection(good, "ssl.client.auth", "maybe")).contains("ssl.client.auth");
+    assertThat(rejection(authority.trusting(), "ssl.client.auth", "none"))
         .contains("there is no certificate", "ssl.keystore.location");
     TestCertificates other =
         new TestCertificates(Files.createDirectory(directory.resolve("b")), "b");
     Map<String, String> foreign = new HashMap<>(good);
     foreign.putAll(other.trusting());
-    assertThat(refusal(foreign, "ssl.client.auth", "none"))
+    assertThat(rejection(foreign, "ssl.client.auth", "none"))
         .contains("add the issuing CA to ssl.truststore.*");
   }
 
@@ -89,13 +89,13 @@ class TlsContextTest {
     }
   }
 
-  private static String refusal(Map<String, String> good, String name, String value) {
+  private static String rejection(Map<String, String> good, String name, String value) {
     Map<String, String> settings = new HashMap<>(good);
     settings.put(name, value);
     try {
       var _ = TlsContext.ofListener("OUT", settings, true);
-    } catch (ConfigException refused) {
-      return String.valueOf(refused.getMessage());
+    } catch (ConfigException e) {
+      return String.valueOf(e.getMessage());
     }
     throw new AssertionError(name + " is accepted");
   }

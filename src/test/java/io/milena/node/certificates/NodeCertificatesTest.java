@@ -77,9 +77,10 @@ class NodeCertificatesTest {
 
   @Test
   void doesNotRenewCertificateFromExternalCa() throws Exception {
-    CertificateAuthority company = CertificateAuthority.create("Company", NOW, Duration.ofDays(90));
-    Identity own = company.issue("broker.example", HOSTS, NOW, Duration.ofDays(30));
-    certificates.trust(List.of(company.certificate()));
+    CertificateAuthority companyCa =
+        CertificateAuthority.create("Company", NOW, Duration.ofDays(90));
+    Identity own = companyCa.issue("broker.example", HOSTS, NOW, Duration.ofDays(30));
+    certificates.trust(List.of(companyCa.certificate()));
     certificates.installListenerCertificate(Pem.of(own.key()), Pem.of(own.chain()));
 
     assertThat(renewAfterDays(300)).containsExactly(SecuredDefaults.NODE);
@@ -91,8 +92,9 @@ class NodeCertificatesTest {
 
   @Test
   void joiningNodeReceivesSameCaAndTrustStore() throws Exception {
-    CertificateAuthority company = CertificateAuthority.create("Company", NOW, Duration.ofDays(90));
-    certificates.trust(List.of(company.certificate()));
+    CertificateAuthority companyCa =
+        CertificateAuthority.create("Company", NOW, Duration.ofDays(90));
+    certificates.trust(List.of(companyCa.certificate()));
     NodeCertificates joined = new NodeCertificates(data.resolve("2"));
     ClusterInfo cluster = new ClusterInfo(Uuid.randomUuid(), 1, List.of(), Set.of(), "secret");
 
@@ -100,6 +102,6 @@ class NodeCertificatesTest {
 
     assertThat(joined.authority()).isEqualTo(certificates.authority());
     assertThat(joined.certificates(SecuredDefaults.TRUSTED))
-        .containsExactly(certificates.authority().certificate(), company.certificate());
+        .containsExactly(certificates.authority().certificate(), companyCa.certificate());
   }
 }

@@ -24,55 +24,55 @@ class BootstrapCandidateTest {
   private static final BootstrapCandidate SECOND = new BootstrapCandidate(B, ALL);
   private static final BootstrapCandidate THIRD = new BootstrapCandidate(C, ALL);
 
-  private static Map<String, Optional<BootstrapCandidate>> answers(
-      BootstrapCandidate... newcomers) {
-    Map<String, Optional<BootstrapCandidate>> answers = new LinkedHashMap<>();
-    for (BootstrapCandidate newcomer : newcomers) {
-      answers.put("name-" + (1 + answers.size()), Optional.of(newcomer));
+  private static Map<String, Optional<BootstrapCandidate>> responses(
+      BootstrapCandidate... candidates) {
+    Map<String, Optional<BootstrapCandidate>> responses = new LinkedHashMap<>();
+    for (BootstrapCandidate candidate : candidates) {
+      responses.put("name-" + (1 + responses.size()), Optional.of(candidate));
     }
-    return answers;
+    return responses;
   }
 
   private static boolean founds(
-      BootstrapCandidate self, Map<String, Optional<BootstrapCandidate>> answers) {
-    return self.after(answers.values()).bootstraps(answers.values());
+      BootstrapCandidate self, Map<String, Optional<BootstrapCandidate>> responses) {
+    return self.after(responses.values()).bootstraps(responses.values());
   }
 
-  private static String obstacle(
-      BootstrapCandidate self, Map<String, Optional<BootstrapCandidate>> answers) {
-    assertThat(founds(self, answers)).isFalse();
-    return self.after(answers.values()).obstacle(answers);
+  private static String blocker(
+      BootstrapCandidate self, Map<String, Optional<BootstrapCandidate>> responses) {
+    assertThat(founds(self, responses)).isFalse();
+    return self.after(responses.values()).blocker(responses);
   }
 
   @Test
   void smallestTokenBootstrapsOnceAllAgree() {
-    assertThat(founds(FIRST, answers(FIRST, SECOND, THIRD))).isTrue();
-    assertThat(founds(FIRST, answers(SECOND, THIRD))).as("its own name is left out").isTrue();
-    assertThat(obstacle(SECOND, answers(FIRST, SECOND, THIRD)))
+    assertThat(founds(FIRST, responses(FIRST, SECOND, THIRD))).isTrue();
+    assertThat(founds(FIRST, responses(SECOND, THIRD))).as("its own name is left out").isTrue();
+    assertThat(blocker(SECOND, responses(FIRST, SECOND, THIRD)))
         .contains("one of them is bootstrapping");
   }
 
   @Test
   void doesNotBootstrapWhileNodeIsMissing() {
-    Map<String, Optional<BootstrapCandidate>> answers = answers(FIRST, SECOND);
-    answers.put("c:9092", Optional.empty());
-    assertThat(FIRST.after(answers.values()).group()).isEmpty();
-    assertThat(obstacle(FIRST, answers)).contains("no response yet from c:9092");
+    Map<String, Optional<BootstrapCandidate>> responses = responses(FIRST, SECOND);
+    responses.put("c:9092", Optional.empty());
+    assertThat(FIRST.after(responses.values()).group()).isEmpty();
+    assertThat(blocker(FIRST, responses)).contains("no response yet from c:9092");
   }
 
   @Test
   void doesNotBootstrapIfJoinListsDiffer() {
-    assertThat(obstacle(FIRST, answers(FIRST, SECOND, new BootstrapCandidate(C, Set.of(B, C)))))
+    assertThat(blocker(FIRST, responses(FIRST, SECOND, new BootstrapCandidate(C, Set.of(B, C)))))
         .startsWith("name-3 has different join addresses");
-    assertThat(obstacle(FIRST, answers(FIRST, SECOND, new BootstrapCandidate(C, Set.of()))))
+    assertThat(blocker(FIRST, responses(FIRST, SECOND, new BootstrapCandidate(C, Set.of()))))
         .as("the peer waits for a node that is not in this node's join list")
         .startsWith("name-3 has different join addresses");
   }
 
   @Test
   void doesNotBootstrapAloneOrWithDuplicateNode() {
-    assertThat(obstacle(FIRST, answers(FIRST))).contains("only this node", "--join none");
-    assertThat(obstacle(FIRST, answers(FIRST, SECOND, SECOND))).contains("list each node once");
+    assertThat(blocker(FIRST, responses(FIRST))).contains("only this node", "--join none");
+    assertThat(blocker(FIRST, responses(FIRST, SECOND, SECOND))).contains("list each node once");
   }
 
   @Test

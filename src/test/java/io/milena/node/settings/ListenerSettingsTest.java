@@ -171,8 +171,8 @@ class ListenerSettingsTest {
     assertThatThrownBy(() -> read(all))
         .isInstanceOfSatisfying(
             StartupException.class,
-            refusal ->
-                assertThat(refusal.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
+            rejection ->
+                assertThat(rejection.exitCode()).isEqualTo(StartupException.WRONG_CONFIGURATION))
         .hasMessageContaining(remedy);
   }
 

@@ -215,8 +215,8 @@ class ElectionTest {
     group.elect(1);
     group.cutOff(1);
 
-    group.step(2, new Input.PeerGone(1));
-    group.step(3, new Input.PeerGone(1));
+    group.step(2, new Input.PeerExited(1));
+    group.step(3, new Input.PeerExited(1));
     group.deliverAll();
 
     assertThat(group.core(2).isLeader()).isTrue();
@@ -228,11 +228,11 @@ class ElectionTest {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
     group.cutOff(1);
-    group.step(2, new Input.PeerGone(1));
+    group.step(2, new Input.PeerExited(1));
     group.deliverAll();
     assertThat(group.core(2).isLeader()).isFalse();
 
-    group.step(3, new Input.PeerGone(1));
+    group.step(3, new Input.PeerExited(1));
     group.tick(2, 2);
     group.deliverAll();
 

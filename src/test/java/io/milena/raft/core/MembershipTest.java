@@ -65,7 +65,7 @@ class MembershipTest {
     group.cutOff(2, 3);
     group.step(1, new Input.ChangeMembership(1, new MembershipChange.AddLearner(4)));
 
-    assertThat(refusal(group, new MembershipChange.AddLearner(5)))
+    assertThat(rejection(group, new MembershipChange.AddLearner(5)))
         .isEqualTo(ProposalOutcome.Reason.CHANGE_IN_PROGRESS);
   }
 
@@ -75,7 +75,7 @@ class MembershipTest {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
 
-    assertThat(refusal(group, new MembershipChange.AddVoter(4)))
+    assertThat(rejection(group, new MembershipChange.AddVoter(4)))
         .isEqualTo(ProposalOutcome.Reason.NOT_CAUGHT_UP);
   }
 
@@ -83,7 +83,7 @@ class MembershipTest {
   void lastVoterCannotBeRemoved() {
     var group = RaftGroup.ofVoters(1);
 
-    assertThat(refusal(group, new MembershipChange.Remove(1)))
+    assertThat(rejection(group, new MembershipChange.Remove(1)))
         .isEqualTo(ProposalOutcome.Reason.NO_SUCH_CHANGE);
   }
 
@@ -119,7 +119,7 @@ class MembershipTest {
     group.deliverAll();
   }
 
-  private static ProposalOutcome.Reason refusal(RaftGroup group, MembershipChange change) {
+  private static ProposalOutcome.Reason rejection(RaftGroup group, MembershipChange change) {
     var outcome = group.step(1, new Input.ChangeMembership(1, change)).proposals().getFirst();
     return ((ProposalOutcome.Rejected) outcome).reason();
   }

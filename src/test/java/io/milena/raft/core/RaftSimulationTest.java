@@ -25,18 +25,18 @@ class RaftSimulationTest {
 
   @Test
   void everySeedPreservesInvariantsAndRecovers() {
-    var happened = SimulatedCluster.Happened.NOTHING;
+    var eventCounts = SimulatedCluster.EventCounts.NOTHING;
     for (long seed : SEEDS) {
-      happened = happened.plus(simulate(seed, ShellFault.NONE));
+      eventCounts = eventCounts.plus(simulate(seed, ShellFault.NONE));
     }
     if (!Seeds.isReplay()) {
       // Guards against a simulation so hostile, or so tame, that nothing happens in it.
       long seeds = SEEDS.size();
-      assertThat(happened.commits()).as("%s", happened).isGreaterThan(20 * seeds);
-      assertThat(happened.leaders()).as("%s", happened).isGreaterThan(2 * seeds);
-      assertThat(happened.membershipChanges()).as("%s", happened).isGreaterThan(seeds / 2);
-      assertThat(happened.installs()).as("%s", happened).isGreaterThan(seeds / 2);
-      assertThat(happened.reads()).as("%s", happened).isGreaterThan(5 * seeds);
+      assertThat(eventCounts.commits()).as("%s", eventCounts).isGreaterThan(20 * seeds);
+      assertThat(eventCounts.leaders()).as("%s", eventCounts).isGreaterThan(2 * seeds);
+      assertThat(eventCounts.membershipChanges()).as("%s", eventCounts).isGreaterThan(seeds / 2);
+      assertThat(eventCounts.installs()).as("%s", eventCounts).isGreaterThan(seeds / 2);
+      assertThat(eventCounts.reads()).as("%s", eventCounts).isGreaterThan(5 * seeds);
     }
   }
 
@@ -54,7 +54,7 @@ class RaftSimulationTest {
     assertThat(isCaught).as("bug %s is seen by the checkers", bug).isTrue();
   }
 
-  private static SimulatedCluster.Happened simulate(long seed, ShellFault fault) {
+  private static SimulatedCluster.EventCounts simulate(long seed, ShellFault fault) {
     var cluster = new SimulatedCluster(seed, fault);
     try {
       cluster.run();
@@ -62,6 +62,6 @@ class RaftSimulationTest {
       throw new InvariantViolation(
           "Replay with -Dmilena.seed=" + seed + ": " + failure.getMessage(), failure);
     }
-    return cluster.happened();
+    return cluster.eventCounts();
   }
 }

@@ -12,5 +12,5 @@ enum ShellFault {
   /** Followers acknowledge entries that they rejected. */
   ACKNOWLEDGES_WHAT_IT_REJECTED,
   /** A leader serves reads from its local state without confirming that it is still the leader. */
-  READS_WITHOUT_ASKING
+  READS_WITHOUT_QUORUM_CHECK
 }

@@ -39,7 +39,7 @@ final class SimulatedCluster {
       new PriorityQueue<>((a, b) ->
           a.time != b.time ? Long.compare(a.time, b.time) : Long.compare(a.order, b.order));
   private final Set<Link> cuts = new HashSet<>();
-  private final Map<Long, Long> committedWhenAsked = new HashMap<>();
+  private final Map<Long, Long> committedAtRequest = new HashMap<>();
   private final ArrayDeque<Object> trace = new ArrayDeque<>();
   private final Rates rates;
   private boolean isHealed;
@@ -108,8 +108,8 @@ final class SimulatedCluster {
    * Returns the event counts of this run, so that a test can verify that the run exercised the
    * group.
    */
-  Happened happened() {
-    return new Happened(
+  EventCounts eventCounts() {
+    return new EventCounts(
         eventCount,
         checker.committedIndex(),
         checker.leaderCount(),
@@ -123,12 +123,12 @@ final class SimulatedCluster {
   }
 
   /** Counts of what happened. */
-  record Happened(
+  record EventCounts(
       long events, long commits, long leaders, long membershipChanges, long installs, long reads) {
-    static final Happened NOTHING = new Happened(0, 0, 0, 0, 0, 0);
+    static final EventCounts NOTHING = new EventCounts(0, 0, 0, 0, 0, 0);
 
-    Happened plus(Happened other) {
-      return new Happened(
+    EventCounts plus(EventCounts other) {
+      return new EventCounts(
           events + other.events,
           commits + other.commits,
           leaders + other.leaders,
@@ -139,7 +139,7 @@ final class SimulatedCluster {
   }
 
   void send(int from, Envelope envelope) {
-    var message = damaged(envelope.message());
+    var message = corrupted(envelope.message());
     if (isHealed) {
       deliverLater(from, envelope.to(), message, 1);
       return;
@@ -156,14 +156,14 @@ final class SimulatedCluster {
   }
 
   void scheduleFlush(SimulatedServer server) {
-    int life = server.incarnation;
+    int incarnation = server.incarnation;
     boolean isFailing = !isHealed && chance(2);
     int delay = isHealed ? 1 : 1 + random.nextInt(chance(30) ? 100 : 8);
     at(
         delay,
         "flush of node " + server.nodeId,
         () -> {
-          if (server.incarnation != life) {
+          if (server.incarnation != incarnation) {
             return;
           }
           if (isFailing && !isHealed) {
@@ -176,7 +176,7 @@ final class SimulatedCluster {
   }
 
   void onRead(SimulatedServer server, ReadOutcome outcome) {
-    Long before = committedWhenAsked.remove(outcome.readId());
+    Long before = committedAtRequest.remove(outcome.readId());
     if (before == null) {
       throw new SafetyChecker.SafetyViolation("Nobody asked for " + outcome);
     }
@@ -191,7 +191,7 @@ final class SimulatedCluster {
     }
   }
 
-  private Message damaged(Message message) {
+  private Message corrupted(Message message) {
     return switch (fault) {
       case GRANTS_EVERY_VOTE ->
           message instanceof Message.VoteResponse response
@@ -201,7 +201,7 @@ final class SimulatedCluster {
           message instanceof Message.AppendRejected rejected
               ? new Message.AppendResponse(rejected.epoch(), rejected.rejectedIndex())
               : message;
-      case NONE, FORGETS_VOTES, SENDS_BEFORE_PERSISTING, READS_WITHOUT_ASKING -> message;
+      case NONE, FORGETS_VOTES, SENDS_BEFORE_PERSISTING, READS_WITHOUT_QUORUM_CHECK -> message;
     };
   }
 
@@ -250,7 +250,7 @@ final class SimulatedCluster {
       note("pause of node " + server.nodeId);
       server.pausedUntil = now + random.nextInt(400);
     } else if (chance(rates.cut)) {
-      cutOrMend();
+      cutOrHeal();
     } else {
       request(chance(600) ? leaderOr(server) : server);
     }
@@ -269,7 +269,7 @@ final class SimulatedCluster {
           case 0, 5 -> new Input.ChangeMembership(nextId++, randomChange());
           case 1 -> new Input.TransferLeadership(random.nextInt(-1, servers.size() + 1));
           case 2, 3, 4 -> {
-            committedWhenAsked.put(nextId, checker.committedIndex());
+            committedAtRequest.put(nextId, checker.committedIndex());
             yield new Input.ReadIndex(nextId++);
           }
           default -> new Input.Propose(nextId, new byte[random.nextInt(60)]);
@@ -294,7 +294,7 @@ final class SimulatedCluster {
   }
 
   private void submit(SimulatedServer server, Input input) {
-    if (fault == ShellFault.READS_WITHOUT_ASKING
+    if (fault == ShellFault.READS_WITHOUT_QUORUM_CHECK
         && input instanceof Input.ReadIndex(long readId)
         && server.core().map(RaftCore::isLeaderUpToDate).orElse(false)) {
       onRead(server, new ReadOutcome.Ready(readId, server.appliedIndex()));
@@ -320,12 +320,12 @@ final class SimulatedCluster {
         at(
             1 + random.nextInt(10),
             "",
-            () -> unlessPaused(other, () -> other.step(new Input.PeerGone(crashed.nodeId))));
+            () -> unlessPaused(other, () -> other.step(new Input.PeerExited(crashed.nodeId))));
       }
     }
   }
 
-  private void cutOrMend() {
+  private void cutOrHeal() {
     if (chance(400)) {
       note("all links are mended");
       cuts.clear();
@@ -396,7 +396,7 @@ final class SimulatedCluster {
 
   /** Runs the action now, or defers it until the server resumes if the server is paused. */
   private void unlessPaused(SimulatedServer server, Runnable action) {
-    int life = server.incarnation;
+    int incarnation = server.incarnation;
     if (server.pausedUntil <= now) {
       action.run();
     } else {
@@ -404,7 +404,7 @@ final class SimulatedCluster {
           (int) (server.pausedUntil - now),
           "",
           () -> {
-            if (server.incarnation == life) {
+            if (server.incarnation == incarnation) {
               unlessPaused(server, action);
             }
           });

@@ -26,13 +26,13 @@ final class SimulatedServer {
   private final SplittableRandom random;
   private final RaftConfig config;
   private final DurableState disk;
-  private final ArrayDeque<Todo> todo = new ArrayDeque<>();
+  private final ArrayDeque<PendingEffects> todo = new ArrayDeque<>();
 
   /**
    * @param previousEpoch the epoch of the entry that precedes those to persist
    * @param ledEpoch the epoch that this server led after the step, or {@link #NONE}
    */
-  private record Todo(Effects effects, int previousEpoch, int ledEpoch) {
+  private record PendingEffects(Effects effects, int previousEpoch, int ledEpoch) {
     static final int NONE = 0;
   }
 
@@ -104,7 +104,7 @@ final class SimulatedServer {
 
   /** Completes the flush that is in progress. */
   void flushed() {
-    Todo done = todo.removeFirst();
+    PendingEffects done = todo.removeFirst();
     write(done);
     isFlushing = false;
     finish(done);
@@ -121,7 +121,8 @@ final class SimulatedServer {
     int previousEpoch =
         entries.isEmpty() ? 0 : running.log().epochAt(entries.getFirst().index() - 1);
     todo.addLast(
-        new Todo(effects, previousEpoch, running.isLeader() ? running.epoch() : Todo.NONE));
+        new PendingEffects(
+            effects, previousEpoch, running.isLeader() ? running.epoch() : PendingEffects.NONE));
     effects.install().ifPresent(this::install);
     effects.apply().forEach(this::apply);
     effects.reads().forEach(outcome -> cluster.onRead(this, outcome));
@@ -139,9 +140,9 @@ final class SimulatedServer {
     }
   }
 
-  private void finish(Todo done) {
+  private void finish(PendingEffects done) {
     Effects effects = done.effects();
-    if (done.ledEpoch() != Todo.NONE) {
+    if (done.ledEpoch() != PendingEffects.NONE) {
       cluster.checker.afterLeading(nodeId, done.ledEpoch());
     }
     if (cluster.fault != ShellFault.SENDS_BEFORE_PERSISTING) {
@@ -173,7 +174,7 @@ final class SimulatedServer {
     }
   }
 
-  private void write(Todo done) {
+  private void write(PendingEffects done) {
     Persist persist = done.effects().persist();
     cluster.checker.afterWrite(nodeId, persist.entries(), done.previousEpoch());
     disk.replay(

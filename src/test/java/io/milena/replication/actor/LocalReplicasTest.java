@@ -80,7 +80,7 @@ class LocalReplicasTest {
   private ExecutorService threads;
   private LogDirectory logs;
   private LocalReplicas replicas;
-  private int life;
+  private int incarnation;
   private volatile MetadataImage image = MetadataImage.EMPTY;
   private final Queue<MetadataCommand.ChangeInSyncReplicas> proposals =
       new ConcurrentLinkedQueue<>();
@@ -109,7 +109,7 @@ class LocalReplicasTest {
   }
 
   private void openUnregistered() {
-    life++;
+    incarnation++;
     logs = LogDirectory.open(directory);
     replicas =
         new LocalReplicas(
@@ -129,7 +129,7 @@ class LocalReplicasTest {
         new LocalReplicas.Spawner() {
           @Override
           public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
-            return testKit.spawn(behavior, name + "-" + life);
+            return testKit.spawn(behavior, name + "-" + incarnation);
           }
         },
         new IsrProposalContext(new DecidingMetadata(), () -> 1, LAG_MAX));

@@ -69,7 +69,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
   volatile short newestVersion = ReplicaFetchFormat.VERSION;
 
   /** The nodes from which this node has received a message. */
-  final Set<Integer> heard = ConcurrentHashMap.newKeySet();
+  final Set<Integer> contacted = ConcurrentHashMap.newKeySet();
 
   ExchangeNode(int id, Path directory) throws IOException {
     this.id = id;
@@ -77,7 +77,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
     this.nodeEpoch = id;
     this.throttle = new ReplicationThrottle(id);
     this.leading =
-        new ReplicaFetchServer(id, CLUSTER, this, this, throttle, heard::add, Clock.system());
+        new ReplicaFetchServer(id, CLUSTER, this, this, throttle, contacted::add, Clock.system());
     this.server =
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
@@ -97,7 +97,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
             server.loops(),
             SETTINGS,
             throttle,
-            heard::add,
+            contacted::add,
             Clock.system());
     listeners.add(this::updateReplicas);
     listeners.add(throttle);
@@ -224,10 +224,10 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
   }
 
   /** Waits until a condition holds. */
-  static void await(String what, BooleanSupplier condition) {
+  static void await(String description, BooleanSupplier condition) {
     long deadline = System.nanoTime() + DEADLINE.toNanos();
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime() - deadline).as("not in time: " + what).isNegative();
+      assertThat(System.nanoTime() - deadline).as("not in time: " + description).isNegative();
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
     }
   }

@@ -397,9 +397,9 @@ class ExchangeTest {
   void nodesStayInContactWithoutRecords() {
     assertAcknowledged(List.of(append(1, 0, 10)));
     awaitEqual(1, 2, 3);
-    nodes.forEach(node -> node.heard.clear());
-    await("its followers, at the leader", () -> node(1).heard.equals(Set.of(2, 3)));
-    await("the leader, at a follower", () -> node(2).heard.equals(Set.of(1)));
+    nodes.forEach(node -> node.contacted.clear());
+    await("its followers, at the leader", () -> node(1).contacted.equals(Set.of(2, 3)));
+    await("the leader, at a follower", () -> node(2).contacted.equals(Set.of(1)));
   }
 
   @Test
@@ -497,10 +497,10 @@ class ExchangeTest {
 
   @Test
   void followerRetriesAfterFullDisk() {
-    replica(2, 0).refusals.set(5);
+    replica(2, 0).rejections.set(5);
     List<Sent> appended = List.of(append(1, 0, 10), append(1, 1, 10));
     assertAcknowledged(appended);
-    assertThat(replica(2, 0).refusals.get()).isZero();
+    assertThat(replica(2, 0).rejections.get()).isZero();
     awaitEqual(1, 2, 3);
   }
 
@@ -525,9 +525,9 @@ class ExchangeTest {
       await("node 2 leads", () -> leading.view().leaderEpoch() == 2);
     }
     List<Sent> lost = appendMany(1, 30);
-    List<Sent> kept = appendMany(2, 60);
+    List<Sent> retained = appendMany(2, 60);
     node(1).apply(led(SET, List.of(1, 2, 3), 2, 2));
-    assertAcknowledged(kept);
+    assertAcknowledged(retained);
     lost.forEach(sent -> assertThat(sent.outcome()).isInstanceOf(AppendOutcome.Rejected.class));
     awaitEqual(2, 1, 3);
   }
@@ -659,13 +659,13 @@ class ExchangeTest {
     assertAcknowledged(appendMany(1, 20));
     awaitEqual(1, 2, 3);
     for (int attempt = 0; attempt < 20; attempt++) {
-      int heard = replica(1, 0).positions.get();
-      int told = replica(2, 0).answers.get();
+      int contacted = replica(1, 0).positions.get();
+      int reported = replica(2, 0).responses.get();
       for (int i = 0; i < 10; i++) {
         assertAcknowledged(List.of(append(1, 1, 10)));
       }
       awaitEqual(1, 2, 3);
-      if (replica(1, 0).positions.get() == heard && replica(2, 0).answers.get() == told) {
+      if (replica(1, 0).positions.get() == contacted && replica(2, 0).responses.get() == reported) {
         return;
       }
       // A stall of the machine can drop a link, after which all partitions are sent again.

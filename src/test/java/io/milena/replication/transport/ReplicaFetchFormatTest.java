@@ -65,7 +65,7 @@ class ReplicaFetchFormatTest {
       ByteBuffer body = request(random, poll, written);
       Recording read = new Recording();
       ReplicaFetchRequestReader.read(body, poll, read);
-      assertThat(read.told).as("seed %d", seed).isEqualTo(written);
+      assertThat(read.reported).as("seed %d", seed).isEqualTo(written);
     }
   }
 
@@ -74,22 +74,22 @@ class ReplicaFetchFormatTest {
     for (long seed = 0; seed < 20L * SEEDS; seed++) {
       Random random = new Random(seed);
       boolean poll = random.nextBoolean();
-      ByteBuffer body = damaged(request(random, poll, new ArrayList<>()), random);
+      ByteBuffer body = corrupted(request(random, poll, new ArrayList<>()), random);
       try {
         ReplicaFetchRequestReader.read(body, poll, new Recording());
         assertThat(body.hasRemaining()).as("seed %d", seed).isFalse();
-      } catch (MalformedFrameException refused) {
-        assertThat(refused).as("seed %d", seed).hasMessageMatching("\\S.*");
+      } catch (MalformedFrameException e) {
+        assertThat(e).as("seed %d", seed).hasMessageMatching("\\S.*");
       }
     }
   }
 
   @Test
   void responsesRoundTrip() throws Exception {
-    ReplicaFetchResponse answer = new ReplicaFetchResponse();
+    ReplicaFetchResponse response = new ReplicaFetchResponse();
     for (long seed = 0; seed < SEEDS; seed++) {
       List<String> written = new ArrayList<>();
-      ByteBuffer body = answer(answer, new Random(seed), written);
+      ByteBuffer body = response(response, new Random(seed), written);
       List<String> read = new ArrayList<>();
       assertThat(read(body, read)).isEqualTo(Errors.NONE);
       assertThat(read).as("seed %d", seed).isEqualTo(written);
@@ -98,28 +98,28 @@ class ReplicaFetchFormatTest {
 
   @Test
   void corruptResponsesFailCleanly() throws Exception {
-    ReplicaFetchResponse answer = new ReplicaFetchResponse();
+    ReplicaFetchResponse response = new ReplicaFetchResponse();
     for (long seed = 0; seed < 5L * SEEDS; seed++) {
       Random random = new Random(seed);
-      ByteBuffer body = damaged(answer(answer, random, new ArrayList<>()), random);
+      ByteBuffer body = corrupted(response(response, random, new ArrayList<>()), random);
       try {
         read(body, new ArrayList<>());
-      } catch (MalformedFrameException refused) {
-        assertThat(refused).as("seed %d", seed).hasMessageMatching("\\S.*");
+      } catch (MalformedFrameException e) {
+        assertThat(e).as("seed %d", seed).hasMessageMatching("\\S.*");
       }
     }
   }
 
   @Test
   void errorResponseRoundTrips() throws Exception {
-    ReplicaFetchResponse answer = new ReplicaFetchResponse();
-    answer(answer, new Random(1), new ArrayList<>());
-    answer.reject(Errors.STALE_BROKER_EPOCH);
-    assertThat(answer.recordsBytes()).isZero();
-    assertThat(read(body(answer), new ArrayList<>())).isEqualTo(Errors.STALE_BROKER_EPOCH);
+    ReplicaFetchResponse response = new ReplicaFetchResponse();
+    response(response, new Random(1), new ArrayList<>());
+    response.reject(Errors.STALE_BROKER_EPOCH);
+    assertThat(response.recordsBytes()).isZero();
+    assertThat(read(body(response), new ArrayList<>())).isEqualTo(Errors.STALE_BROKER_EPOCH);
   }
 
-  private static ByteBuffer damaged(ByteBuffer body, Random random) {
+  private static ByteBuffer corrupted(ByteBuffer body, Random random) {
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);
     for (int i = random.nextInt(4); i >= 0; i--) {
@@ -139,62 +139,62 @@ class ReplicaFetchFormatTest {
 
   private static ByteBuffer request(Random random, boolean poll, List<String> written) {
     ReplicaFetchRequestWriter writer = new ReplicaFetchRequestWriter();
-    Recording told = new Recording();
+    Recording reported = new Recording();
     long nodeEpoch = anyLong(random);
     if (random.nextBoolean()) {
       Uuid cluster = new Uuid(random.nextLong(), random.nextLong());
-      int asked = anyInt(random);
-      int asking = anyInt(random);
-      writer.beginWithHello(cluster, asked, asking, nodeEpoch);
-      told.hello(cluster, asked, asking);
+      int requested = anyInt(random);
+      int requester = anyInt(random);
+      writer.beginWithHello(cluster, requested, requester, nodeEpoch);
+      reported.hello(cluster, requested, requester);
     } else {
       writer.begin(nodeEpoch);
     }
-    told.nodeEpoch(nodeEpoch);
+    reported.nodeEpoch(nodeEpoch);
     if (poll) {
       int wait = anyInt(random);
       int bytes = anyInt(random);
       int ofPartition = anyInt(random);
       writer.poll(wait, bytes, ofPartition);
-      told.poll(wait, bytes, ofPartition);
+      reported.poll(wait, bytes, ofPartition);
     }
     for (int i = random.nextInt(100); i > 0; i--) {
       int handle = random.nextInt(ReplicaFetchFormat.HANDLES_MAX) >>> random.nextInt(24);
       switch (random.nextInt(4)) {
         case 0 -> {
           writer.removed(handle);
-          told.removed(handle);
+          reported.removed(handle);
         }
         case 1 -> {
           Uuid topic = new Uuid(random.nextLong(), random.nextLong());
           int partition = anyInt(random);
           writer.added(handle, topic, partition);
-          told.added(handle, topic, partition);
+          reported.added(handle, topic, partition);
         }
         case 2 -> {
           byte version = (byte) random.nextInt();
           int leaderEpoch = anyInt(random);
           long end = anyLong(random);
           long start = end == 0 ? 0 : random.nextLong(end);
-          long kept = end == 0 ? 0 : random.nextLong(end);
+          long durable = end == 0 ? 0 : random.nextLong(end);
           int newest = anyInt(random) - 1;
-          writer.position(handle, version, leaderEpoch, start, end, newest, kept);
-          told.position(handle, version, leaderEpoch, start, end, newest, kept);
+          writer.position(handle, version, leaderEpoch, start, end, newest, durable);
+          reported.position(handle, version, leaderEpoch, start, end, newest, durable);
         }
         default -> {
-          long kept = anyLong(random);
-          writer.durable(handle, kept);
-          told.durable(handle, kept);
+          long durable = anyLong(random);
+          writer.durable(handle, durable);
+          reported.durable(handle, durable);
         }
       }
     }
-    written.addAll(told.told);
+    written.addAll(reported.reported);
     return writer.body();
   }
 
-  private ByteBuffer answer(ReplicaFetchResponse answer, Random random, List<String> written)
+  private ByteBuffer response(ReplicaFetchResponse response, Random random, List<String> written)
       throws IOException {
-    answer.begin();
+    response.begin();
     for (int i = random.nextInt(60); i > 0; i--) {
       int handle = anyInt(random);
       byte version = (byte) random.nextInt();
@@ -220,11 +220,11 @@ class ReplicaFetchFormatTest {
               ? CompactionState.NONE
               : CompactionState.of(anyLong(random), anyLong(random), anyInt(random));
       CompactionState sent = compaction.equals(CompactionState.NONE) ? null : compaction;
-      answer.add(handle, version, epoch, highWatermark, start, error, diverging, sent, region);
+      response.add(handle, version, epoch, highWatermark, start, error, diverging, sent, region);
       written.add(
           entry(handle, version, epoch, highWatermark, start, error, diverging, compaction, bytes));
     }
-    return body(answer);
+    return body(response);
   }
 
   private static String entry(
@@ -272,10 +272,10 @@ class ReplicaFetchFormatTest {
   }
 
   /** Returns the response as it would be written to the network. */
-  private static ByteBuffer body(ReplicaFetchResponse answer) {
-    int size = answer.memoryBytes() + answer.recordsBytes();
+  private static ByteBuffer body(ReplicaFetchResponse response) {
+    int size = response.memoryBytes() + response.recordsBytes();
     ByteBuffer target = ByteBuffer.allocate(size);
-    answer.write(
+    response.write(
         new ByteBufferAccessor(target) {
           @Override
           public void writeRecords(BaseRecords records) {
@@ -327,31 +327,31 @@ class ReplicaFetchFormatTest {
 
   /** Records the contents of a request in order. */
   private static final class Recording implements ReplicaFetchRequestReader.Sink {
-    final List<String> told = new ArrayList<>();
+    final List<String> reported = new ArrayList<>();
 
     @Override
-    public void hello(Uuid clusterId, int askedNodeId, int askingNodeId) {
-      told.add("hello %s %d %d".formatted(clusterId, askedNodeId, askingNodeId));
+    public void hello(Uuid clusterId, int targetNodeId, int requesterNodeId) {
+      reported.add("hello %s %d %d".formatted(clusterId, targetNodeId, requesterNodeId));
     }
 
     @Override
     public void nodeEpoch(long nodeEpoch) {
-      told.add("epoch " + nodeEpoch);
+      reported.add("epoch " + nodeEpoch);
     }
 
     @Override
     public void poll(int maxWaitMs, int maxBytes, int partitionMaxBytes) {
-      told.add("poll %d %d %d".formatted(maxWaitMs, maxBytes, partitionMaxBytes));
+      reported.add("poll %d %d %d".formatted(maxWaitMs, maxBytes, partitionMaxBytes));
     }
 
     @Override
     public void removed(int handle) {
-      told.add("removed " + handle);
+      reported.add("removed " + handle);
     }
 
     @Override
     public void added(int handle, Uuid topicId, int partition) {
-      told.add("added %d %s %d".formatted(handle, topicId, partition));
+      reported.add("added %d %s %d".formatted(handle, topicId, partition));
     }
 
     @Override
@@ -362,10 +362,10 @@ class ReplicaFetchFormatTest {
         long logStartOffset,
         long logEndOffset,
         int newestEpoch,
-        long keptEndOffset) {
+        long durableEndOffset) {
       assertThat(logStartOffset).isBetween(0L, logEndOffset);
-      assertThat(keptEndOffset).isBetween(0L, logEndOffset);
-      told.add(
+      assertThat(durableEndOffset).isBetween(0L, logEndOffset);
+      reported.add(
           "position %d v%d epoch %d, %d to %d in %d, kept %d"
               .formatted(
                   handle,
@@ -374,12 +374,12 @@ class ReplicaFetchFormatTest {
                   logStartOffset,
                   logEndOffset,
                   newestEpoch,
-                  keptEndOffset));
+                  durableEndOffset));
     }
 
     @Override
-    public void durable(int handle, long keptEndOffset) {
-      told.add("kept %d %d".formatted(handle, keptEndOffset));
+    public void durable(int handle, long durableEndOffset) {
+      reported.add("kept %d %d".formatted(handle, durableEndOffset));
     }
   }
 }

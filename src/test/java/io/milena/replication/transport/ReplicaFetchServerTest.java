@@ -49,17 +49,17 @@ class ReplicaFetchServerTest {
     leader.close();
   }
 
-  private ByteBuffer ask(
+  private ByteBuffer roundTrip(
       Consumer<ReplicaFetchRequestWriter> hello, Consumer<ReplicaFetchRequestWriter> more)
       throws IOException {
     ReplicaFetchRequestWriter request = new ReplicaFetchRequestWriter();
     hello.accept(request);
     request.poll(0, 1_000, 1_000);
     more.accept(request);
-    return ask(request.body());
+    return roundTrip(request.body());
   }
 
-  private ByteBuffer ask(ByteBuffer body) throws IOException {
+  private ByteBuffer roundTrip(ByteBuffer body) throws IOException {
     return PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
         .call(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), leader.port()),
@@ -70,30 +70,30 @@ class ReplicaFetchServerTest {
   }
 
   private static Consumer<ReplicaFetchRequestWriter> hello(
-      Uuid cluster, int asked, int by, long epoch) {
-    return request -> request.beginWithHello(cluster, asked, by, epoch);
+      Uuid cluster, int requested, int by, long epoch) {
+    return request -> request.beginWithHello(cluster, requested, by, epoch);
   }
 
   private static Consumer<ReplicaFetchRequestWriter> hello() {
     return hello(ExchangeNode.CLUSTER, 1, 2, FOLLOWER_EPOCH);
   }
 
-  private Errors answerTo(Consumer<ReplicaFetchRequestWriter> hello) throws Exception {
-    ByteBuffer answer = ask(hello, _ -> {});
-    return ReplicaFetchResponseReader.read(answer, (_, _, _, _, _, _, _, _, _) -> {});
+  private Errors responseTo(Consumer<ReplicaFetchRequestWriter> hello) throws Exception {
+    ByteBuffer response = roundTrip(hello, _ -> {});
+    return ReplicaFetchResponseReader.read(response, (_, _, _, _, _, _, _, _, _) -> {});
   }
 
   @Test
   void servesOnlyCurrentIncarnationsOfClusterNodes() throws Exception {
-    assertThat(answerTo(hello())).isEqualTo(Errors.NONE);
-    assertThat(answerTo(hello(new Uuid(8, 8), 1, 2, FOLLOWER_EPOCH)))
+    assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
+    assertThat(responseTo(hello(new Uuid(8, 8), 1, 2, FOLLOWER_EPOCH)))
         .isEqualTo(Errors.INCONSISTENT_CLUSTER_ID);
-    assertThat(answerTo(hello(ExchangeNode.CLUSTER, 3, 2, FOLLOWER_EPOCH)))
+    assertThat(responseTo(hello(ExchangeNode.CLUSTER, 3, 2, FOLLOWER_EPOCH)))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(answerTo(hello(ExchangeNode.CLUSTER, 1, 9, FOLLOWER_EPOCH)))
+    assertThat(responseTo(hello(ExchangeNode.CLUSTER, 1, 9, FOLLOWER_EPOCH)))
         .isEqualTo(Errors.BROKER_ID_NOT_REGISTERED);
     for (long epoch : new long[] {FOLLOWER_EPOCH - 1, FOLLOWER_EPOCH + 1}) {
-      assertThat(answerTo(hello(ExchangeNode.CLUSTER, 1, 2, epoch)))
+      assertThat(responseTo(hello(ExchangeNode.CLUSTER, 1, 2, epoch)))
           .isEqualTo(Errors.STALE_BROKER_EPOCH);
     }
   }
@@ -106,9 +106,9 @@ class ReplicaFetchServerTest {
           request.added(0, TOPIC, 0);
           request.position(0, (byte) 1, 1, 0, 0, -1, 0);
         };
-    ask(hello(ExchangeNode.CLUSTER, 1, 2, FOLLOWER_EPOCH - 1), position);
+    roundTrip(hello(ExchangeNode.CLUSTER, 1, 2, FOLLOWER_EPOCH - 1), position);
     assertThat(leader.replica("t", 0).positions.get()).isEqualTo(before);
-    ask(hello(), position);
+    roundTrip(hello(), position);
     assertThat(leader.replica("t", 0).positions.get()).isEqualTo(before + 1);
   }
 
@@ -130,18 +130,18 @@ class ReplicaFetchServerTest {
               request.durable(0, 5);
             });
     for (Consumer<ReplicaFetchRequestWriter> entries : wrong) {
-      assertThatThrownBy(() -> ask(hello(), entries))
+      assertThatThrownBy(() -> roundTrip(hello(), entries))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("closed the connection");
     }
-    assertThatThrownBy(() -> ask(request -> request.begin(FOLLOWER_EPOCH), _ -> {}))
+    assertThatThrownBy(() -> roundTrip(request -> request.begin(FOLLOWER_EPOCH), _ -> {}))
         .isInstanceOf(IOException.class);
-    assertThat(answerTo(hello())).isEqualTo(Errors.NONE);
+    assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
   }
 
   @Test
   void waitsForPartitionsThatAreNotLocalYet() throws Exception {
-    ask(
+    roundTrip(
         hello(),
         request -> {
           request.added(0, new Uuid(9, 9), 0);
@@ -151,7 +151,7 @@ class ReplicaFetchServerTest {
           request.added(2, TOPIC, 0);
           request.position(2, (byte) 1, 7, 0, 0, -1, 0);
         });
-    assertThat(answerTo(hello())).isEqualTo(Errors.NONE);
+    assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
   }
 
   @Test
@@ -163,20 +163,20 @@ class ReplicaFetchServerTest {
       request.poll(0, 1_000, 1_000);
       request.added(0, TOPIC, 0);
       request.position(0, (byte) 1, 1, 0, 0, -1, 0);
-      ByteBuffer sound = request.body();
-      byte[] bytes = new byte[sound.remaining()];
-      sound.get(bytes);
+      ByteBuffer valid = request.body();
+      byte[] bytes = new byte[valid.remaining()];
+      valid.get(bytes);
       // Corrupt a byte after the hello, so that parsing gets past it.
       bytes[25 + random.nextInt(bytes.length - 25)] = (byte) random.nextInt();
       // A maximum wait above 0 would delay the response.
       bytes[26] = 0;
       try {
-        ask(ByteBuffer.wrap(bytes));
-      } catch (IOException refused) {
-        assertThat(refused).as("seed %d", seed).hasMessageContaining("closed the connection");
+        roundTrip(ByteBuffer.wrap(bytes));
+      } catch (IOException e) {
+        assertThat(e).as("seed %d", seed).hasMessageContaining("closed the connection");
       }
     }
-    assertThat(answerTo(hello())).isEqualTo(Errors.NONE);
+    assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
     ExchangeNode.await("no session is left over", () -> leader.leading().sessionCount() == 0);
   }
 }

@@ -47,9 +47,9 @@ final class TestReplica implements Replica {
   volatile Executor taking = Runnable::run;
 
   /** The number of upcoming responses to reject as if the disk were full. */
-  final AtomicInteger refusals = new AtomicInteger();
+  final AtomicInteger rejections = new AtomicInteger();
 
-  final AtomicInteger answers = new AtomicInteger();
+  final AtomicInteger responses = new AtomicInteger();
   final AtomicInteger positions = new AtomicInteger();
 
   TestReplica(int nodeId, Path directory, TopicPartition partition, Uuid topicId) {
@@ -143,9 +143,9 @@ final class TestReplica implements Replica {
       AppendOrigin origin,
       short acks,
       int timeoutMs) {
-    AppendOutcome refusal = core.checkAppend(expectedLeaderEpoch, acks);
-    if (refusal != null) {
-      return CompletableFuture.completedFuture(refusal);
+    AppendOutcome rejection = core.checkAppend(expectedLeaderEpoch, acks);
+    if (rejection != null) {
+      return CompletableFuture.completedFuture(rejection);
     }
     AppendOutcome outcome =
         log.appendAsLeader(records, core.leaderEpoch(), origin, Clock.system().wallClockMs());
@@ -175,21 +175,22 @@ final class TestReplica implements Replica {
   }
 
   @Override
-  public CompletionStage<Void> onLeaderResponse(LeaderResponse answer) {
+  public CompletionStage<Void> onLeaderResponse(LeaderResponse response) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    taking.execute(() -> take(answer, done));
+    taking.execute(() -> take(response, done));
     return done;
   }
 
-  private void take(LeaderResponse answer, CompletableFuture<Void> done) {
+  private void take(LeaderResponse response, CompletableFuture<Void> done) {
     synchronized (this) {
-      answers.incrementAndGet();
-      if (refusals.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+      responses.incrementAndGet();
+      if (rejections.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
         done.completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception("no space, on purpose"));
         return;
       }
       try {
-        FollowerAppendResult followed = core.onLeaderResponse(answer, Clock.system().wallClockMs());
+        FollowerAppendResult followed =
+            core.onLeaderResponse(response, Clock.system().wallClockMs());
         if (followed != FollowerAppendResult.Unchanged.UNCHANGED) {
           publish();
         }

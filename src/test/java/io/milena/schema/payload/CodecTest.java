@@ -61,10 +61,10 @@ class CodecTest {
     return Envelope.of(ByteBuffer.wrap(value), headers, false).orElseThrow().open(codec).json();
   }
 
-  private static void refused(Runnable work, String why) {
+  private static void rejected(Runnable work, String reason) {
     assertThatThrownBy(work::run)
         .isInstanceOf(InvalidPayloadException.class)
-        .hasMessageContaining(why);
+        .hasMessageContaining(reason);
   }
 
   @Test
@@ -84,27 +84,27 @@ class CodecTest {
   @Test
   void reportsLocationWhereJsonViolatesSchema() throws Exception {
     Codec codec = codec("AVRO", ORDER);
-    refused(() -> codec.fromJson("{}"), "$.id is missing");
-    refused(() -> codec.fromJson("{\"id\":9223372036854775808}"), "$.id: long expected");
-    refused(
+    rejected(() -> codec.fromJson("{}"), "$.id is missing");
+    rejected(() -> codec.fromJson("{\"id\":9223372036854775808}"), "$.id: long expected");
+    rejected(
         () -> codec.fromJson("{\"id\":1,\"next\":{\"id\":1.5}}"),
         "$.next.id: long expected, not 1.5");
-    refused(() -> codec.fromJson("{\"id\":1,\"nose\":2}"), "has no field nose");
-    refused(() -> codec.fromJson("{\"id\":1e999999999}"), "exponent");
-    refused(() -> codec.fromJson(""), "JSON");
+    rejected(() -> codec.fromJson("{\"id\":1,\"nose\":2}"), "has no field nose");
+    rejected(() -> codec.fromJson("{\"id\":1e999999999}"), "exponent");
+    rejected(() -> codec.fromJson(""), "JSON");
   }
 
   @Test
   void bogusAvroLengthsConsumeNoResources() throws Exception {
     Codec codec = codec("AVRO", ORDER);
-    refused(
+    rejected(
         () -> codec.validate(hex("0202feffffff07")),
         "invalid length 1073741823 with 0 bytes remaining, at /note");
-    refused(() -> codec.validate(hex("02000002".repeat(10_000))), "nested more than");
-    refused(() -> codec.validate(hex("0200000000")), "1 unexpected bytes");
-    refused(() -> codec.validate(hex("0208")), "index 4");
+    rejected(() -> codec.validate(hex("02000002".repeat(10_000))), "nested more than");
+    rejected(() -> codec.validate(hex("0200000000")), "1 unexpected bytes");
+    rejected(() -> codec.validate(hex("0208")), "index 4");
     Codec nulls = codec("AVRO", "{\"type\":\"array\",\"items\":\"null\"}");
-    refused(() -> nulls.toJson(hex("feffffff0700")), "too large");
+    rejected(() -> nulls.toJson(hex("feffffff0700")), "too large");
   }
 
   @Test
@@ -124,7 +124,7 @@ class CodecTest {
                 line.fromJson(json),
                 new RecordHeader("__value_schema_id", hex("01" + "ab".repeat(16) + "040200"))))
         .isEqualTo(json);
-    refused(() -> read(file, hex("0000000007feffffff0700")), "indexes");
+    rejected(() -> read(file, hex("0000000007feffffff0700")), "indexes");
   }
 
   @Test
@@ -148,7 +148,7 @@ class CodecTest {
     byte[] payload = codec.readable().fromJson(json);
     assertThat(codec.toJson(payload)).contains("{\"value\":\"EAs=\",\"precision\":4,\"scale\":2}");
     assertThat(read(codec.readable(), Envelope.write(1, codec.readable(), json))).isEqualTo(json);
-    refused(
+    rejected(
         () -> codec.readable().fromJson("{\"net_prices\":{\"a\":\"x\"}}"), "not a valid confluent");
   }
 
@@ -174,11 +174,11 @@ class CodecTest {
   @Test
   void bogusProtobufLengthsConsumeNoResources() throws Exception {
     Codec codec = codec("PROTOBUF", FILE, ITEM);
-    refused(() -> codec.toJson(hex("0affffff7f")), "ended unexpectedly");
-    refused(() -> codec.toJson(hex("0a00".repeat(500_000))), "too large");
-    refused(() -> codec.toJson(hex("7b".repeat(100_000))), "nesting");
-    refused(() -> codec.validate(hex("1200")), "shop.Tree.size is not written as UINT64");
-    refused(
+    rejected(() -> codec.toJson(hex("0affffff7f")), "ended unexpectedly");
+    rejected(() -> codec.toJson(hex("0a00".repeat(500_000))), "too large");
+    rejected(() -> codec.toJson(hex("7b".repeat(100_000))), "nesting");
+    rejected(() -> codec.validate(hex("1200")), "shop.Tree.size is not written as UINT64");
+    rejected(
         () -> codec.fromJson("{\"any\":{\"@type\":\"x/shop.Tree\",\"size\":\"1e-999999999\"}}"),
         "size cannot be");
   }
@@ -194,13 +194,13 @@ class CodecTest {
             codec("JSON", "{}"),
             "{\"a\":[1e5,\"b\",null]}")
         .forEach((codec, json) -> {
-          byte[] sound = codec.fromJson(json);
+          byte[] valid = codec.fromJson(json);
           for (int i = 0; i < 2_000; i++) {
-            byte[] damaged = sound.clone();
-            damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
+            byte[] corrupt = valid.clone();
+            corrupt[random.nextInt(corrupt.length)] = (byte) random.nextInt();
             String shown;
             try {
-              shown = codec.toJson(damaged);
+              shown = codec.toJson(corrupt);
             } catch (InvalidPayloadException _) {
               continue;
             }
@@ -220,28 +220,28 @@ class CodecTest {
             new ReferencedSchema("id.json", "{\"type\":\"integer\",\"maximum\":9007199254740992}"));
     assertThat(codec.toJson(codec.fromJson("{\"id\":\n9007199254740992}")))
         .isEqualTo("{\"id\": 9007199254740992}");
-    refused(() -> codec.fromJson("{\"id\":9007199254740993}"), "$.id: must have a maximum");
-    refused(() -> codec.fromJson("{\"file\":1}"), "nothing is fetched");
-    refused(() -> codec.fromJson("[".repeat(100_000)), "nesting depth");
+    rejected(() -> codec.fromJson("{\"id\":9007199254740993}"), "$.id: must have a maximum");
+    rejected(() -> codec.fromJson("{\"file\":1}"), "nothing is fetched");
+    rejected(() -> codec.fromJson("[".repeat(100_000)), "nesting depth");
   }
 
   @Test
   void runawayValidationTerminates() throws Exception {
     Codec pattern = codec("JSON", "{\"pattern\":\"^(.*a){20}$\"}");
-    refused(() -> pattern.fromJson('"' + "a".repeat(100) + "!\""), "does not match");
+    rejected(() -> pattern.fromJson('"' + "a".repeat(100) + "!\""), "does not match");
     assertThatThrownBy(() -> codec("JSON", "{\"pattern\":\"((a{999}){999}){999}\"}"))
         .hasMessageContaining("too large");
     Codec circle = codec("JSON", "{\"$ref\":\"#\"}");
-    refused(() -> circle.fromJson("1"), "cannot be validated");
+    rejected(() -> circle.fromJson("1"), "cannot be validated");
     JsonCodec doubling =
         (JsonCodec) codec("JSON", "{\"items\":{\"allOf\":[{\"$ref\":\"#\"},{\"$ref\":\"#\"}]}}");
-    AtomicInteger asked = new AtomicInteger();
+    AtomicInteger lookups = new AtomicInteger();
     assertThat(
             doubling
                 .validator()
                 .fault(
                     JsonCodec.tree("[".repeat(60) + "]".repeat(60)),
-                    () -> asked.incrementAndGet() > 10_000))
+                    () -> lookups.incrementAndGet() > 10_000))
         .get()
         .asString()
         .contains("too long");

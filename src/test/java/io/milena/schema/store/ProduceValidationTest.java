@@ -103,14 +103,14 @@ class ProduceValidationTest {
   private static int register(String subject, String name) throws Exception {
     SchemaChoice choice =
         new SchemaChoice(false, subject, SubjectStrategy.TOPIC_NAME, schema(name), -1, -1, null);
-    SchemaApi.SchemaResponse answer =
+    SchemaApi.SchemaResponse response =
         SchemaApi.call(
             PrivateClient.ANONYMOUS,
             new InetSocketAddress("127.0.0.1", port),
             new SchemaApi.SchemaRequest("", choice, null),
             60_000);
-    assertThat(answer.refusal()).isNull();
-    return answer.id();
+    assertThat(response.refusal()).isNull();
+    return response.id();
   }
 
   private static byte[] bytes(int id, int payload) {
@@ -132,8 +132,8 @@ class ProduceValidationTest {
     return request;
   }
 
-  private static PartitionProduceResponse only(ProduceResponseData answer) {
-    return answer.responses().iterator().next().partitionResponses().getFirst();
+  private static PartitionProduceResponse only(ProduceResponseData response) {
+    return response.responses().iterator().next().partitionResponses().getFirst();
   }
 
   private static PartitionProduceResponse produce(String topic, MemoryRecords records)
@@ -147,12 +147,12 @@ class ProduceValidationTest {
 
   private static List<String> faults(
       String topic, CompressionType compression, SimpleRecord... records) throws Exception {
-    PartitionProduceResponse answer =
+    PartitionProduceResponse response =
         produce(topic, MemoryRecords.withRecords(Compression.of(compression).build(), records));
-    assertThat(Errors.forCode(answer.errorCode()))
-        .as(answer.errorMessage())
-        .isEqualTo(answer.recordErrors().isEmpty() ? Errors.NONE : Errors.INVALID_RECORD);
-    return answer.recordErrors().stream()
+    assertThat(Errors.forCode(response.errorCode()))
+        .as(response.errorMessage())
+        .isEqualTo(response.recordErrors().isEmpty() ? Errors.NONE : Errors.INVALID_RECORD);
+    return response.recordErrors().stream()
         .map(each -> each.batchIndex() + " " + each.batchIndexErrorMessage())
         .toList();
   }

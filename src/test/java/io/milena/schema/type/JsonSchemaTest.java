@@ -69,8 +69,8 @@ class JsonSchemaTest {
           """)
   void readerMustAcceptEverythingWriterAllowed(String writer, String reader, String outcome)
       throws Exception {
-    List<String> why = parse(reader).incompatibilities(parse(writer));
-    assertThat(why.isEmpty()).as(why.toString()).isEqualTo(outcome.equals("reads"));
+    List<String> reasons = parse(reader).incompatibilities(parse(writer));
+    assertThat(reasons.isEmpty()).as(reasons.toString()).isEqualTo(outcome.equals("reads"));
   }
 
   /**
@@ -235,8 +235,8 @@ class JsonSchemaTest {
           [1]                           | must be an object or
           {'type'                       | invalid JSON
           """)
-  void rejectsInvalidSchemas(String text, String why) {
-    assertThatThrownBy(() -> parse(text)).hasMessageContaining(why);
+  void rejectsInvalidSchemas(String text, String reason) {
+    assertThatThrownBy(() -> parse(text)).hasMessageContaining(reason);
   }
 
   private static String many(String pattern, int count) {

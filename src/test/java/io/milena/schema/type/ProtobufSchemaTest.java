@@ -58,8 +58,8 @@ class ProtobufSchemaTest {
           message A { oneof o { int32 a = 1; } }    | message A { oneof o { int32 a = 1; int32 b = 2; } } | reads
           """)
   void matchesFieldsByNumber(String writer, String reader, String outcome) throws Exception {
-    List<String> why = parse(file(reader)).incompatibilities(parse(file(writer)));
-    assertThat(why.isEmpty()).as(why.toString()).isEqualTo(outcome.equals("reads"));
+    List<String> reasons = parse(file(reader)).incompatibilities(parse(file(writer)));
+    assertThat(reasons.isEmpty()).as(reasons.toString()).isEqualTo(outcome.equals("reads"));
   }
 
   @Test
@@ -86,8 +86,8 @@ class ProtobufSchemaTest {
           message A {                               | schema.proto
           import "b.proto";                         | not among the references
           """)
-  void rejectsInvalidFiles(String parts, String why) {
-    assertThatThrownBy(() -> parse(file(parts))).hasMessageContaining(why);
+  void rejectsInvalidFiles(String parts, String reason) {
+    assertThatThrownBy(() -> parse(file(parts))).hasMessageContaining(reason);
   }
 
   @Test

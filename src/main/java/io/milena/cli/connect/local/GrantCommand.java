@@ -138,18 +138,18 @@ public final class GrantCommand implements Callable<Integer> {
 
   private void create(Admin admin, String user) throws IOException {
     String password = UUID.randomUUID().toString();
-    Map<String, String> login = new HashMap<>(connection.userProperties());
+    Map<String, String> credentials = new HashMap<>(connection.userProperties());
     // Keep the protocol and trust settings, and drop the caller's credentials.
-    login
+    credentials
         .keySet()
         .removeIf(
             setting -> !setting.matches("security\\.protocol|ssl\\.(truststore|endpoint)\\..*"));
-    login.put("sasl.mechanism", CREDENTIAL.mechanism().mechanismName());
-    login.put(
+    credentials.put("sasl.mechanism", CREDENTIAL.mechanism().mechanismName());
+    credentials.put(
         "sasl.jaas.config",
         "%s required username=\"%s\" password=\"%s\";"
             .formatted(ScramLoginModule.class.getName(), user, password));
-    login.put(WorkerDirectory.REST_PASSWORD, UUID.randomUUID().toString());
+    credentials.put(WorkerDirectory.REST_PASSWORD, UUID.randomUUID().toString());
     Failures.await(
         admin
             .alterUserScramCredentials(
@@ -158,9 +158,9 @@ public final class GrantCommand implements Callable<Integer> {
         "create user '" + user + "'");
     worker.write(
         worker.directory().credentials(),
-        login,
+        credentials,
         "Credentials of this group's workers. Keep this file secret.");
-    output.remark(
+    output.note(
         "created user '%s'; the worker reads its credentials from %s"
             .formatted(user, worker.directory().credentials()));
   }

@@ -74,7 +74,7 @@ public final class InstallCommand implements Callable<Integer> {
         several.done(plugin.name(), "installed");
       }
     }
-    output.remark(
+    output.note(
         "Workers load plugins at startup. 'bin/milena connect example NAME' prints an example"
             + " pipeline.");
     return several.finish();
@@ -132,7 +132,7 @@ public final class InstallCommand implements Callable<Integer> {
               .formatted(target));
     }
     if (!isJar(coordinates.getFirst())) {
-      output.remark("fetching " + coordinates.getFirst() + " and its dependencies ...");
+      output.note("fetching " + coordinates.getFirst() + " and its dependencies ...");
     }
     // Download to a temporary directory, because a worker would load the files of an interrupted
     // installation.
@@ -165,9 +165,9 @@ public final class InstallCommand implements Callable<Integer> {
       }
       Files.writeString(
           target.resolve(PluginDirectory.COORDINATES), String.join(" ", coordinates) + "\n");
-      output.remark("  %d MB in %s".formatted(Math.ceilDiv(bytes, 1_000_000), target));
-      output.remark("  licences: " + plugin.licences());
-      (connectors.isEmpty() ? found : connectors).forEach(each -> output.remark("  " + each));
+      output.note("  %d MB in %s".formatted(Math.ceilDiv(bytes, 1_000_000), target));
+      output.note("  licences: " + plugin.licences());
+      (connectors.isEmpty() ? found : connectors).forEach(each -> output.note("  " + each));
     } finally {
       Utils.delete(work.toFile());
     }

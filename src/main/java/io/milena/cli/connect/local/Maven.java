@@ -111,10 +111,11 @@ final class Maven {
               + " package maven",
           missing);
     }
-    String said = new String(process.getInputStream().readAllBytes(), UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     if (process.waitFor() != 0) {
       String reason =
-          said.lines()
+          output
+              .lines()
               .filter(line -> line.contains("ERROR"))
               .takeWhile(line -> !line.contains("To see the full"))
               .map(line -> line.replaceFirst(".*?ERROR] *", ""))
@@ -127,7 +128,7 @@ final class Maven {
           "Maven cannot fetch %s: %s"
               .formatted(
                   String.join(" ", coordinates),
-                  Causes.shortened(reason.isEmpty() ? said : reason, 600)));
+                  Causes.shortened(reason.isEmpty() ? output : reason, 600)));
     }
   }
 

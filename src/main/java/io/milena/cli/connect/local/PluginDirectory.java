@@ -62,7 +62,7 @@ final class PluginDirectory {
                         name,
                         Spelling.nearest(name, names, 2)
                             .or(() -> Spelling.nearest("debezium-" + name, names, 2))
-                            .map(meant -> "did you mean " + meant + "?")
+                            .map(intended -> "did you mean " + intended + "?")
                             .orElse("'bin/milena connect list' shows them"))));
   }
 }

@@ -186,7 +186,7 @@ public final class StartCommand implements Callable<Integer> {
 
   private int spawn(List<String> command, WorkerDirectory directory)
       throws IOException, InterruptedException {
-    Path said = directory.path().resolve("worker.out");
+    Path outputFile = directory.path().resolve("worker.out");
     // Detach the worker so that it does not receive the terminal's signals.
     List<String> detached =
         new ArrayList<>(
@@ -199,12 +199,12 @@ public final class StartCommand implements Callable<Integer> {
     Process process =
         new ProcessBuilder(detached)
             .redirectErrorStream(true)
-            .redirectOutput(said.toFile())
+            .redirectOutput(outputFile.toFile())
             .start();
     long deadlineNanos = System.nanoTime() + READY_WAIT.toNanos();
     while (directory.ready().toFile().length() == 0) {
       if (process.waitFor(LocalWorker.POLL_PAUSE)) {
-        String last = Files.readString(said).strip().replace("milena: ", "");
+        String last = Files.readString(outputFile).strip().replace("milena: ", "");
         throw new CliException(
             process.exitValue() == ExitCode.USAGE ? ExitCode.USAGE : ExitCode.FAILURE,
             last.isEmpty() ? "the worker has exited: see " + directory.log("") : last);

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * @param deadLetters the number of records in the dead-letter topic
  * @param skippedByWorker how many records {@code errors.tolerance=all} has skipped, including dead
  *     letters, by the worker that skipped them; absent in the reports of older workers
- * @param remark additional information; may be empty
+ * @param note additional information; may be empty
  * @param parts the connector and its tasks
  */
 public record PipelineStatus(
@@ -29,7 +29,7 @@ public record PipelineStatus(
     String deadLetterTopic,
     long deadLetters,
     @JsonSetter(nulls = Nulls.AS_EMPTY) Map<String, Long> skippedByWorker,
-    String remark,
+    String note,
     List<Part> parts) {
 
   /** The states, from best to worst. A pipeline has the state of its worst part. */
@@ -89,21 +89,13 @@ public record PipelineStatus(
         .filter(part -> !part.cause.isEmpty())
         .max(Comparator.comparing(Part::state))
         .map(Part::cause)
-        .orElse(remark);
+        .orElse(note);
   }
 
   /** Returns a copy with the given parts. */
   public PipelineStatus with(List<Part> others) {
     return new PipelineStatus(
-        name,
-        type,
-        connector,
-        topics,
-        deadLetterTopic,
-        deadLetters,
-        skippedByWorker,
-        remark,
-        others);
+        name, type, connector, topics, deadLetterTopic, deadLetters, skippedByWorker, note, others);
   }
 
   /** Returns this status with the larger of its own and an earlier report's skipped counts. */
@@ -111,6 +103,6 @@ public record PipelineStatus(
     Map<String, Long> merged = new TreeMap<>(skippedByWorker);
     earlier.skippedByWorker.forEach((worker, count) -> merged.merge(worker, count, Math::max));
     return new PipelineStatus(
-        name, type, connector, topics, deadLetterTopic, deadLetters, merged, remark, parts);
+        name, type, connector, topics, deadLetterTopic, deadLetters, merged, note, parts);
   }
 }

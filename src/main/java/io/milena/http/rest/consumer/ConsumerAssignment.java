@@ -117,25 +117,25 @@ final class ConsumerAssignment {
     return begin(present).whenComplete((_, _) -> settle(present));
   }
 
-  private CompletionStage<Void> begin(int asked) {
-    List<TopicPartition> open = open(asked);
+  private CompletionStage<Void> begin(int requested) {
+    List<TopicPartition> open = open(requested);
     return open.isEmpty()
         ? CompletableFuture.completedFuture(null)
         : beginnings
-            .find(open, found -> begun(asked, found))
+            .find(open, found -> begun(requested, found))
             .whenComplete((_, _) -> {
-              if (!open(asked).isEmpty()) {
+              if (!open(requested).isEmpty()) {
                 later.execute(() -> {
-                  var _ = begin(asked); // Retries automatically on failure.
+                  var _ = begin(requested); // Retries automatically on failure.
                 });
               }
             });
   }
 
   /** Returns the partitions without a start offset, or none if the assignment is stale. */
-  private synchronized List<TopicPartition> open(int asked) {
+  private synchronized List<TopicPartition> open(int requested) {
     List<TopicPartition> open = new ArrayList<>();
-    if (asked == number) {
+    if (requested == number) {
       positions.forEach((partition, next) -> {
         if (next == UNKNOWN) {
           open.add(partition);
@@ -145,9 +145,9 @@ final class ConsumerAssignment {
     return open;
   }
 
-  private void begun(int asked, Map<TopicPartition, Long> found) {
+  private void begun(int requested, Map<TopicPartition, Long> found) {
     synchronized (this) {
-      if (asked != number) {
+      if (requested != number) {
         return;
       }
       // Keep any position that the client has set in the meantime.
@@ -156,10 +156,10 @@ final class ConsumerAssignment {
     wake();
   }
 
-  private void settle(int asked) {
+  private void settle(int requested) {
     CompletableFuture<Void> waiting;
     synchronized (this) {
-      if (asked != number) {
+      if (requested != number) {
         return;
       }
       waiting = settled;
@@ -228,9 +228,9 @@ final class ConsumerAssignment {
   /** Returns the next offset to read in each partition whose position is known. */
   synchronized Map<TopicPartition, Long> positions() {
     resetRecreatedTopics();
-    Map<TopicPartition, Long> begun = new LinkedHashMap<>(positions);
-    begun.values().removeIf(next -> next == UNKNOWN);
-    return begun;
+    Map<TopicPartition, Long> started = new LinkedHashMap<>(positions);
+    started.values().removeIf(next -> next == UNKNOWN);
+    return started;
   }
 
   /**

@@ -76,7 +76,7 @@ final class ConsumerInstance implements GroupMember.Listener {
 
   private final boolean autoCommit;
   private final int minBytes;
-  private final Context surroundings;
+  private final Context context;
   private final ConsumerAssignment assignment;
 
   private Supplier<List<String>> subscription = List::of;
@@ -98,7 +98,7 @@ final class ConsumerInstance implements GroupMember.Listener {
       ConsumerSettings settings,
       ConsumerAssignment.StartOffsetLookup beginnings,
       long nowNanos,
-      Context surroundings) {
+      Context context) {
     this.group = group;
     this.name = name;
     this.format = settings.format();
@@ -107,13 +107,13 @@ final class ConsumerInstance implements GroupMember.Listener {
     this.timeoutMs = settings.timeoutMs();
     this.committedNanos = nowNanos;
     this.usedNanos = nowNanos;
-    this.surroundings = surroundings;
+    this.context = context;
     this.assignment =
         new ConsumerAssignment(
-            surroundings::topicId,
+            context::topicId,
             beginnings,
             CompletableFuture.delayedExecutor(
-                BEGIN_PAUSE_MS, TimeUnit.MILLISECONDS, surroundings.executor()));
+                BEGIN_PAUSE_MS, TimeUnit.MILLISECONDS, context.executor()));
   }
 
   void used(long nowNanos) {
@@ -132,7 +132,7 @@ final class ConsumerInstance implements GroupMember.Listener {
 
   void subscribe(Supplier<List<String>> topics) {
     GroupMember before;
-    GroupMember joining = surroundings.member(this, topics);
+    GroupMember joining = context.member(this, topics);
     synchronized (this) {
       if (assignedByHand) {
         throw new HttpFailure(
@@ -219,7 +219,7 @@ final class ConsumerInstance implements GroupMember.Listener {
 
   CompletionStage<Void> seekToEdge(Collection<TopicPartition> partitions, boolean first) {
     assignment.check(partitions);
-    return surroundings.edges(partitions, first).thenAccept(this::seek);
+    return context.edges(partitions, first).thenAccept(this::seek);
   }
 
   /** Commits the current position of every partition. */
@@ -249,8 +249,7 @@ final class ConsumerInstance implements GroupMember.Listener {
       joined = member;
     }
     return before
-        .thenCompose(
-            _ -> joined == null ? surroundings.commit(group, offsets) : joined.commit(offsets))
+        .thenCompose(_ -> joined == null ? context.commit(group, offsets) : joined.commit(offsets))
         .whenComplete((_, _) -> done.complete(null));
   }
 
@@ -293,11 +292,11 @@ final class ConsumerInstance implements GroupMember.Listener {
       CompletableFuture<Void> gone,
       BiFunction<TopicPartition, Record, T> take) {
     CompletableFuture<Void> before;
-    CompletableFuture<Void> answered = new CompletableFuture<>();
+    CompletableFuture<Void> response = new CompletableFuture<>();
     CompletableFuture<Void> joined;
     synchronized (this) {
       before = polled;
-      polled = answered;
+      polled = response;
       joined = assignment.settled();
     }
     CompletableFuture<Void> timeUp =
@@ -308,14 +307,7 @@ final class ConsumerInstance implements GroupMember.Listener {
                 .thenCompose(_ -> after(TIMEOUT_MS));
     ConsumerPoll<T> poll =
         new ConsumerPoll<>(
-            assignment,
-            surroundings::feed,
-            surroundings.executor(),
-            timeUp,
-            gone,
-            minBytes,
-            maxBytes,
-            take);
+            assignment, context::feed, context.executor(), timeUp, gone, minBytes, maxBytes, take);
     return CompletableFuture.anyOf(before, timeUp, gone)
         .thenComposeAsync(
             _ -> {
@@ -325,9 +317,9 @@ final class ConsumerInstance implements GroupMember.Listener {
               commitIfDue(nowNanos);
               return poll.read();
             },
-            surroundings.executor())
+            context.executor())
         // Even if this request gave up, the next one must still wait for the earlier ones.
-        .whenComplete((_, _) -> before.thenRun(() -> answered.complete(null)));
+        .whenComplete((_, _) -> before.thenRun(() -> response.complete(null)));
   }
 
   private static CompletableFuture<Void> after(long delayMs) {

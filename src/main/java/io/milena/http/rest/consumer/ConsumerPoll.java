@@ -32,7 +32,7 @@ final class ConsumerPoll<T> {
   private final Function<TopicPartition, @Nullable Feed> feeds;
   private final Executor executor;
   private final CompletableFuture<Void> timeUp;
-  private final CompletableFuture<Void> gone;
+  private final CompletableFuture<Void> disconnected;
   private final int minBytes;
   private final int maxBytes;
   private final BiFunction<TopicPartition, Record, T> make;
@@ -54,7 +54,7 @@ final class ConsumerPoll<T> {
       Function<TopicPartition, @Nullable Feed> feeds,
       Executor executor,
       CompletableFuture<Void> timeUp,
-      CompletableFuture<Void> gone,
+      CompletableFuture<Void> disconnected,
       int minBytes,
       int maxBytes,
       BiFunction<TopicPartition, Record, T> make) {
@@ -62,7 +62,7 @@ final class ConsumerPoll<T> {
     this.feeds = feeds;
     this.executor = executor;
     this.timeUp = timeUp;
-    this.gone = gone;
+    this.disconnected = disconnected;
     this.minBytes = Math.max(1, Math.min(minBytes, maxBytes));
     this.maxBytes = maxBytes;
     this.make = make;
@@ -85,7 +85,7 @@ final class ConsumerPoll<T> {
   }
 
   CompletionStage<List<T>> read() {
-    if (gone.isDone()) {
+    if (disconnected.isDone()) {
       return CompletableFuture.completedFuture(List.of());
     }
     CompletableFuture<Void> woken = assignment.changed();
@@ -110,7 +110,7 @@ final class ConsumerPoll<T> {
       release();
       return CompletableFuture.failedFuture(failure);
     }
-    return CompletableFuture.anyOf(woken, timeUp, gone)
+    return CompletableFuture.anyOf(woken, timeUp, disconnected)
         .thenComposeAsync(
             _ -> {
               release();
@@ -195,14 +195,14 @@ final class ConsumerPoll<T> {
    * until it is read. That partition then comes last, so that one without a leader delays no other.
    */
   private void fetchRemote() throws IOException {
-    boolean isAsking = partitions.values().stream().anyMatch(each -> each.cursor.isFetching());
+    boolean isRequesting = partitions.values().stream().anyMatch(each -> each.cursor.isFetching());
     for (Collected each : partitions.values()) {
-      if (isAsking) {
+      if (isRequesting) {
         return;
       }
       Cursor cursor = each.cursor;
-      isAsking = cursor.needsFetch() && !cursor.fill() && cursor.isFetching();
-      if (isAsking) {
+      isRequesting = cursor.needsFetch() && !cursor.fill() && cursor.isFetching();
+      if (isRequesting) {
         assignment.putLast(cursor.partition());
       }
     }

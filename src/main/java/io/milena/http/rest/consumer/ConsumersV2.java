@@ -195,20 +195,16 @@ public final class ConsumersV2 {
     String group = exchange.path("group");
     ConsumerSettings settings = ConsumerSettings.of(body);
     String name = settings.name().isEmpty() ? "milena-" + UUID.randomUUID() : settings.name();
-    InstanceContext surroundings = new InstanceContext(exchange.apis());
+    InstanceContext context = new InstanceContext(exchange.apis());
     ConsumerInstance instance =
         new ConsumerInstance(
             group,
             name,
             settings,
             new GroupStartOffsets(
-                group,
-                settings.fromEarliest(),
-                surroundings.groups,
-                surroundings.offsets,
-                surroundings::topicId),
+                group, settings.fromEarliest(), context.groups, context.offsets, context::topicId),
             node.clock().monotonicNanos(),
-            surroundings);
+            context);
     if (instances.size() >= INSTANCES_MAX) {
       throw new HttpFailure(
           503, 50303, INSTANCES_MAX + " consumer instances are in use: delete some");
@@ -238,8 +234,8 @@ public final class ConsumersV2 {
   }
 
   /** Caps a value, as the REST Proxy does. A negative value selects the default. */
-  private static OptionalLong atMost(long most, long asked) {
-    return asked < 0 ? OptionalLong.empty() : OptionalLong.of(Math.min(asked, most));
+  private static OptionalLong atMost(long most, long requested) {
+    return requested < 0 ? OptionalLong.empty() : OptionalLong.of(Math.min(requested, most));
   }
 
   private static OptionalLong atMost(long most, Exchange exchange, String parameter) {
@@ -316,10 +312,10 @@ public final class ConsumersV2 {
   }
 
   private CompletionStage<HttpResponse> subscription(Exchange exchange) {
-    ObjectNode answer = Responses.object();
-    ArrayNode topics = answer.putArray("topics");
+    ObjectNode response = Responses.object();
+    ArrayNode topics = response.putArray("topics");
     instance(exchange).subscription().forEach(topics::add);
-    return Responses.now(Responses.json(200, TopicsV2.TYPE, answer));
+    return Responses.now(Responses.json(200, TopicsV2.TYPE, response));
   }
 
   private CompletionStage<HttpResponse> unsubscribe(Exchange exchange) {
@@ -358,12 +354,12 @@ public final class ConsumersV2 {
   }
 
   private CompletionStage<HttpResponse> assignments(Exchange exchange) {
-    ObjectNode answer = Responses.object();
-    ArrayNode partitions = answer.putArray("partitions");
+    ObjectNode response = Responses.object();
+    ArrayNode partitions = response.putArray("partitions");
     for (TopicPartition each : instance(exchange).assignment()) {
       partitions.addObject().put("topic", each.topic()).put("partition", each.partition());
     }
-    return Responses.now(Responses.json(200, TopicsV2.TYPE, answer));
+    return Responses.now(Responses.json(200, TopicsV2.TYPE, response));
   }
 
   private CompletionStage<HttpResponse> seek(Exchange exchange) {
@@ -451,8 +447,8 @@ public final class ConsumersV2 {
             new Groups(exchange.apis())
                 .committed(instance.group, partitions(exchange.client(), body)))
         .thenApply(committed -> {
-          ObjectNode answer = Responses.object();
-          ArrayNode offsets = answer.putArray("offsets");
+          ObjectNode response = Responses.object();
+          ArrayNode offsets = response.putArray("offsets");
           committed.forEach((partition, offset) ->
               offsets
                   .addObject()
@@ -460,7 +456,7 @@ public final class ConsumersV2 {
                   .put("partition", partition.partition())
                   .put("offset", offset.offset())
                   .put("metadata", offset.metadata()));
-          return Responses.json(200, TopicsV2.TYPE, answer);
+          return Responses.json(200, TopicsV2.TYPE, response);
         });
   }
 

@@ -61,9 +61,9 @@ final class GroupStartOffsets implements ConsumerAssignment.StartOffsetLookup {
           List<TopicPartition> first = new ArrayList<>();
           List<TopicPartition> last = new ArrayList<>();
           for (TopicPartition each : partitions) {
-            boolean isAnew = isRecreated(each.topic());
+            boolean recreated = isRecreated(each.topic());
             if (!begin.containsKey(each)) {
-              (isAnew || fromEarliest ? first : last).add(each);
+              (recreated || fromEarliest ? first : last).add(each);
             }
           }
           CompletionStage<Void> ends = offsets.now(last, PartitionOffsets.LATEST, true, found);

@@ -161,7 +161,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       switch (command) {
         case ReplicaCommand.Append append -> onAppend(append);
         case ReplicaCommand.FollowerFetched fetched -> onFollowerFetched(fetched);
-        case ReplicaCommand.LeaderResponded answered -> onLeaderResponded(answered);
+        case ReplicaCommand.LeaderResponded response -> onLeaderResponded(response);
         case ReplicaCommand.DeleteRecords delete -> onDeleteRecords(delete);
         case ReplicaCommand.Lead lead -> onLead(lead);
         case ReplicaCommand.Follow(int epoch, int leader) -> {
@@ -297,9 +297,10 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   /** Appends and replies once the records are durable. The caller must reply to a rejection. */
   private AppendOutcome append(ReplicaCommand.Append append) {
-    AppendOutcome.Rejected refusal = core.checkAppend(append.expectedLeaderEpoch(), append.acks());
-    if (refusal != null) {
-      return refusal;
+    AppendOutcome.Rejected rejection =
+        core.checkAppend(append.expectedLeaderEpoch(), append.acks());
+    if (rejection != null) {
+      return rejection;
     }
     AppendOutcome outcome;
     try {
@@ -441,16 +442,16 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   // ---- follower
 
-  private void onLeaderResponded(ReplicaCommand.LeaderResponded answered) {
+  private void onLeaderResponded(ReplicaCommand.LeaderResponded response) {
     long recoveryPoint = log.recoveryPoint();
     long logStartOffset = log.logStartOffset();
     FollowerAppendResult followed;
     try {
-      followed = core.onLeaderResponse(answered.response(), environment.clock().wallClockMs());
+      followed = core.onLeaderResponse(response.response(), environment.clock().wallClockMs());
     } catch (LogFailedException failure) {
       onNoSpace(failure);
       publish();
-      answered
+      response
           .done()
           .completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(failure.getMessage()));
       return;
@@ -468,7 +469,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         environment.checkpoints().writeSoon();
       }
       case FollowerAppendResult.Truncated truncated -> {
-        logTruncation(truncated, answered.response());
+        logTruncation(truncated, response.response());
         onFollowed();
         if (truncated.toOffset() < recoveryPoint) {
           // Otherwise the next startup would conclude that the log has lost records.
@@ -482,9 +483,9 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     }
     if (followed instanceof FollowerAppendResult.Rejected(Errors error, String message)) {
       LOG.warn("Follower {} rejected a batch from its leader: {}", handle.partition(), message);
-      answered.done().completeExceptionally(error.exception(message));
+      response.done().completeExceptionally(error.exception(message));
     } else {
-      answered.done().complete(null);
+      response.done().complete(null);
     }
   }
 
@@ -494,7 +495,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     publish();
   }
 
-  private void logTruncation(FollowerAppendResult.Truncated truncated, LeaderResponse answer) {
+  private void logTruncation(FollowerAppendResult.Truncated truncated, LeaderResponse response) {
     if (truncated.toOffset() < truncated.highWatermark()) {
       LOG.warn(
           "Truncating {} discards offsets {} to {}, which were committed up to {}: the leader of"
@@ -503,14 +504,14 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
           truncated.toOffset(),
           truncated.fromOffset() - 1,
           truncated.highWatermark(),
-          answer.leaderEpoch());
+          response.leaderEpoch());
     } else {
       LOG.info(
           "Truncated {} from offset {} to {} to match its leader of epoch {}",
           handle.partition(),
           truncated.fromOffset(),
           truncated.toOffset(),
-          answer.leaderEpoch());
+          response.leaderEpoch());
     }
   }
 

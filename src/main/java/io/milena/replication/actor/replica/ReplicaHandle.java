@@ -279,9 +279,9 @@ public final class ReplicaHandle implements Replica {
   }
 
   @Override
-  public CompletionStage<Void> onLeaderResponse(LeaderResponse answer) {
+  public CompletionStage<Void> onLeaderResponse(LeaderResponse response) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    ReplicaCommand command = new ReplicaCommand.LeaderResponded(answer, done);
+    ReplicaCommand command = new ReplicaCommand.LeaderResponded(response, done);
     if (!tell(command)) {
       reject(command, partition);
     }
@@ -436,14 +436,14 @@ public final class ReplicaHandle implements Replica {
    * rejected, and the others are queued.
    */
   public void failForNow() {
-    List<ReplicaCommand> refused = new ArrayList<>();
+    List<ReplicaCommand> rejected = new ArrayList<>();
     synchronized (this) {
       publish(EmptyViews.OFFLINE);
       if (parked != null) {
-        parked.removeIf(command -> expectsReply(command) && refused.add(command));
+        parked.removeIf(command -> expectsReply(command) && rejected.add(command));
       }
     }
-    refused.forEach(command -> reject(command, partition));
+    rejected.forEach(command -> reject(command, partition));
     opened.complete(null);
   }
 
@@ -482,15 +482,15 @@ public final class ReplicaHandle implements Replica {
    * the others are queued for the next actor. Must be called on the image thread.
    */
   public void reopen() {
-    ActorRef<ReplicaCommand> former;
+    ActorRef<ReplicaCommand> previous;
     synchronized (this) {
-      former = actor;
+      previous = actor;
       actor = null;
       parked = new ArrayDeque<>(0);
     }
     assigned = null;
-    if (former != null) {
-      former.tell(new ReplicaCommand.Close(new CompletableFuture<>()));
+    if (previous != null) {
+      previous.tell(new ReplicaCommand.Close(new CompletableFuture<>()));
     }
   }
 
@@ -526,8 +526,8 @@ public final class ReplicaHandle implements Replica {
           reply.completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.ExpectTransaction expect ->
           expect.reply().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.LeaderResponded answered ->
-          answered.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
+      case ReplicaCommand.LeaderResponded response ->
+          response.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.Lead _,
           ReplicaCommand.Follow _,
           ReplicaCommand.FollowerFetched _,

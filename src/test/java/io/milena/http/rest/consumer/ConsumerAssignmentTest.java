@@ -25,36 +25,36 @@ class ConsumerAssignmentTest {
   private static final Uuid ID = new Uuid(1, 1);
 
   /** One lookup of the partitions' start offsets. */
-  private record Asked(
+  private record Lookup(
       List<TopicPartition> partitions,
       Consumer<Map<TopicPartition, Long>> found,
       CompletableFuture<Void> end) {}
 
   private Uuid topicId = ID;
-  private final List<Asked> asked = new ArrayList<>();
+  private final List<Lookup> requested = new ArrayList<>();
   private final Deque<Runnable> later = new ArrayDeque<>();
   private final ConsumerAssignment assignment =
       new ConsumerAssignment(_ -> topicId, this::find, later::add);
 
   private CompletionStage<Void> find(
       List<TopicPartition> partitions, Consumer<Map<TopicPartition, Long>> found) {
-    asked.add(new Asked(partitions, found, new CompletableFuture<>()));
-    return asked.getLast().end();
+    requested.add(new Lookup(partitions, found, new CompletableFuture<>()));
+    return requested.getLast().end();
   }
 
   @Test
   void partitionStartsOnceItsLeaderIsAvailableWithoutBlockingOthers() {
-    CompletionStage<Void> begun = assignment.assign(List.of(A, B));
-    asked.getFirst().found().accept(Map.of(B, 7L));
+    CompletionStage<Void> started = assignment.assign(List.of(A, B));
+    requested.getFirst().found().accept(Map.of(B, 7L));
     assertThat(assignment.readable()).isEqualTo(Map.of(B, 7L));
-    asked.getFirst().end().complete(null);
-    assertThat(begun).isCompleted();
+    requested.getFirst().end().complete(null);
+    assertThat(started).isCompleted();
     later.remove().run();
-    asked.get(1).end().completeExceptionally(new HttpFailure(503, 503, "no coordinator"));
+    requested.get(1).end().completeExceptionally(new HttpFailure(503, 503, "no coordinator"));
     later.remove().run();
-    assertThat(asked.get(2).partitions()).containsExactly(A);
-    asked.get(2).found().accept(Map.of(A, 3L));
-    asked.get(2).end().complete(null);
+    assertThat(requested.get(2).partitions()).containsExactly(A);
+    requested.get(2).found().accept(Map.of(A, 3L));
+    requested.get(2).end().complete(null);
     assertThat(assignment.readable()).isEqualTo(Map.of(A, 3L, B, 7L));
     assertThat(later).isEmpty();
   }
@@ -63,22 +63,22 @@ class ConsumerAssignmentTest {
   void ignoresLateResultsForEarlierAssignment() {
     var _ = assignment.assign(List.of(A));
     var _ = assignment.assign(List.of(B));
-    asked.get(0).found().accept(Map.of(A, 1L));
+    requested.get(0).found().accept(Map.of(A, 1L));
     assertThat(assignment.readable()).isEmpty();
     // Another member may have consumed from it in the meantime.
     var _ = assignment.assign(List.of(A));
-    asked.get(0).found().accept(Map.of(A, 1L));
-    asked.get(0).end().complete(null);
+    requested.get(0).found().accept(Map.of(A, 1L));
+    requested.get(0).end().complete(null);
     assertThat(assignment.readable()).isEmpty();
     assertThat(later).isEmpty();
-    asked.get(2).found().accept(Map.of(A, 5L));
+    requested.get(2).found().accept(Map.of(A, 5L));
     assertThat(assignment.readable()).isEqualTo(Map.of(A, 5L));
   }
 
   @Test
   void nothingIsReadWhileTheGroupRebalances() {
     var _ = assignment.assign(List.of(A, B));
-    asked.getFirst().found().accept(Map.of(A, 1L, B, 1L));
+    requested.getFirst().found().accept(Map.of(A, 1L, B, 1L));
     assertThat(assignment.move(A, ID, 1, 4)).isTrue();
     assertThat(assignment.suspend()).isEqualTo(Map.of(A, 4L, B, 1L));
     assertThat(assignment.readable()).isEmpty();
@@ -91,7 +91,7 @@ class ConsumerAssignmentTest {
   @Test
   void partitionsTakeTurns() {
     var _ = assignment.assign(List.of(A, B));
-    asked.getFirst().found().accept(Map.of(A, 1L, B, 1L));
+    requested.getFirst().found().accept(Map.of(A, 1L, B, 1L));
     assertThat(assignment.move(A, ID, 1, 1)).isTrue();
     assertThat(assignment.readable().keySet()).containsExactly(A, B);
     assertThat(assignment.move(A, ID, 1, 2)).isTrue();
@@ -106,7 +106,7 @@ class ConsumerAssignmentTest {
     CompletableFuture<Void> changed = assignment.changed();
     assignment.seek(Map.of(A, 9L));
     assertThat(changed).isCompleted();
-    asked.getFirst().found().accept(Map.of(A, 0L));
+    requested.getFirst().found().accept(Map.of(A, 0L));
     assertThat(assignment.readable()).isEqualTo(Map.of(A, 9L));
     assertThatThrownBy(() -> assignment.seek(Map.of(B, 0L))).hasMessageContaining("orders-1");
   }
@@ -118,7 +118,7 @@ class ConsumerAssignmentTest {
     CompletableFuture<Void> changed = assignment.changed();
     var _ = assignment.assign(List.of(A));
     assertThat(settled).isNotDone();
-    asked.getFirst().end().complete(null);
+    requested.getFirst().end().complete(null);
     assertThat(settled).isCompleted();
     assertThat(changed).isCompleted();
     assignment.fail(new HttpFailure(403, 403, "not this group"));
@@ -128,7 +128,7 @@ class ConsumerAssignmentTest {
   @Test
   void positionsDoNotApplyToRecreatedTopic() {
     var _ = assignment.assign(List.of(A, B));
-    asked.getFirst().found().accept(Map.of(A, 0L, B, 7L));
+    requested.getFirst().found().accept(Map.of(A, 0L, B, 7L));
     assertThat(assignment.readable()).isEqualTo(Map.of(A, 0L, B, 7L));
     topicId = new Uuid(2, 2);
     assertThat(assignment.readable()).isEqualTo(Map.of(A, 0L, B, 0L));

@@ -30,7 +30,7 @@ class ConsumerInstanceTest {
 
   private final Queue<CompletableFuture<Void>> commits = new ConcurrentLinkedQueue<>();
 
-  private final ConsumerInstance.Context surroundings =
+  private final ConsumerInstance.Context context =
       new ConsumerInstance.Context() {
         @Override
         public Uuid topicId(String topic) {
@@ -76,7 +76,7 @@ class ConsumerInstanceTest {
             return CompletableFuture.completedFuture(null);
           },
           0,
-          surroundings);
+          context);
 
   private CompletableFuture<List<Long>> poll(long timeoutMs, int atSecond) {
     return consumer

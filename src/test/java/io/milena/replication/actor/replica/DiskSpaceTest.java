@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 class DiskSpaceTest {
 
   private long nowNanos;
-  private final List<CompletableFuture<Void>> asked = new ArrayList<>();
+  private final List<CompletableFuture<Void>> requested = new ArrayList<>();
   private final DiskSpace space =
       new DiskSpace(
           () -> {
             CompletableFuture<Void> reply = new CompletableFuture<>();
-            asked.add(reply);
+            requested.add(reply);
             return reply;
           },
           new Clock() {
@@ -37,12 +37,12 @@ class DiskSpaceTest {
     space.onAppendRejected();
     nowNanos += Duration.ofHours(1).toNanos();
     space.onAppendRejected();
-    assertThat(asked).hasSize(1);
-    asked.getFirst().completeExceptionally(new IllegalStateException("no leader"));
+    assertThat(requested).hasSize(1);
+    requested.getFirst().completeExceptionally(new IllegalStateException("no leader"));
     space.onAppendRejected();
-    assertThat(asked).hasSize(1);
+    assertThat(requested).hasSize(1);
     nowNanos += Duration.ofSeconds(1).toNanos();
     space.onAppendRejected();
-    assertThat(asked).hasSize(2);
+    assertThat(requested).hasSize(2);
   }
 }

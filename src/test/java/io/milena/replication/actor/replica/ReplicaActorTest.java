@@ -196,11 +196,11 @@ class ReplicaActorTest {
   void rejectsMalformedBatchAndAcceptsNextOne() {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
-    for (int damagedByte : List.of(MAGIC_POSITION, SIZE_POSITION)) {
-      MemoryRecords damaged = batch("v");
-      damaged.buffer().put(damagedByte, (byte) 103);
+    for (int corruptByte : List.of(MAGIC_POSITION, SIZE_POSITION)) {
+      MemoryRecords corrupt = batch("v");
+      corrupt.buffer().put(corruptByte, (byte) 103);
       CompletionStage<AppendOutcome> outcome =
-          handle.append(damaged, NO_EPOCH, AppendOrigin.CLIENT, ACKS_ALL, 30_000);
+          handle.append(corrupt, NO_EPOCH, AppendOrigin.CLIENT, ACKS_ALL, 30_000);
       assertRejected(await(outcome), Errors.CORRUPT_MESSAGE);
     }
     assertThat(await(append(ACKS_ALL, "w"))).isEqualTo(new AppendOutcome.Appended(0, 0, -1));
@@ -415,11 +415,11 @@ class ReplicaActorTest {
     open(Map.of(), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     await(append(ACKS_LEADER, "a"));
-    CompletableFuture<Long> heard = new CompletableFuture<>();
-    Runnable listener = () -> heard.complete(handle.view().highWatermark());
+    CompletableFuture<Long> received = new CompletableFuture<>();
+    Runnable listener = () -> received.complete(handle.view().highWatermark());
     handle.addListener(listener);
     await(append(ACKS_LEADER, "b"));
-    assertThat(await(heard)).isEqualTo(2);
+    assertThat(await(received)).isEqualTo(2);
     handle.removeListener(listener);
   }
 

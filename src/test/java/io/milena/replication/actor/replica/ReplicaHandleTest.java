@@ -47,15 +47,15 @@ class ReplicaHandleTest {
 
   @Test
   void leaderResponseReachesFollowerActorBeforeAttachCompletes() {
-    LeaderResponse answer = answer();
+    LeaderResponse response = response();
     handle.publish(view(ReplicaRole.FOLLOWER, 2));
-    CompletableFuture<Void> done = handle.onLeaderResponse(answer).toCompletableFuture();
+    CompletableFuture<Void> done = handle.onLeaderResponse(response).toCompletableFuture();
     handle.attach(actor.getRef());
     assertThat(actor.getAllReceived())
         .singleElement()
         .isInstanceOfSatisfying(
             ReplicaCommand.LeaderResponded.class,
-            answered -> assertThat(answered.response()).isSameAs(answer));
+            responded -> assertThat(responded.response()).isSameAs(response));
     assertThat(done).isNotDone();
   }
 
@@ -64,7 +64,8 @@ class ReplicaHandleTest {
     handle.attach(actor.getRef());
     handle.detach(actor.getRef());
     handle.onFollowerPosition(POSITION);
-    assertThat(handle.onLeaderResponse(answer()).toCompletableFuture()).isCompletedExceptionally();
+    assertThat(handle.onLeaderResponse(response()).toCompletableFuture())
+        .isCompletedExceptionally();
     assertThat(actor.getAllReceived()).isEmpty();
   }
 
@@ -72,7 +73,7 @@ class ReplicaHandleTest {
     return new ReplicaView(role, 3, leader, EmptyViews.OPENING.log(), 0, 0, 0);
   }
 
-  private static LeaderResponse answer() {
+  private static LeaderResponse response() {
     return new LeaderResponse(
         3, 0, -1, Errors.NONE, 0, 0, null, CompactionState.NONE, MemoryRecords.EMPTY);
   }

@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * submitTimeout}, and then fail as {@link Unavailable}. A single-member quorum elects itself
  * immediately and runs no tick timer.
  */
-public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command> {
+public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Command> {
 
   /**
    * The name of the child actor that receives large messages for this actor. Remoting uses a
@@ -89,7 +89,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
   /**
    * Submits a command from another node.
    *
-   * @param from the originating member, which receives {@link Answered}
+   * @param from the originating member, which receives {@link ForwardResponse}
    * @param requestId the ID to return in the response
    * @param hops how many more times the command may be forwarded toward the leader
    */
@@ -102,10 +102,11 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
    *
    * @param imageIndex the index of an image that reflects the outcome
    */
-  public record Answered(long requestId, Outcome outcome, long imageIndex) implements Remote {}
+  public record ForwardResponse(long requestId, Outcome outcome, long imageIndex)
+      implements Remote {}
 
   /** Reports that the process registered with this node epoch is known to have exited. */
-  public record PeerGone(int nodeId, long nodeEpoch) implements Command {}
+  public record PeerExited(int nodeId, long nodeEpoch) implements Command {}
 
   /**
    * Changes the membership if this node is the leader. There is no reply, so a rejection is visible
@@ -189,7 +190,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
 
   private final TimerScheduler<Command> timers;
   private final StashBuffer<Command> early;
-  private final MetadataGroupSettings settings;
+  private final MetadataQuorumSettings settings;
   private final long seed;
   private final Peers peers;
   private final Clock clock = Clock.system();
@@ -216,7 +217,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
    * @param publisher receives every image that this node applies
    */
   public static Behavior<Command> create(
-      MetadataGroupSettings settings,
+      MetadataQuorumSettings settings,
       MetadataPublisher publisher,
       LeaderContact contact,
       Peers peers) {
@@ -228,7 +229,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
                 Behaviors.withStash(
                     EARLY_MAX,
                     early ->
-                        new MetadataGroup(
+                        new MetadataQuorum(
                             context,
                             timers,
                             early,
@@ -249,11 +250,11 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
             SupervisorStrategy.restartWithBackoff(RESTART_BACKOFF_MIN, RESTART_BACKOFF_MAX, 0.1));
   }
 
-  private MetadataGroup(
+  private MetadataQuorum(
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
       StashBuffer<Command> early,
-      MetadataGroupSettings settings,
+      MetadataQuorumSettings settings,
       long seed,
       MetadataPublisher publisher,
       LeaderContact contact,
@@ -404,13 +405,14 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
         routeCommands();
       }
       case Receive(int from, Message message) -> onReceived(from, message);
-      case Answered answered -> commands.onResponse(answered, application.image().appliedIndex());
-      case PeerGone(int nodeId, long nodeEpoch) -> onPeerGone(nodeId, nodeEpoch);
+      case ForwardResponse response ->
+          commands.onResponse(response, application.image().appliedIndex());
+      case PeerExited(int nodeId, long nodeEpoch) -> onPeerExited(nodeId, nodeEpoch);
       case ChangeMembership(MembershipChange change) ->
           step(new Input.ChangeMembership(Proposals.UNTRACKED_ID, change));
       case TransferLeadership(int toNodeId) -> step(new Input.TransferLeadership(toNodeId));
       case GetStatus(ActorRef<RaftStatus> replyTo) -> replyTo.tell(core().status());
-      case GetLeaderStatus asked -> onGetLeaderStatus(asked);
+      case GetLeaderStatus request -> onGetLeaderStatus(request);
       case Written(var from, long sequence) -> {
         if (from.equals(journal)) {
           writeQueue.written(sequence);
@@ -468,21 +470,21 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     routeCommands();
   }
 
-  private void onGetLeaderStatus(GetLeaderStatus asked) {
+  private void onGetLeaderStatus(GetLeaderStatus request) {
     int leader = core().leaderId();
-    if (leader == core().nodeId() || leader == HardState.NO_NODE || asked.hops() == 0) {
-      asked.replyTo().tell(new LeaderStatus(core().status(), maintenance.msSinceHeartbeat()));
+    if (leader == core().nodeId() || leader == HardState.NO_NODE || request.hops() == 0) {
+      request.replyTo().tell(new LeaderStatus(core().status(), maintenance.msSinceHeartbeat()));
     } else {
-      peers.send(leader, new GetLeaderStatus(asked.replyTo(), asked.hops() - 1));
+      peers.send(leader, new GetLeaderStatus(request.replyTo(), request.hops() - 1));
     }
   }
 
   /** Handles a process exit. A late report about an earlier incarnation is ignored. */
-  private void onPeerGone(int nodeId, long nodeEpoch) {
+  private void onPeerExited(int nodeId, long nodeEpoch) {
     NodeImage registered = application.image().nodes().get(nodeId);
     if (registered == null || registered.nodeEpoch() <= nodeEpoch) {
       maintenance.recordExit(nodeId, nodeEpoch);
-      step(new Input.PeerGone(nodeId));
+      step(new Input.PeerExited(nodeId));
       runMaintenance();
     }
   }
@@ -602,7 +604,7 @@ public final class MetadataGroup extends AbstractBehavior<MetadataGroup.Command>
     if (commands.isEmpty() || writeQueue.isBusy() || !raft.acceptsProposals()) {
       return;
     }
-    if (!leadership.hasBegun(raft.epoch())) {
+    if (!leadership.hasStarted(raft.epoch())) {
       leadership.begin(raft.epoch(), application.image());
     }
     proposals.decide(commands.waiting(), raft.membership());

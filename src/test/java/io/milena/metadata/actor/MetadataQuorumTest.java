@@ -48,7 +48,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class MetadataGroupTest {
+class MetadataQuorumTest {
 
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -77,7 +77,7 @@ class MetadataGroupTest {
     final int id;
     final LeaderContact contact = new LeaderContact(Clock.system());
     MetadataPublisher publisher = new MetadataPublisher();
-    ActorRef<MetadataGroup.Command> group;
+    ActorRef<MetadataQuorum.Command> group;
     MetadataClient metadata;
 
     Node(int id) {
@@ -90,14 +90,14 @@ class MetadataGroupTest {
       testKits.add(testKit);
     }
 
-    void start(MetadataGroupSettings settings, Peers peers) {
+    void start(MetadataQuorumSettings settings, Peers peers) {
       publisher = new MetadataPublisher();
-      group = testKit.spawn(MetadataGroup.create(settings, publisher, contact, peers));
+      group = testKit.spawn(MetadataQuorum.create(settings, publisher, contact, peers));
       metadata = new MetadataClient(testKit.system(), group, publisher, DEADLINE);
     }
 
     void startAlone() {
-      start(MetadataGroupSettings.ofSoleVoter(id, Map.of(), 1), Peers.none());
+      start(MetadataQuorumSettings.ofSoleVoter(id, Map.of(), 1), Peers.none());
     }
 
     void stop() {
@@ -106,7 +106,7 @@ class MetadataGroupTest {
 
     RaftStatus status() {
       TestProbe<RaftStatus> probe = testKit.createTestProbe();
-      group.tell(new MetadataGroup.GetStatus(probe.ref()));
+      group.tell(new MetadataQuorum.GetStatus(probe.ref()));
       return probe.receiveMessage(DEADLINE);
     }
 
@@ -227,8 +227,8 @@ class MetadataGroupTest {
   @Test
   void snapshotAndLogTogetherGiveTheSameImage() throws Exception {
     Node node = new Node(0);
-    MetadataGroupSettings settings =
-        withSnapshots(MetadataGroupSettings.ofSoleVoter(0, Map.of(), 1));
+    MetadataQuorumSettings settings =
+        withSnapshots(MetadataQuorumSettings.ofSoleVoter(0, Map.of(), 1));
     node.start(settings, Peers.none());
     node.registerAndUnfence();
     for (int i = 0; i < 40; i++) {
@@ -242,8 +242,8 @@ class MetadataGroupTest {
     assertThat(node.metadata.image()).isEqualTo(before);
   }
 
-  private static MetadataGroupSettings withSnapshots(MetadataGroupSettings settings) {
-    return new MetadataGroupSettings(
+  private static MetadataQuorumSettings withSnapshots(MetadataQuorumSettings settings) {
+    return new MetadataQuorumSettings(
         settings.raft(),
         settings.initialMembership(),
         settings.nodeConfig(),
@@ -307,7 +307,7 @@ class MetadataGroupTest {
         });
     node.startAlone();
     for (int i = 0; i < 20_000; i++) {
-      node.group.tell(new MetadataGroup.Receive(1, new Message.HeartbeatResponse(0, i)));
+      node.group.tell(new MetadataQuorum.Receive(1, new Message.HeartbeatResponse(0, i)));
     }
     disk.countDown();
 
@@ -317,7 +317,7 @@ class MetadataGroupTest {
 
   @Test
   void slowDiskDoesNotDelayLearningCommittedChanges() throws Exception {
-    Map<Integer, ActorRef<MetadataGroup.Command>> members = new ConcurrentHashMap<>();
+    Map<Integer, ActorRef<MetadataQuorum.Command>> members = new ConcurrentHashMap<>();
     List<Node> nodes = List.of(new Node(0), new Node(1), new Node(2));
     for (Node node : nodes) {
       node.start(of(node.id, 0, 1, 2), peers(node.id, members));
@@ -350,13 +350,13 @@ class MetadataGroupTest {
   /** Other nodes cannot respond to messages that the leader is unable to send. */
   @Test
   void leaderWithStalledDiskFencesNoNodes() throws Exception {
-    Duration silence = Duration.ofSeconds(1);
+    Duration timeout = Duration.ofSeconds(1);
     Membership membership = new Membership(Set.of(0), Set.of(1));
-    Map<Integer, ActorRef<MetadataGroup.Command>> members = new ConcurrentHashMap<>();
+    Map<Integer, ActorRef<MetadataQuorum.Command>> members = new ConcurrentHashMap<>();
     Node leader = new Node(0);
     Node other = new Node(1);
     for (Node node : List.of(leader, other)) {
-      node.start(of(node.id, membership, silence), peers(node.id, members));
+      node.start(of(node.id, membership, timeout), peers(node.id, members));
       members.put(node.id, node.group);
     }
     leader.registerAndUnfence();
@@ -375,7 +375,7 @@ class MetadataGroupTest {
           .awaitAssert(
               DEADLINE,
               () -> {
-                assertThat(other.contact.isLostFor(silence.multipliedBy(2))).isTrue();
+                assertThat(other.contact.isLostFor(timeout.multipliedBy(2))).isTrue();
                 return null;
               });
     } finally {
@@ -422,7 +422,7 @@ class MetadataGroupTest {
 
   @Test
   void commandsBeforeElectionAreQueuedUpToLimitAndServedAsOneBatch() throws Exception {
-    Map<Integer, ActorRef<MetadataGroup.Command>> members = new ConcurrentHashMap<>();
+    Map<Integer, ActorRef<MetadataQuorum.Command>> members = new ConcurrentHashMap<>();
     Node first = new Node(0);
     first.start(ofTwo(0), peers(0, members));
     List<CompletableFuture<MetadataReply.NodeRegistered>> parked = new ArrayList<>();
@@ -446,7 +446,7 @@ class MetadataGroupTest {
         DEADLINE,
         () -> {
           if (second.status().leaderId() == 1) {
-            second.group.tell(new MetadataGroup.TransferLeadership(0));
+            second.group.tell(new MetadataQuorum.TransferLeadership(0));
           }
           assertThat(first.status().leaderId()).isEqualTo(0);
           return null;
@@ -467,7 +467,7 @@ class MetadataGroupTest {
   /** The transfer target never receives the request, so the transfer times out. */
   @Test
   void commandsWaitWhileLeadershipIsBeingTransferred() throws Exception {
-    Map<Integer, ActorRef<MetadataGroup.Command>> members = new ConcurrentHashMap<>();
+    Map<Integer, ActorRef<MetadataQuorum.Command>> members = new ConcurrentHashMap<>();
     List<Node> nodes = List.of(new Node(0), new Node(1));
     for (Node node : nodes) {
       node.start(ofTwo(node.id), withoutTransfers(peers(node.id, members)));
@@ -476,7 +476,7 @@ class MetadataGroupTest {
     Node leader = nodes.get(awaitLeader(nodes.getFirst()));
     leader.registerAndUnfence();
     for (int i = 0; i < 3; i++) {
-      leader.group.tell(new MetadataGroup.TransferLeadership(1 - leader.id));
+      leader.group.tell(new MetadataQuorum.TransferLeadership(1 - leader.id));
       assertThat(leader.create("topic-" + i, 1).error()).isEqualTo(Errors.NONE);
     }
   }
@@ -484,8 +484,8 @@ class MetadataGroupTest {
   private static Peers withoutTransfers(Peers peers) {
     return new Peers() {
       @Override
-      public void send(int to, MetadataGroup.Remote message) {
-        if (!(message instanceof MetadataGroup.Receive(_, Message.TimeoutNow _))) {
+      public void send(int to, MetadataQuorum.Remote message) {
+        if (!(message instanceof MetadataQuorum.Receive(_, Message.TimeoutNow _))) {
           peers.send(to, message);
         }
       }
@@ -512,9 +512,9 @@ class MetadataGroupTest {
   @Test
   void withoutALeaderACommandEndsInATimeout() {
     Node node = new Node(0);
-    MetadataGroupSettings two = ofTwo(0);
+    MetadataQuorumSettings two = ofTwo(0);
     node.start(
-        new MetadataGroupSettings(
+        new MetadataQuorumSettings(
             two.raft(),
             two.initialMembership(),
             two.nodeConfig(),
@@ -544,16 +544,16 @@ class MetadataGroupTest {
     CompletableFuture<?> waiting =
         voter.metadata.submit(registration(0, new Uuid(1, 1))).toCompletableFuture();
     failJournal(voter);
-    assertAsksAgain(waiting);
+    assertRetries(waiting);
 
     Node leader = new Node(1);
     leader.startAlone();
     assertThat(leader.status().leaderId()).isEqualTo(1);
     PersistenceTestKit.create(leader.testKit.system()).failNextPersisted();
-    assertAsksAgain(leader.metadata.submit(registration(1, new Uuid(1, 1))).toCompletableFuture());
+    assertRetries(leader.metadata.submit(registration(1, new Uuid(1, 1))).toCompletableFuture());
   }
 
-  private static void assertAsksAgain(CompletableFuture<?> reply) {
+  private static void assertRetries(CompletableFuture<?> reply) {
     assertThatThrownBy(() -> reply.get(20, TimeUnit.SECONDS))
         .hasCauseInstanceOf(TimeoutException.class)
         .hasMessageContaining("is restarting");
@@ -562,7 +562,7 @@ class MetadataGroupTest {
   /** Makes the journal fail while the node persists a newer epoch. */
   private static void failJournal(Node node) {
     PersistenceTestKit.create(node.testKit.system()).failNextPersisted();
-    node.group.tell(new MetadataGroup.Receive(1, new Message.HeartbeatResponse(1_000, 0)));
+    node.group.tell(new MetadataQuorum.Receive(1, new Message.HeartbeatResponse(1_000, 0)));
   }
 
   /** Otherwise a late response could be matched to a different request. */
@@ -574,8 +574,8 @@ class MetadataGroupTest {
         ofTwo(0),
         new Peers() {
           @Override
-          public void send(int to, MetadataGroup.Remote message) {
-            if (message instanceof MetadataGroup.Forward forward) {
+          public void send(int to, MetadataQuorum.Remote message) {
+            if (message instanceof MetadataQuorum.Forward forward) {
               requestIds.add(forward.requestId());
             }
           }
@@ -585,52 +585,52 @@ class MetadataGroupTest {
             return List.of();
           }
         });
-    CompletableFuture<?> first = askLeader(node, 1);
+    CompletableFuture<?> first = queryLeader(node, 1);
     Long before = requestIds.poll(20, TimeUnit.SECONDS);
     failJournal(node);
-    assertAsksAgain(first);
+    assertRetries(first);
 
-    var _ = askLeader(node, 2);
+    var _ = queryLeader(node, 2);
     assertThat(requestIds.poll(20, TimeUnit.SECONDS)).isNotNull().isNotEqualTo(before);
   }
 
   /** Makes the node follow node 1 and send it a request. */
-  private static CompletableFuture<?> askLeader(Node node, int epoch) {
+  private static CompletableFuture<?> queryLeader(Node node, int epoch) {
     assertThat(node.status().leaderId()).as("it is up").isEqualTo(HardState.NO_NODE);
-    node.group.tell(new MetadataGroup.Receive(1, new Message.Heartbeat(epoch, 0, 0, 0)));
+    node.group.tell(new MetadataQuorum.Receive(1, new Message.Heartbeat(epoch, 0, 0, 0)));
     return node.metadata.submit(registration(0, new Uuid(1, 1))).toCompletableFuture();
   }
 
-  private static MetadataGroupSettings ofTwo(int id) {
+  private static MetadataQuorumSettings ofTwo(int id) {
     return of(id, 0, 1);
   }
 
-  private static MetadataGroupSettings of(int id, Integer... voters) {
+  private static MetadataQuorumSettings of(int id, Integer... voters) {
     return of(id, Membership.ofVoters(voters), Duration.ZERO);
   }
 
-  private static MetadataGroupSettings of(int id, Membership membership, Duration silenceTimeout) {
-    return new MetadataGroupSettings(
+  private static MetadataQuorumSettings of(int id, Membership membership, Duration sessionTimeout) {
+    return new MetadataQuorumSettings(
         RaftConfig.defaults(id),
         membership,
         Map.of(),
         id + 1,
         Duration.ofMillis(20),
         Duration.ofSeconds(30),
-        silenceTimeout,
+        sessionTimeout,
         0,
-        MetadataGroupSettings.DEFAULT_SNAPSHOT_BYTES,
+        MetadataQuorumSettings.DEFAULT_SNAPSHOT_BYTES,
         new PeerActivityTracker(),
         Map::of,
         "",
         "");
   }
 
-  private static Peers peers(int self, Map<Integer, ActorRef<MetadataGroup.Command>> members) {
+  private static Peers peers(int self, Map<Integer, ActorRef<MetadataQuorum.Command>> members) {
     return new Peers() {
       @Override
-      public void send(int to, MetadataGroup.Remote message) {
-        ActorRef<MetadataGroup.Command> peer = members.get(to);
+      public void send(int to, MetadataQuorum.Remote message) {
+        ActorRef<MetadataQuorum.Command> peer = members.get(to);
         if (peer != null) {
           peer.tell(message);
         }

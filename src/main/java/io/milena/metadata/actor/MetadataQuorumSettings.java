@@ -29,7 +29,7 @@ import java.util.function.Supplier;
  * @param journalPluginId the Akka Persistence journal, or empty for the configured default
  * @param snapshotPluginId the Akka Persistence snapshot store, or empty for the configured default
  */
-public record MetadataGroupSettings(
+public record MetadataQuorumSettings(
     RaftConfig raft,
     Membership initialMembership,
     Map<String, String> nodeConfig,
@@ -49,14 +49,14 @@ public record MetadataGroupSettings(
    */
   public static final long DEFAULT_SNAPSHOT_BYTES = 4L * 1024 * 1024;
 
-  public MetadataGroupSettings {
+  public MetadataQuorumSettings {
     nodeConfig = Map.copyOf(nodeConfig);
   }
 
   /** Returns the settings for the only voter of a new quorum, with default limits and plugins. */
-  public static MetadataGroupSettings ofSoleVoter(
+  public static MetadataQuorumSettings ofSoleVoter(
       int nodeId, Map<String, String> nodeConfig, long seed) {
-    return new MetadataGroupSettings(
+    return new MetadataQuorumSettings(
         RaftConfig.defaults(nodeId),
         Membership.ofVoters(nodeId),
         nodeConfig,
