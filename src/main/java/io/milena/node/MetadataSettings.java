@@ -20,7 +20,7 @@ final class MetadataSettings {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(50);
 
   /**
-   * A node that has had no contact for this many silence timeouts has long been replaced. With a
+   * A node that has had no contact for this many session timeouts has long been replaced. With a
    * smaller value, all partition leaders would stop while an unresponsive metadata leader is
    * replaced.
    */

@@ -73,7 +73,7 @@ class ConsoleIT {
   /** Starts a node that is not fenced if the browser briefly uses all cores. */
   private static TestNode node(String name, String setting, String value) {
     return TestNode.start(
-        directory.resolve(name), Map.of(setting, value, "milena.cluster.silence.timeout", "5s"));
+        directory.resolve(name), Map.of(setting, value, "milena.cluster.session.timeout", "5s"));
   }
 
   @AfterAll

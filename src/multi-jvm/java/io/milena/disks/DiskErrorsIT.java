@@ -91,7 +91,7 @@ class DiskErrorsIT {
     FaultyDisk.run("localedef", "-i", name, "-f", charset, directory.resolve(locale).toString());
     List<String> environment = List.of("LOCPATH=" + directory, "LC_ALL=" + locale, "LANGUAGE=");
     // Only the rejected connection can reveal the crash within the time that the test waits.
-    String timeout = "milena.cluster.silence.timeout=5m";
+    String timeout = "milena.cluster.session.timeout=5m";
     FaultyDisk disk = new FaultyDisk(directory.resolve("1"));
     try (NodeProcess node = disk.startNode(environment, "node.id=1", timeout);
         TopicClient topic = topic(node, "INVOICES");

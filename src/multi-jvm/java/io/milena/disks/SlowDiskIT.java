@@ -289,7 +289,7 @@ class SlowDiskIT {
   @ParameterizedTest(name = "{0} on the {1}")
   @CsvSource({"WRITE, follower", "READ, leader", "SENDFILE, leader"})
   void blockedReplication(Operation operation, String role) throws Exception {
-    String timeout = "milena.cluster.silence.timeout=30s";
+    String timeout = "milena.cluster.session.timeout=30s";
     start("node.id=1", timeout);
     FaultyDisk followerDisk = new FaultyDisk(directory.resolve("2"));
     closeLater(

@@ -50,7 +50,7 @@ class HttpPortTest {
             Map.of(
                 "milena.http",
                 "127.0.0.1:0",
-                "milena.http-port.head-timeout",
+                "milena.http-port.request-header-timeout",
                 "1s",
                 "milena.http-port.cors-origins.0",
                 "https://console.example"));

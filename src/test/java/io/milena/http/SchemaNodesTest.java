@@ -30,7 +30,7 @@ class SchemaNodesTest {
     Map<String, String> settings = new HashMap<>(more);
     settings.put("milena.http", "127.0.0.1:0");
     // A node that a busy machine has fenced comes back at another port.
-    settings.put("milena.cluster.silence.timeout", "20 s");
+    settings.put("milena.cluster.session.timeout", "20 s");
     TestNode node = TestNode.start(directory, settings);
     nodes.add(node);
     clients.add(new HttpClients(node.http()));

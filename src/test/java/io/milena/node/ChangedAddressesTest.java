@@ -67,7 +67,7 @@ class ChangedAddressesTest {
         "PLAINTEXT://" + address,
         "milena.cluster.join",
         String.join(",", join),
-        "milena.cluster.silence.timeout",
+        "milena.cluster.session.timeout",
         "10 s"); // long enough for a busy machine
   }
 
@@ -200,10 +200,10 @@ class ChangedAddressesTest {
     assertThatThrownBy(
             () -> TestNode.start(directory.resolve("copy-1"), settings(beside.get(1), beside)))
         .isInstanceOf(StartupException.class)
-        .hasMessageContainingAll("is already running", "-o milena.cluster.copy=");
+        .hasMessageContainingAll("is already running", "-o milena.cluster.copy-id=");
 
     Uuid id = Uuid.randomUuid();
-    Map<String, String> asCopy = Map.of("milena.cluster.copy", id.toString());
+    Map<String, String> asCopy = Map.of("milena.cluster.copy-id", id.toString());
     TestNode copy = start("copy-", beside, asCopy).getFirst();
     assertAreAt(beside, copy);
     produce(copy, "in the copy");

@@ -72,7 +72,7 @@ class HttpListenerTest {
           List.of("evil.example", "127.0.0.1.evil.example", "localhost.evil", "notlocalhost")) {
         assertThat(roundTrip(port, host + ":" + port))
             .startsWith("HTTP/1.1 403")
-            .contains("milena.http-port.hosts=" + host);
+            .contains("milena.http-port.allowed-hosts=" + host);
       }
       assertThat(roundTrip(port, "{odd}.evil.example")).startsWith("HTTP/1.1 40");
     }

@@ -81,7 +81,7 @@ class ListenersTest {
 
   private static TestNode node(int id, String join) {
     Map<String, String> settings = new HashMap<>();
-    settings.put("milena.cluster.silence.timeout", "20 s"); // long enough for a busy machine
+    settings.put("milena.cluster.session.timeout", "20 s"); // long enough for a busy machine
     settings.putAll(
         Map.of(
             "listeners",

@@ -58,7 +58,7 @@ public final class HostNames {
       throw new HttpFailure(
           403,
           403,
-          "the host name %1$s is not allowed on this port, to prevent DNS rebinding: use localhost or an IP address or, if the name is yours, start the node with -o milena.http-port.hosts=%1$s"
+          "the host name %1$s is not allowed on this port, to prevent DNS rebinding: use localhost or an IP address or, if the name is yours, start the node with -o milena.http-port.allowed-hosts=%1$s"
               .formatted(name));
     }
   }

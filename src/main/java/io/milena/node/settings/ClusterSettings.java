@@ -42,7 +42,7 @@ public record ClusterSettings(
   public static final int PORT_OFFSET = 10_000;
 
   /** The setting that gives a copied cluster its new ID. */
-  public static final String COPY = "milena.cluster.copy";
+  public static final String COPY = "milena.cluster.copy-id";
 
   /** The setting for a cluster secret that is not sent to joining nodes. */
   public static final String SECRET = "milena.cluster.secret";
@@ -170,7 +170,7 @@ public record ClusterSettings(
   }
 
   private static Duration sessionTimeout(Config merged) {
-    String setting = "milena.cluster.silence.timeout";
+    String setting = "milena.cluster.session.timeout";
     try {
       Duration value = merged.getDuration(setting);
       if (value.compareTo(SESSION_TIMEOUT_MIN) < 0) {

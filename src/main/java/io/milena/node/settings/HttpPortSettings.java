@@ -41,7 +41,7 @@ public final class HttpPortSettings {
         ownHosts(config),
         value(
             akka,
-            "hosts",
+            "allowed-hosts",
             setting -> words(akka, setting),
             hosts -> hosts.stream().allMatch(each -> each.matches("\\*|[a-z0-9._-]+")),
             "write names without scheme and port, separated by commas, or * for any"),
@@ -57,13 +57,13 @@ public final class HttpPortSettings {
         new HttpLimits(
             value(
                 akka,
-                "connections-max",
+                "max-connections",
                 akka::getInt,
                 count -> count > 0,
                 "it must be a whole number of at least 1"),
-            duration(akka, "head-timeout"),
+            duration(akka, "request-header-timeout"),
             duration(akka, "idle-timeout"),
-            duration(akka, "stall-timeout")));
+            duration(akka, "write-timeout")));
   }
 
   /**
