@@ -51,15 +51,21 @@
     <preact.version>10.28.0</preact.version>
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
-    <skipITs>false</skipITs>
-    <skipUnitTests>false</skipUnitTests>
-    <!-- Tags that `mvn verify` skips: fault tests that take minutes, and the Connect tests other than the chain. -->
-    <excludedFaults>whole-list,connect</excludedFaults>
+
+    <!-- Test selection; see CONTRIBUTING.md. skipUnitTests skips all *Test classes, and skipITs skips all *IT classes. -->
+    <skipTests>false</skipTests>
+    <skipUnitTests>${skipTests}</skipUnitTests>
+    <skipNodeTests>${skipUnitTests}</skipNodeTests>
+    <skipITs>${skipTests}</skipITs>
+    <!-- Tests with these tags run only in a profile: extended in -Pextended, whole-list in -Pfaults or -Pconsole, connect in -Pconnect. -->
+    <excludedTags>extended,whole-list,connect</excludedTags>
     <integrationTests>**/*IT.java</integrationTests>
-    <integrationTestReruns>1</integrationTestReruns>
+    <unitTestPhase>test</unitTestPhase>
+    <testReports>${project.build.directory}</testReports>
 
     <junit.version>5.14.1</junit.version>
     <assertj.version>3.27.7</assertj.version>
+    <awaitility.version>4.4.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
     <!-- The last version that works with Jackson 2. -->
     <jsonschema.version>1.5.9</jsonschema.version>
@@ -73,8 +79,8 @@
     <!-- Every JVM that runs Milena needs milena.jvm.args, because Akka's off-heap code (apart from LMDB) still uses sun.misc.Unsafe. -->
     <formatter.jvm.args>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</formatter.jvm.args>
     <milena.jvm.args>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</milena.jvm.args>
-    <!-- Most code in integration tests runs too rarely to benefit from the optimizing compiler. -->
-    <integration.jvm.args>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</integration.jvm.args>
+    <!-- Most code in tests runs too rarely to benefit from the optimizing compiler. -->
+    <test.jvm.args>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -338,6 +344,17 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <version>${awaitility.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <version>${assertj.version}</version>
@@ -529,24 +546,53 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} ${formatter.jvm.args} -Xmx1500m -XX:+UseSerialGC</argLine>
-          <skipTests>${skipUnitTests}</skipTests>
+          <argLine>${milena.jvm.args} ${formatter.jvm.args} -Xmx1500m ${test.jvm.args}</argLine>
+          <excludedGroups>${excludedTags}</excludedGroups>
+          <!-- Prints only the totals and the failures, instead of two lines per class. -->
+          <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <milena.build>${maven.build.timestamp}</milena.build>
           </systemPropertyVariables>
-          <!-- A test that passes on the second attempt is listed under "Flakes" and must be recorded as a bug in docs/status.md. The
-               rerun keeps a stalled machine from failing the build, without hiding the failure. A test that detected a lost record
-               is never rerun (NoRetryOnViolation). -->
-          <rerunFailingTestsCount>1</rerunFailingTestsCount>
         </configuration>
+        <!-- Both executions scan all *Test classes, and PhaseFilter assigns each test to one of them. -->
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <configuration>
+              <skipTests>${skipUnitTests}</skipTests>
+              <reportsDirectory>${testReports}/surefire-reports</reportsDirectory>
+              <systemPropertyVariables>
+                <milena.test.phase>${unitTestPhase}</milena.test.phase>
+                <milena.test.log>${testReports}/test-logs/unit-tests.log</milena.test.log>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+          <execution>
+            <id>node-tests</id>
+            <phase>integration-test</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <skipTests>${skipNodeTests}</skipTests>
+              <reportsDirectory>${testReports}/node-test-reports</reportsDirectory>
+              <systemPropertyVariables>
+                <milena.test.phase>verify</milena.test.phase>
+                <milena.test.log>${testReports}/test-logs/node-tests.log</milena.test.log>
+              </systemPropertyVariables>
+              <properties>
+                <!-- These tests spend most of their time waiting for nodes and clients. -->
+                <configurationParameters>junit.jupiter.execution.parallel.config.fixed.parallelism = 4</configurationParameters>
+              </properties>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} -Xmx1g ${integration.jvm.args}</argLine>
+          <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args}</argLine>
           <properties>
             <!-- These tests measure the timing of real processes, so they run one at a time. -->
             <configurationParameters>junit.jupiter.execution.parallel.enabled = false</configurationParameters>
@@ -554,13 +600,16 @@
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <milena.build>${maven.build.timestamp}</milena.build>
+            <milena.test.log>${testReports}/test-logs/integration-tests.log</milena.test.log>
           </systemPropertyVariables>
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
           <includes>
             <include>${integrationTests}</include>
           </includes>
-          <excludedGroups>${excludedFaults}</excludedGroups>
-          <rerunFailingTestsCount>${integrationTestReruns}</rerunFailingTestsCount>
+          <excludedGroups>${excludedTags}</excludedGroups>
+          <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>
+          <reportsDirectory>${testReports}/failsafe-reports</reportsDirectory>
+          <summaryFile>${testReports}/failsafe-reports/failsafe-summary.xml</summaryFile>
         </configuration>
         <executions>
           <execution>
@@ -762,12 +811,47 @@
       </build>
     </profile>
     <profile>
+      <!-- mvn verify -Pextended: runs only the tests that are tagged "extended". -->
+      <id>extended</id>
+      <properties>
+        <groups>extended</groups>
+        <excludedTags>whole-list,connect</excludedTags>
+        <testReports>${project.build.directory}/extended</testReports>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn test -Dtest=AnyTest: runs the named tests in the test phase, including those that start nodes or are tagged "extended". -->
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <unitTestPhase/>
+        <skipNodeTests>true</skipNodeTests>
+        <excludedTags>whole-list,connect</excludedTags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Dit.test=AnyIT: runs only the named integration tests, including those that are tagged "extended". -->
+      <id>named-integration-tests</id>
+      <activation><property><name>it.test</name></property></activation>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+        <excludedTags>whole-list</excludedTags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A search through many seeds may take hours, and benefits from the optimizing compiler. -->
+      <id>seed-search</id>
+      <activation><property><name>milena.seeds</name></property></activation>
+      <properties>
+        <test.jvm.args>-XX:+UseSerialGC -Djunit.jupiter.execution.timeout.mode=disabled</test.jvm.args>
+      </properties>
+    </profile>
+    <profile>
       <!-- mvn verify -Pclients: installs the newest release of each client, and runs only the client tests. -->
       <id>clients</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
         <integrationTests>io/milena/clients/*IT.java</integrationTests>
-        <integrationTestReruns>0</integrationTestReruns>
       </properties>
       <build>
         <plugins>
@@ -796,9 +880,8 @@
       <id>console</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
-        <excludedFaults/>
+        <excludedTags/>
         <integrationTests>**/*ConsoleIT.java</integrationTests>
-        <integrationTestReruns>0</integrationTestReruns>
       </properties>
     </profile>
     <profile>
@@ -806,10 +889,9 @@
       <id>faults</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
-        <excludedFaults/>
-        <integrationTests>io/milena/faults/*IT.java,**/FewMapsIT.java,**/LocalClusterIT.java</integrationTests>
-        <integration.jvm.args>-XX:+UseSerialGC -Dmilena.nodes.compiler=4</integration.jvm.args>
-        <integrationTestReruns>0</integrationTestReruns>
+        <excludedTags/>
+        <integrationTests>io/milena/faults/*IT.java,io/milena/disks/*IT.java,**/FewMapsIT.java,**/LocalClusterIT.java</integrationTests>
+        <test.jvm.args>-XX:+UseSerialGC -Dmilena.nodes.compiler=4</test.jvm.args>
       </properties>
     </profile>
     <profile>
@@ -817,9 +899,8 @@
       <id>connect</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
-        <excludedFaults/>
+        <excludedTags/>
         <integrationTests>io/milena/connect/*IT.java,**/PipelinesConsoleIT.java</integrationTests>
-        <integrationTestReruns>0</integrationTestReruns>
       </properties>
     </profile>
   </profiles>

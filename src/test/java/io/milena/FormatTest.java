@@ -7,12 +7,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that every source file is formatted with google-java-format. Run {@code bin/format} to fix
  * failures.
  */
+@Tag("slow")
 class FormatTest {
 
   @Test

@@ -4,8 +4,7 @@ import java.util.List;
 
 /**
  * A violation of a guarantee to clients: a record was lost, duplicated, changed or reordered, or
- * two nodes contradict each other. Bad timing cannot excuse such a failure, so a retry cannot make
- * the test pass; see {@link NoRetryOnViolation}.
+ * two nodes contradict each other.
  */
 public final class InvariantViolation extends AssertionError {
 

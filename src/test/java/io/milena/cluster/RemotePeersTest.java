@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -33,6 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests messaging when an address is reused by another node of the same or a different cluster. */
 @Isolated
+@Tag("slow")
 class RemotePeersTest {
 
   private static final Message NEWER_LEADER = new Message.Heartbeat(99, 0, 0, 0);

@@ -16,12 +16,14 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the leader entities in a real single-node cluster whose metadata contains a second node.
  */
+@Tag("slow")
 class ReplicaSetLeaderTest {
 
   private static final MemberIdentity ELSEWHERE = new MemberIdentity(2, new Uuid(2, 1));

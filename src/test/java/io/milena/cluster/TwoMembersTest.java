@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests behavior that needs more than one node, with two or three cluster members in this JVM. */
+@Tag("slow")
 class TwoMembersTest {
 
   @TempDir Path directory;

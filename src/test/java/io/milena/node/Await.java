@@ -1,35 +1,40 @@
 package io.milena.node;
 
+import java.time.Duration;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 
-/** Waits for a condition with a deadline. */
+/** Provides Awaitility with the defaults that all tests use. */
 public final class Await {
 
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   private Await() {}
 
   /**
-   * Waits until a condition holds.
+   * Returns a wait of up to 60 seconds that polls in the calling thread, starting immediately. It
+   * ignores uncaught exceptions in other threads, which may belong to a concurrent test.
    *
-   * @param description a description of the condition, for the failure message
+   * @param description the condition, for the failure message
    */
-  public static void until(Callable<Boolean> condition, String description) throws Exception {
-    until(condition, description, TIMEOUT_NANOS);
+  public static ConditionFactory await(String description) {
+    return Awaitility.await(description)
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(POLL_INTERVAL)
+        .atMost(TIMEOUT);
+  }
+
+  /** Waits until a condition holds. An exception from the condition ends the wait. */
+  public static void until(Callable<Boolean> condition, String description) {
+    await(description).until(condition);
   }
 
   /** Waits until a condition holds, with a custom timeout. */
-  public static void until(Callable<Boolean> condition, String description, long timeoutNanos)
-      throws Exception {
-    long deadline = System.nanoTime() + timeoutNanos;
-    while (!condition.call()) {
-      if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("not in time: " + description);
-      }
-      LockSupport.parkNanos(POLL_NANOS);
-    }
+  public static void until(Callable<Boolean> condition, String description, long timeoutNanos) {
+    await(description).atMost(Duration.ofNanos(timeoutNanos)).until(condition);
   }
 }
