@@ -27,6 +27,10 @@
     <akka.http.version>10.5.3</akka.http.version>
     <akka.persistence.tck.version>2.6.21</akka.persistence.tck.version>
     <kafka.version>4.4.0</kafka.version>
+    <mima.version>2.4.48</mima.version>
+    <commons.compress.version>1.28.0</commons.compress.version>
+    <!-- Maven Resolver and the general-purpose libraries that it needs. They are kept off a worker's class path, where plugins would see them. -->
+    <resolver.groups>eu.maveniverse.maven.mima,org.apache.maven.resolver,org.apache.httpcomponents,org.apache.commons,commons-codec,commons-io,org.slf4j</resolver.groups>
     <jose4j.version>0.9.6</jose4j.version>
     <conscrypt.version>2.9.0</conscrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -335,6 +339,32 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-runtime</artifactId>
       <version>${kafka.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <!-- Maven Resolver with support for settings.xml, and an archive reader. Only `connect install` uses them. -->
+    <dependency>
+      <groupId>eu.maveniverse.maven.mima.runtime</groupId>
+      <artifactId>standalone-static</artifactId>
+      <version>${mima.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <!-- Only Maven's dependency injection needs it, which the static runtime does not use. -->
+        <exclusion>
+          <groupId>org.ow2.asm</groupId>
+          <artifactId>asm</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>eu.maveniverse.maven.mima</groupId>
+      <artifactId>context</artifactId>
+      <version>${mima.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+      <version>${commons.compress.version}</version>
       <scope>provided</scope>
     </dependency>
 
@@ -690,9 +720,22 @@
             <goals><goal>copy-dependencies</goal></goals>
             <configuration>
               <includeScope>provided</includeScope>
+              <excludeGroupIds>${resolver.groups}</excludeGroupIds>
               <stripVersion>true</stripVersion>
               <overWriteReleases>true</overWriteReleases>
               <outputDirectory>${project.build.directory}/connect</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>resolver-libraries</id>
+            <phase>package</phase>
+            <goals><goal>copy-dependencies</goal></goals>
+            <configuration>
+              <includeScope>provided</includeScope>
+              <includeGroupIds>${resolver.groups}</includeGroupIds>
+              <stripVersion>true</stripVersion>
+              <overWriteReleases>true</overWriteReleases>
+              <outputDirectory>${project.build.directory}/connect/resolver</outputDirectory>
             </configuration>
           </execution>
           <execution>

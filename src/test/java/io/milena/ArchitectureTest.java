@@ -38,9 +38,9 @@ class ArchitectureTest {
   /** The schema registry without its store. */
   private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";
 
-  /** The code that runs only in a Connect worker. */
+  /** The code that runs only in a Connect worker, or in a process with its class path. */
   private static final String WORKER =
-      "io.milena.connect.[converters|dryrun|search|transforms|worker]";
+      "io.milena.connect.[converters|dryrun|install|search|transforms|worker]";
 
   /** The packages whose subpackages must not form dependency cycles. */
   private static final List<String> DIVIDED =
@@ -251,6 +251,9 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage(
               "org.apache.kafka.connect..",
+              "org.eclipse.aether..",
+              "eu.maveniverse..",
+              "org.apache.commons..",
               "jakarta..",
               "org.eclipse.jetty..",
               "org.glassfish..",

@@ -28,7 +28,8 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description =
-        "Install connectors, transforms or converters, using your Maven and its settings.",
+        "Install connectors, transforms or converters from Maven repositories. Mirrors, proxies and"
+            + " credentials are read from ~/.m2/settings.xml.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena connect install debezium-postgres jdbc",
@@ -98,7 +99,7 @@ public final class InstallCommand implements Callable<Integer> {
     if (!name.contains(":")) {
       return PluginDirectory.known(name);
     }
-    MatchResult parts = Maven.parse(name);
+    MatchResult parts = MavenArtifacts.parse(name);
     Optional<KnownConnector> known =
         KnownConnector.ALL.stream()
             .filter(each -> each.coordinates().startsWith(name.substring(0, parts.start(3))))
@@ -139,7 +140,7 @@ public final class InstallCommand implements Callable<Integer> {
     Path work = Files.createTempDirectory("milena-install-");
     try {
       Path fetched = work.resolve("jars");
-      Maven.fetch(coordinates.stream().filter(each -> !isJar(each)).toList(), fetched);
+      MavenArtifacts.download(coordinates.stream().filter(each -> !isJar(each)).toList(), fetched);
       for (String jar : coordinates.stream().filter(InstallCommand::isJar).toList()) {
         copy(Path.of(jar), fetched);
       }

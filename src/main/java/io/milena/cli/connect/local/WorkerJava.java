@@ -50,6 +50,19 @@ final class WorkerJava {
     return command;
   }
 
+  /** Returns the command line that downloads Maven artifacts into a directory. */
+  static List<String> downloadCommand(Path directory, List<String> coordinates) throws IOException {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.add("@" + home().resolve("config/connect-jvm.options"));
+    command.add("-cp");
+    command.add(classPath() + File.pathSeparator + home().resolve("target/connect/resolver/*"));
+    command.add("io.milena.connect.install.PluginDownloader");
+    command.add(directory.toString());
+    command.addAll(coordinates);
+    return command;
+  }
+
   /** Returns the jar or directory that contains Milena's classes. */
   static Path own() {
     return Path.of(

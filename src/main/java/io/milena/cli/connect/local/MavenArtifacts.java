@@ -1,0 +1,59 @@
+package io.milena.cli.connect.local;
+
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.connect.pipeline.Causes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Parses Maven coordinates, and downloads the artifacts in a separate process. */
+final class MavenArtifacts {
+
+  private static final Pattern COORDINATES =
+      Pattern.compile("(\\w[\\w.-]*):(\\w[\\w.-]*):(\\w[\\w.+-]*)(:(zip|tar\\.gz)(:[\\w-]+)?)?");
+
+  private MavenArtifacts() {}
+
+  /**
+   * Parses GROUP:ARTIFACT:VERSION into groups 1 to 3. For an archive, group 4 holds the type and
+   * classifier.
+   */
+  static MatchResult parse(String coordinates) {
+    Matcher parts = COORDINATES.matcher(coordinates);
+    if (!parts.matches()) {
+      throw CliException.usage("'%s' is not GROUP:ARTIFACT:VERSION".formatted(coordinates));
+    }
+    return parts;
+  }
+
+  /**
+   * Downloads artifacts and their dependencies into a directory. Its parent may be used for
+   * temporary files.
+   */
+  static void download(List<String> coordinates, Path directory)
+      throws IOException, InterruptedException {
+    Files.createDirectories(directory);
+    if (coordinates.isEmpty()) {
+      return;
+    }
+    coordinates.forEach(MavenArtifacts::parse);
+    Process process =
+        new ProcessBuilder(WorkerJava.downloadCommand(directory, coordinates))
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    String reason = String.join(" ", process.inputReader().readAllLines());
+    if (process.waitFor() != 0) {
+      throw new CliException(
+          ExitCode.FAILURE,
+          "cannot download %s: %s. Check the coordinates; configure a mirror or proxy in ~/.m2/settings.xml"
+              .formatted(
+                  String.join(" ", coordinates),
+                  reason.isEmpty() ? "see the error above" : Causes.shortened(reason, 600)));
+    }
+  }
+}
