@@ -1,0 +1,228 @@
+package io.milena.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Starts this build on the data directory of each release. The directories are archived in {@code
+ * src/test/resources/upgrade} and must never be changed. Each run writes the archive of the current
+ * build to {@code target/upgrade-fixture.zip}, from where the release procedure copies it.
+ */
+class UpgradeFixtureTest {
+
+  private static final Map<String, String> SETTINGS =
+      Map.of(
+          "milena.http", "127.0.0.1:0",
+          "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+          "super.users", "User:ANONYMOUS",
+          "transaction.state.log.num.partitions", "1",
+          // The archived data gets older with every run.
+          "log.retention.ms", "-1",
+          "offsets.retention.minutes", Integer.toString(Integer.MAX_VALUE));
+
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+  private static final AclBinding ACL =
+      new AclBinding(
+          new ResourcePattern(ResourceType.TOPIC, "orders", PatternType.LITERAL),
+          new AccessControlEntry("User:ana", "*", AclOperation.READ, AclPermissionType.ALLOW));
+  private static final ClientQuotaEntity ANA = new ClientQuotaEntity(Map.of("user", "ana"));
+  private static final String SCHEMA = "{\"schema\":\"\\\"string\\\"\"}";
+
+  @TempDir Path data;
+
+  static Stream<Path> releases() throws IOException {
+    return Files.list(Path.of("src/test/resources/upgrade")).sorted();
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void loadsDataDirectoryOfRelease(Path archive) throws Exception {
+    try (FileSystem zip = FileSystems.newFileSystem(archive)) {
+      copyContents(zip.getPath("/"), data);
+    }
+    verifyDataDirectory();
+  }
+
+  @Test
+  void writesDataDirectoryOfThisBuild() throws Exception {
+    try (TestNode node = TestNode.start(data, SETTINGS)) {
+      populate(node);
+    }
+    Path archive = Path.of("target/upgrade-fixture.zip");
+    Files.deleteIfExists(archive);
+    try (FileSystem zip = FileSystems.newFileSystem(archive, Map.of("create", "true"))) {
+      copyContents(data, zip.getPath("/"));
+    }
+    verifyDataDirectory();
+  }
+
+  private static void populate(TestNode node) throws Exception {
+    try (Admin admin = node.admin()) {
+      admin
+          .createTopics(
+              List.of(
+                  new NewTopic("orders", 2, (short) 1).configs(Map.of("durability", "fsync")),
+                  new NewTopic("deleted", 1, (short) 1)))
+          .all()
+          .get();
+      writeTransaction(node, "expired", true);
+      writeTransaction(node, "aborted", false);
+      writeTransaction(node, "committed", true);
+      admin.deleteRecords(Map.of(ORDERS, RecordsToDelete.beforeOffset(1))).all().get();
+      admin.deleteTopics(List.of("deleted")).all().get();
+      admin.createAcls(List.of(ACL)).all().get();
+      admin
+          .alterClientQuotas(
+              List.of(
+                  new ClientQuotaAlteration(
+                      ANA, List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 1e6)))))
+          .all()
+          .get();
+    }
+    node.setPassword("ana", "secret");
+    for (String protocol : List.of("classic")) {
+      try (KafkaConsumer<String, String> consumer =
+          node.consumer(
+              Map.of(
+                  "group.id",
+                  protocol,
+                  "group.protocol",
+                  protocol,
+                  "enable.auto.commit",
+                  "false"))) {
+        consumer.subscribe(List.of("orders"));
+        read(consumer, 2);
+        consumer.commitSync(Map.of(ORDERS, new OffsetAndMetadata(4, "note")));
+      }
+    }
+    assertThat(post(node, "/subjects/orders-value/versions", SCHEMA)).contains("\"id\":1");
+  }
+
+  private void verifyDataDirectory() throws Exception {
+    try (TestNode node = TestNode.start(data, SETTINGS);
+        Admin admin = node.admin();
+        KafkaConsumer<String, String> consumer =
+            node.consumer(Map.of("isolation.level", "read_committed"))) {
+      assertThat(admin.listTopics().names().get()).contains("orders").doesNotContain("deleted");
+      ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "orders");
+      assertThat(
+              admin
+                  .describeConfigs(List.of(topic))
+                  .all()
+                  .get()
+                  .get(topic)
+                  .get("durability")
+                  .value())
+          .isEqualTo("fsync");
+      assertThat(admin.describeAcls(AclBindingFilter.ANY).values().get()).containsExactly(ACL);
+      assertThat(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get())
+          .isEqualTo(Map.of(ANA, Map.of("producer_byte_rate", 1e6)));
+      assertThat(admin.describeUserScramCredentials().users().get()).containsExactly("ana");
+      for (String group : List.of("classic")) {
+        assertThat(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get())
+            .containsEntry(ORDERS, new OffsetAndMetadata(4, "note"));
+      }
+      assertThat(post(node, "/subjects/orders-value", SCHEMA)).contains("\"id\":1");
+      assertThat(
+              admin
+                  .describeTransactions(List.of("billing"))
+                  .description("billing")
+                  .get()
+                  .producerEpoch())
+          .isPositive();
+
+      writeTransaction(node, "after upgrade", true);
+      consumer.assign(List.of(ORDERS));
+      assertThat(read(consumer, 2)).containsExactly("4=committed", "6=after upgrade");
+    }
+  }
+
+  private static void writeTransaction(TestNode node, String value, boolean commit) {
+    try (KafkaProducer<String, String> producer =
+        node.producer(Map.of("transactional.id", "billing", "compression.type", "lz4"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("orders", 0, "key", value));
+      producer.flush();
+      if (commit) {
+        producer.commitTransaction();
+      } else {
+        producer.abortTransaction();
+      }
+    }
+  }
+
+  /** Reads at least the given number of records, and returns each as OFFSET=VALUE. */
+  private static List<String> read(KafkaConsumer<String, String> consumer, int count)
+      throws Exception {
+    List<String> records = new ArrayList<>();
+    Await.until(
+        () -> {
+          consumer
+              .poll(Duration.ofMillis(100))
+              .forEach(record -> records.add(record.offset() + "=" + record.value()));
+          return records.size() >= count;
+        },
+        count + " records");
+    return records;
+  }
+
+  private static String post(TestNode node, String path, String json) throws Exception {
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      return client
+          .send(
+              HttpRequest.newBuilder(URI.create(node.http() + path))
+                  .header("Content-Type", "application/json")
+                  .POST(HttpRequest.BodyPublishers.ofString(json))
+                  .build(),
+              HttpResponse.BodyHandlers.ofString())
+          .body();
+    }
+  }
+
+  private static void copyContents(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.skip(1).toList()) {
+        Files.copy(file, to.resolve(from.relativize(file).toString()));
+      }
+    }
+  }
+}
