@@ -29,7 +29,7 @@ public record PipelineStatus(
     String deadLetterTopic,
     long deadLetters,
     @JsonSetter(nulls = Nulls.AS_EMPTY) Map<String, Long> skippedByWorker,
-    String note,
+    @JsonProperty("remark") String note,
     List<Part> parts) {
 
   /** The states, from best to worst. A pipeline has the state of its worst part. */
@@ -82,7 +82,7 @@ public record PipelineStatus(
     return skippedByWorker.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Returns the error of the worst part that has one, or else the remark. */
+  /** Returns the error of the worst part that has one, or else the note. */
   @JsonProperty
   public String cause() {
     return parts.stream()
