@@ -20,6 +20,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
+    <release.platform>linux-${os.arch}</release.platform>
 
     <scala.binary.version>2.13</scala.binary.version>
     <!-- The newest Akka and Akka HTTP under the Apache License 2.0; later versions are not. -->
@@ -945,6 +946,129 @@
         <excludedTags/>
         <integrationTests>io/milena/connect/*IT.java,**/PipelinesConsoleIT.java</integrationTests>
       </properties>
+    </profile>
+    <profile>
+      <!-- Records the commit for the version option of bin/milena. Sources without a Git repository report it as unknown. -->
+      <id>git</id>
+      <activation><file><exists>${basedir}/.git</exists></file></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>io.github.git-commit-id</groupId>
+            <artifactId>git-commit-id-maven-plugin</artifactId>
+            <version>9.2.0</version>
+            <executions>
+              <execution>
+                <goals><goal>revision</goal></goals>
+                <configuration>
+                  <!-- The built-in Git implementation reads the wrong commit in a linked worktree. -->
+                  <useNativeGit>true</useNativeGit>
+                  <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
+                  <generateGitPropertiesFile>true</generateGitPropertiesFile>
+                  <generateGitPropertiesFilename>${project.build.outputDirectory}/io/milena/common/git.properties</generateGitPropertiesFilename>
+                  <includeOnlyProperties>
+                    <includeOnlyProperty>^git.commit.id$</includeOnlyProperty>
+                    <includeOnlyProperty>^git.dirty$</includeOnlyProperty>
+                  </includeOnlyProperties>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn -Prelease package: builds the archives, the SBOM and their checksums (CONTRIBUTING.md). It runs no tests. -->
+      <id>release</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <executions>
+              <execution>
+                <phase>prepare-package</phase>
+                <goals><goal>makeBom</goal></goals>
+                <configuration>
+                  <projectType>application</projectType>
+                  <outputFormat>json</outputFormat>
+                  <outputName>${project.build.finalName}.cdx</outputName>
+                  <skipAttach>true</skipAttach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-assembly-plugin</artifactId>
+            <version>3.8.0</version>
+            <configuration>
+              <attach>false</attach>
+              <tarLongFileMode>gnu</tarLongFileMode>
+            </configuration>
+            <executions>
+              <execution>
+                <id>neutral-archive</id>
+                <phase>package</phase>
+                <goals><goal>single</goal></goals>
+                <configuration>
+                  <appendAssemblyId>false</appendAssemblyId>
+                  <descriptors><descriptor>src/release/neutral.xml</descriptor></descriptors>
+                </configuration>
+              </execution>
+              <execution>
+                <id>linux-archive</id>
+                <phase>package</phase>
+                <goals><goal>single</goal></goals>
+                <configuration>
+                  <descriptors><descriptor>src/release/linux.xml</descriptor></descriptors>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- Unlike exec-maven-plugin, this plugin is not declared above, so it runs after the archives have been built. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.2.0</version>
+            <executions>
+              <execution>
+                <id>runtime</id>
+                <phase>prepare-package</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <!-- Libraries of earlier builds must not end up in the archives. -->
+                    <delete dir="${project.build.directory}/lib"/>
+                    <delete dir="${project.build.directory}/connect"/>
+                    <exec executable="${project.basedir}/src/release/link-runtime" failonerror="true">
+                      <arg value="${project.build.directory}/runtime"/>
+                    </exec>
+                  </target>
+                </configuration>
+              </execution>
+              <execution>
+                <id>checksums</id>
+                <phase>package</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <exec executable="sha256sum" dir="${project.build.directory}" output="${project.build.directory}/${project.build.finalName}.sha256" logError="true" failonerror="true">
+                      <arg value="${project.build.finalName}.tar.gz"/>
+                      <arg value="${project.build.finalName}-${release.platform}.tar.gz"/>
+                      <arg value="${project.build.finalName}.cdx.json"/>
+                    </exec>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

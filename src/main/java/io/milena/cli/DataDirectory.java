@@ -236,6 +236,6 @@ public final class DataDirectory {
     String named = System.getenv("MILENA_DATA");
     return named != null && !named.isBlank()
         ? Path.of(named)
-        : Path.of(System.getProperty("milena.home", ".")).resolve("data");
+        : Installation.current().stateDirectory("data");
   }
 }

@@ -18,13 +18,13 @@ import io.milena.cli.records.ProduceCommand;
 import io.milena.cli.topics.TopicsCommand;
 import io.milena.cli.transactions.TransactionsCommand;
 import io.milena.cli.users.UsersCommand;
+import io.milena.common.BuildInfo;
 import io.milena.common.ProcessLocale;
 import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Option;
@@ -185,17 +185,12 @@ public final class Main {
     return Arrays.asList(args).contains("--debug");
   }
 
-  /** The version of the jar. */
+  /** Provides the output of {@code --version}. */
   static final class Version implements IVersionProvider {
 
     @Override
     public String[] getVersion() {
-      return new String[] {Ansi.OFF.string("Milena " + version())};
-    }
-
-    static String version() {
-      String version = Main.class.getPackage().getImplementationVersion();
-      return version == null ? "(development build)" : version;
+      return new String[] {BuildInfo.current().describe()};
     }
   }
 }

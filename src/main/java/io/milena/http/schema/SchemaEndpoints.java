@@ -4,6 +4,7 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.common.BuildInfo;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
@@ -366,10 +367,10 @@ public final class SchemaEndpoints {
   }
 
   private static CompletionStage<HttpResponse> release() {
-    String version = SchemaEndpoints.class.getPackage().getImplementationVersion();
+    BuildInfo build = BuildInfo.current();
     return SchemaJson.json(
         Responses.object()
-            .put("version", version == null ? "unknown" : version)
-            .put("commitId", "unknown"));
+            .put("version", build.version().orElse("unknown"))
+            .put("commitId", build.commit().orElse("unknown")));
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.cli.connect.local;
 
 import io.milena.cli.DataDirectory;
+import io.milena.cli.Installation;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.files.AtomicFileWriter;
 import java.io.IOException;
@@ -34,7 +35,7 @@ final class LocalWorker {
   WorkerDirectory directory() {
     return new WorkerDirectory(
         data == null
-            ? WorkerJava.home().resolve("connect-data")
+            ? Installation.current().stateDirectory("connect-data")
             : data.toAbsolutePath().normalize());
   }
 

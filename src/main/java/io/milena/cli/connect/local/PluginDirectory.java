@@ -2,6 +2,7 @@ package io.milena.cli.connect.local;
 
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
+import io.milena.cli.Installation;
 import io.milena.common.Spelling;
 import io.milena.connect.pipeline.KnownConnector;
 import java.io.IOException;
@@ -30,7 +31,9 @@ final class PluginDirectory {
   private @Nullable Path path;
 
   Path path() {
-    return path == null ? WorkerJava.home().resolve("plugins") : path.toAbsolutePath().normalize();
+    return path == null
+        ? Installation.current().stateDirectory("plugins")
+        : path.toAbsolutePath().normalize();
   }
 
   /**

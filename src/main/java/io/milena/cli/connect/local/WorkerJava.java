@@ -2,6 +2,7 @@ package io.milena.cli.connect.local;
 
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
+import io.milena.cli.Installation;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -31,10 +32,6 @@ final class WorkerJava {
 
   private WorkerJava() {}
 
-  static Path home() {
-    return Path.of(System.getProperty("milena.home", "")).toAbsolutePath();
-  }
-
   /**
    * Returns the command line for a main class in {@code io.milena.connect.worker} that takes a
    * directory.
@@ -42,8 +39,8 @@ final class WorkerJava {
   static List<String> command(List<String> flags, String mainClass, Path directory)
       throws IOException {
     List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.add("@" + home().resolve("config/connect-jvm.options"));
+    command.add(Installation.java().toString());
+    command.add("@" + Installation.current().config("connect-jvm.options"));
     command.addAll(flags);
     command.addAll(
         List.of("-cp", classPath(), "io.milena.connect.worker." + mainClass, directory.toString()));
@@ -53,10 +50,13 @@ final class WorkerJava {
   /** Returns the command line that downloads Maven artifacts into a directory. */
   static List<String> downloadCommand(Path directory, List<String> coordinates) throws IOException {
     List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.add("@" + home().resolve("config/connect-jvm.options"));
+    command.add(Installation.java().toString());
+    command.add("@" + Installation.current().config("connect-jvm.options"));
     command.add("-cp");
-    command.add(classPath() + File.pathSeparator + home().resolve("target/connect/resolver/*"));
+    command.add(
+        classPath()
+            + File.pathSeparator
+            + Installation.current().connectLibraries().resolve("resolver/*"));
     command.add("io.milena.connect.install.PluginDownloader");
     command.add(directory.toString());
     command.addAll(coordinates);
@@ -71,12 +71,12 @@ final class WorkerJava {
   }
 
   private static String classPath() throws IOException {
-    Path connect = home().resolve("target/connect");
+    Path connect = Installation.current().connectLibraries();
     if (!Files.isDirectory(connect)) {
       throw new CliException(
           ExitCode.FAILURE, connect + " does not exist: build it with 'mvn package -DskipTests'");
     }
-    try (Stream<Path> libraries = Files.list(home().resolve("target/lib"))) {
+    try (Stream<Path> libraries = Files.list(Installation.current().nodeLibraries())) {
       List<Path> all = new ArrayList<>(List.of(own(), connect.resolve("*")));
       libraries
           .filter(jar -> SHARED.matcher(jar.getFileName().toString()).matches())

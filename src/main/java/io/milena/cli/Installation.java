@@ -1,0 +1,54 @@
+package io.milena.cli;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * The directory layout of Milena, which is either an unpacked release archive or a checkout that
+ * Maven has built.
+ *
+ * @param home the absolute path of the directory that contains {@code bin} and {@code config}
+ */
+public record Installation(Path home) {
+
+  /** Returns the installation whose {@code bin/milena} launched this process. */
+  public static Installation current() {
+    return new Installation(Path.of(System.getProperty("milena.home", "")).toAbsolutePath());
+  }
+
+  /** Returns the {@code java} executable of this process. */
+  public static Path java() {
+    return Path.of(System.getProperty("java.home"), "bin", "java");
+  }
+
+  /** Returns a file in the {@code config} directory. */
+  public Path config(String name) {
+    return home.resolve("config").resolve(name);
+  }
+
+  /** Returns the directory of the libraries on a node's class path. */
+  public Path nodeLibraries() {
+    return home.resolve(isArchive() ? "lib/node" : "target/lib");
+  }
+
+  /** Returns the directory of the libraries that only Connect workers use. */
+  public Path connectLibraries() {
+    return home.resolve(isArchive() ? "lib/connect" : "target/connect");
+  }
+
+  /**
+   * Returns the default location of a directory that Milena writes to, such as {@code data}. It is
+   * in the installation, unless the installation is read-only and has no such directory. In that
+   * case, it is in {@code ~/.local/share/milena}.
+   */
+  public Path stateDirectory(String name) {
+    Path userHome = Path.of(System.getenv().getOrDefault("HOME", System.getProperty("user.home")));
+    return Files.isWritable(home) || Files.exists(home.resolve(name))
+        ? home.resolve(name)
+        : userHome.resolve(".local/share/milena").resolve(name).toAbsolutePath();
+  }
+
+  private boolean isArchive() {
+    return Files.isDirectory(home.resolve("lib/node"));
+  }
+}
