@@ -33,7 +33,7 @@ class ArchitectureTest {
 
   /** The metadata packages without their actors. */
   private static final String METADATA_RULES =
-      "io.milena.metadata(|.image|.image.security|.command|.config|.placement|.membership)";
+      "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership)";
 
   /** The schema registry without its store. */
   private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";

@@ -10,6 +10,7 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataReply.TopicCreated;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.GroupConfigDefinitions;
 import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -276,6 +277,9 @@ public final class Policies {
           || !Objects.equals(value, image.overrides(resource).get(change.name()))) {
         altered.put(change.name(), value);
       }
+    }
+    if (resource.type() == ConfigResource.Type.GROUP) {
+      altered.remove(GroupConfigDefinitions.DLQ_CONFIGURED_BY); // The client did not send it.
     }
     alterConfig.validate(new AlterConfigPolicy.RequestMetadata(resource, altered));
   }

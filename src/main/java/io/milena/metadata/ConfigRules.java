@@ -7,6 +7,7 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.config.GroupConfigDefinitions;
 import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -30,9 +31,7 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates and applies changes to the dynamic configuration of topics, nodes and consumer groups.
- */
+/** Validates and applies changes to the dynamic configuration of topics, nodes and groups. */
 final class ConfigRules {
 
   private ConfigRules() {}
@@ -82,6 +81,11 @@ final class ConfigRules {
             "Config " + change.name() + " appears more than once for " + resource + ".");
       }
       applyChange(draft.image(), resource, change, before, after, context);
+    }
+    if (!after.containsKey(GroupConfigDefinitions.DLQ_TOPIC)
+        && !after.containsKey(GroupConfigDefinitions.DLQ_COPY_RECORD)
+        && resource.type() == ConfigResource.Type.GROUP) {
+      after.remove(GroupConfigDefinitions.DLQ_CONFIGURED_BY);
     }
     DefaultMinIsr.check(resource, after, context);
     checkSchemaTopicIsCompacted(resource, before, after);
@@ -248,10 +252,15 @@ final class ConfigRules {
     @Nullable String current = before.get(name);
     if (current == null) {
       current =
-          resource.type() == ConfigResource.Type.TOPIC
-              ? EffectiveConfigs.effectiveTopicValue(
-                  image, context.nodeConfig(), resource.name(), name)
-              : EffectiveConfigs.effectiveNodeConfig(image, context.nodeConfig()).get(name);
+          switch (resource.type()) {
+            case TOPIC ->
+                EffectiveConfigs.effectiveTopicValue(
+                    image, context.nodeConfig(), resource.name(), name);
+            case GROUP ->
+                EffectiveConfigs.effectiveNodeValue(
+                    image, context.nodeConfig(), GroupConfigDefinitions.nodeSynonym(name));
+            default -> EffectiveConfigs.effectiveNodeConfig(image, context.nodeConfig()).get(name);
+          };
     }
     return new ArrayList<>(items(current == null ? "" : current));
   }

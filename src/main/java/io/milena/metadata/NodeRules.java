@@ -46,11 +46,11 @@ final class NodeRules {
     }
     if (image.clusterId().isEmpty()) {
       draft.add(new MetadataRecord.ClusterCreated(command.clusterId()));
-      draft.add(
-          new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, MetadataRecordCodec.NEWEST));
-      draft.add(
-          new MetadataRecord.FeatureChanged(
-              ClusterFeatures.TRANSACTION_VERSION, ClusterFeatures.TRANSACTION_VERSION_MAX));
+      for (ClusterFeatures.Feature feature : ClusterFeatures.supported()) {
+        if (feature.maxLevel() > feature.firstLevel()) {
+          draft.add(new MetadataRecord.FeatureChanged(feature.name(), feature.maxLevel()));
+        }
+      }
     }
     DefaultMinIsr.initialize(draft, context);
     DefaultReplicationFactor.initialize(draft, context);

@@ -20,6 +20,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,6 +118,16 @@ final class ConfigAlteration {
       return CompletableFuture.completedStage(
           Optional.of(new Result(item.type(), item.name(), unauthorized, unauthorized.message())));
     }
+    ApiError ofGroup =
+        type == ConfigResource.Type.GROUP
+            ? GroupConfigCheck.check(context, metadata.image(), item.toChanges(replaceAll))
+            : ApiError.NONE;
+    if (ofGroup.isFailure()) {
+      return CompletableFuture.completedStage(
+          Optional.of(
+              new Result(
+                  item.type(), item.name(), ofGroup.error(), ofGroup.messageWithFallback())));
+    }
     String known = item.rejectionReason().isEmpty() ? unsupported(item) : item.rejectionReason();
     CompletionStage<Optional<String>> reason =
         known.isEmpty()
@@ -139,7 +150,9 @@ final class ConfigAlteration {
       return CompletableFuture.completedStage(rejected);
     }
     List<ConfigChanges> resources =
-        requested.stream().map(item -> item.toChanges(replaceAll)).toList();
+        requested.stream()
+            .map(item -> GroupConfigCheck.withIdentity(context, item.toChanges(replaceAll)))
+            .toList();
     return metadata
         .submit(new MetadataCommand.AlterConfigs(resources, validateOnly))
         .handle((reply, failure) -> {

@@ -61,7 +61,7 @@ public final class ConfigDefinitions {
     return NodeConfigDefinitions.DEFINITIONS;
   }
 
-  /** Returns the definitions of the consumer group configurations. */
+  /** Returns the definitions of the group configurations. */
   public static ConfigDef group() {
     return GroupConfigDefinitions.DEFINITIONS;
   }
@@ -160,6 +160,7 @@ public final class ConfigDefinitions {
             unknown.add(name);
           }
         });
+    GroupConfigDefinitions.validateNode(settings);
     return new WithoutEffect(ignored, unknown);
   }
 
@@ -242,7 +243,7 @@ public final class ConfigDefinitions {
   }
 
   /**
-   * Validates the overrides of a consumer group.
+   * Validates the overrides of a group.
    *
    * @param nodeConfig the effective node configuration, which defines the limits
    * @throws ConfigException if a key is unknown or a value is invalid; the message names the key
@@ -250,21 +251,7 @@ public final class ConfigDefinitions {
   public static void validateGroup(Map<String, String> overrides, Map<String, String> nodeConfig) {
     overrides.forEach(
         (name, value) -> validateOne("group", group().configKeys().get(name), name, value));
-    Map<String, Object> values = group().parse(overrides);
-    for (String name : overrides.keySet()) {
-      long value = number(values, name);
-      long min = limit(nodeConfig, GroupConfigDefinitions.nodeLimit(name, "min"));
-      long max = limit(nodeConfig, GroupConfigDefinitions.nodeLimit(name, "max"));
-      if (value < min || value > max) {
-        throw new ConfigException(
-            name, value, "Value must be from " + min + " to " + max + " on this cluster");
-      }
-    }
-    if (number(values, "consumer.session.timeout.ms")
-        <= number(values, "consumer.heartbeat.interval.ms")) {
-      throw new ConfigException(
-          "consumer.session.timeout.ms must be greater than consumer.heartbeat.interval.ms");
-    }
+    GroupConfigDefinitions.validate(overrides, nodeConfig);
   }
 
   private static void validateOne(String kind, @Nullable ConfigKey key, String name, String value) {
@@ -275,11 +262,6 @@ public final class ConfigDefinitions {
     if (key.validator != null) {
       key.validator.ensureValid(name, parsed);
     }
-  }
-
-  private static long limit(Map<String, String> nodeConfig, String name) {
-    String value = nodeConfig.get(name);
-    return value == null ? number(node().defaultValues(), name) : Long.parseLong(value.trim());
   }
 
   private static long number(Map<String, Object> values, String name) {

@@ -145,7 +145,7 @@ public final class EffectiveConfigs {
     return set;
   }
 
-  /** Returns the effective configuration of a consumer group on this node. */
+  /** Returns the effective configuration of a group on this node. */
   public static Map<String, String> effectiveGroupConfig(
       MetadataImage image, Map<String, String> staticNodeConfig, String group) {
     Map<String, String> effective = new HashMap<>();
@@ -220,7 +220,7 @@ public final class EffectiveConfigs {
     return described;
   }
 
-  /** Returns the DescribeConfigs entries of a consumer group, sorted by name. */
+  /** Returns the DescribeConfigs entries of a group, sorted by name. */
   public static List<EffectiveConfig> describeGroup(
       MetadataImage image, Map<String, String> staticNodeConfig, String group) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.GROUP, group);
@@ -233,6 +233,9 @@ public final class EffectiveConfigs {
       addSources(synonyms, sources, List.of(nodeName), sensitive(key));
       String override = image.overrides(resource).get(key.name);
       String value = override != null ? override : firstValue(nodeName, sources);
+      if (value == null) {
+        value = ConfigDef.convertToString(key.defaultValue, key.type);
+      }
       described.add(describe(key, value, synonyms, false));
     }
     return described;

@@ -34,6 +34,11 @@ final class NodeConfigDefinitions {
           TopicConfigDefinitions.gzipLevels(),
           "log.message.timestamp.type",
           TopicConfigDefinitions.timestampTypes(),
+          "group.consumer.migration.policy",
+          ConfigDef.CaseInsensitiveValidString.in(
+              "bidirectional", "upgrade", "downgrade", "disabled"),
+          "group.streams.assignors",
+          ValidList.in(false, "sticky"),
           "max.connections.per.ip.overrides",
           ConfigDef.LambdaValidator.with(
               NodeConfigDefinitions::checkOverridesPerIp, () -> "HOST:COUNT[,HOST:COUNT...]"));

@@ -127,8 +127,13 @@ public final class ClusterFeatures {
     return SUPPORTED.stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
   }
 
-  public static boolean isElrEnabled(MetadataImage image) {
-    Feature feature = find(ELIGIBLE_LEADER_REPLICAS);
+  /** Returns whether a feature is supported by this release and has a level above 0. */
+  public static boolean isEnabled(MetadataImage image, String name) {
+    Feature feature = find(name);
     return feature != null && level(image, feature) > 0;
+  }
+
+  public static boolean isElrEnabled(MetadataImage image) {
+    return isEnabled(image, ELIGIBLE_LEADER_REPLICAS);
   }
 }
