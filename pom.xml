@@ -1070,5 +1070,30 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <!-- mvn -Prelease,image verify: builds the container image from the archive and tests it. Requires podman and runc. -->
+      <id>image</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>image</id>
+                <phase>integration-test</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${project.basedir}/src/release/test-image</executable>
+                  <arguments>
+                    <argument>${project.build.directory}/${project.build.finalName}-${release.platform}.tar.gz</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

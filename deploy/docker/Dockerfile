@@ -1,26 +1,20 @@
 # An image that runs one node. It supports the environment variables, paths and scripts of apache/kafka and confluentinc/cp-kafka
-# (deploy/README.md). Build it from the repository root: docker build -f deploy/docker/Dockerfile -t milena .
+# (deploy/README.md). The build context must contain exactly one Linux release archive (docs/operations/install.md):
+#   mvn -Prelease package && docker build -f deploy/docker/Dockerfile -t milena target
 #   docker run -p 9092:9092 -v milena:/var/lib/kafka/data milena
-FROM maven:3-eclipse-temurin-25 AS build
-WORKDIR /src
-COPY pom.xml .
-COPY src/main src/main
-RUN mvn -B -ntp -Dmaven.test.skip=true package
+ARG BASE_IMAGE=docker.io/library/debian:bookworm-slim
 
-FROM eclipse-temurin:25-jdk
+FROM $BASE_IMAGE AS unpack
+COPY milena-*-linux-*.tar.gz /archive/
+RUN mkdir /opt/milena && tar -xzf /archive/* -C /opt/milena --strip-components=1
+
+FROM $BASE_IMAGE
 # Health checks of compose files call nc.
-RUN apt-get update && apt-get install -y --no-install-recommends netcat-openbsd && rm -rf /var/lib/apt/lists/*
-WORKDIR /opt/milena
-COPY --from=build /src/target/milena-*.jar target/
-COPY --from=build /src/target/lib target/lib
-COPY --from=build /src/target/connect target/connect
-COPY config config
-COPY bin bin
-COPY deploy/docker deploy/docker
-COPY deploy/kubernetes/start-pod.sh deploy/kubernetes/
-ENV MILENA_BUILD=off MILENA_DATA=/var/lib/kafka/data PATH=/opt/milena/bin:/opt/kafka/bin:$PATH
-# 'prepare' creates the startup caches. They are optional, but make the node start faster.
-RUN deploy/docker/install.sh && bin/milena prepare
+RUN command -v nc || { apt-get update && apt-get install -y --no-install-recommends netcat-openbsd && rm -rf /var/lib/apt/lists/*; }
+COPY --from=unpack /opt/milena /opt/milena
+ENV MILENA_DATA=/var/lib/kafka/data PATH=/opt/milena/bin:/opt/kafka/bin:/opt/milena/runtime/bin:$PATH
+# Messages suggest 'bin/milena', so the link makes that path valid in the working directory.
+RUN /opt/milena/deploy/docker/install.sh && ln -s /opt/milena/bin/milena /opt/kafka/bin/milena
 # Testcontainers writes files to the working directory.
 WORKDIR /opt/kafka
 USER 1000

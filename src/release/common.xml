@@ -17,7 +17,6 @@
       </includes>
       <excludes>
         <exclude>bin/format</exclude>
-        <exclude>bin/build.sh</exclude>
       </excludes>
     </fileSet>
     <fileSet>
