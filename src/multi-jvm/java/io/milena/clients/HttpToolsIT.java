@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.milena.NodeProcess;
 import io.milena.console.Chromium;
+import io.milena.node.Await;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.InetAddress;
@@ -184,9 +185,7 @@ class HttpToolsIT {
 
     // Last-Modified is sent only once that second has passed, which it has except on a very fast
     // machine.
-    while (!curl("-I", source).contains("Last-Modified")) {
-      Thread.onSpinWait();
-    }
+    Await.until(() -> curl("-I", source).contains("Last-Modified"), "a Last-Modified header");
     Files.delete(copy);
     String[] newer = {"wget", "-nv", "-N", "-P", directory.toString(), source};
     assertThat(ForeignClient.run(newer)).contains("[" + Files.size(segment) + "/");

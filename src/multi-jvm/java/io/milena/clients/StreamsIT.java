@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.ClientAccess;
 import io.milena.NodeProcess;
+import io.milena.node.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,6 +44,7 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,7 +108,7 @@ class StreamsIT {
         produce("orders", Map.of("a", "cake"));
         awaitLatest("joined", Map.of("a", "Ada ordered cake"));
         awaitLatest("counts", Map.of("Ada ordered tea", "2", "Ada ordered cake", "1"));
-      } catch (AssertionError failure) {
+      } catch (AssertionError | ConditionTimeoutException failure) {
         throw new AssertionError(failure.getMessage() + "\napplication:\n" + output(), failure);
       } finally {
         application.destroyForcibly().waitFor();
@@ -138,7 +140,7 @@ class StreamsIT {
         node.kill();
         node.start();
         awaitCounted(3 * LINES);
-      } catch (AssertionError failure) {
+      } catch (AssertionError | ConditionTimeoutException failure) {
         throw new AssertionError(failure.getMessage() + "\napplication:\n" + output(), failure);
       } finally {
         application.destroyForcibly().waitFor();
@@ -263,15 +265,14 @@ class StreamsIT {
               .toList();
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
-      long deadline = System.nanoTime() + TIMEOUT.toNanos();
-      while (!latest.entrySet().containsAll(expected.entrySet())) {
-        assertThat(System.nanoTime())
-            .as("%s in time: %s so far, expected %s", topic, latest, expected)
-            .isLessThan(deadline);
-        for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
-          latest.put(record.key(), record.value());
-        }
-      }
+      Await.await("the latest values of " + topic)
+          .atMost(TIMEOUT)
+          .untilAsserted(() -> {
+            for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
+              latest.put(record.key(), record.value());
+            }
+            assertThat(latest).containsAllEntriesOf(expected);
+          });
     }
   }
 }

@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.NodeJvm;
 import io.milena.connect.pipeline.WorkerDirectory;
+import io.milena.node.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** Runs the repository's scripts against the build output, as a user would. */
 public record Scripts(Map<String, String> environment) {
@@ -49,12 +50,13 @@ public record Scripts(Map<String, String> environment) {
    * processes.
    */
   static void await(Callable<Boolean> condition, Supplier<String> what) throws Exception {
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
-    while (!condition.call()) {
-      assertThat(System.nanoTime() - deadlineNanos)
-          .as(() -> "not in time: " + what.get())
-          .isNegative();
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(250));
+    try {
+      Await.await("a Connect condition")
+          .atMost(Duration.ofMinutes(2))
+          .pollInterval(Duration.ofMillis(250))
+          .until(condition);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError("Timed out waiting for: " + what.get(), e);
     }
   }
 

@@ -47,7 +47,9 @@ public final class ThreadDumpOnTimeout
   }
 
   private static Throwable dumpIfTimeout(Throwable failure) {
-    if (failure instanceof TimeoutException || failure instanceof ConditionTimeoutException) {
+    if (failure instanceof TimeoutException
+        || failure instanceof ConditionTimeoutException
+        || failure.getCause() instanceof ConditionTimeoutException) {
       try {
         System.out.println(threadDump());
       } catch (JMException e) {

@@ -56,11 +56,7 @@ class LeaderlessPartitionTest {
       dead = inDirectory(second);
       led = 1 - dead;
       Files.move(second, directory.resolve("aside"));
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (leaderOf(admin, dead) >= 0) {
-        assertThat(System.nanoTime()).as("the dead disk is found").isLessThan(deadline);
-        Thread.sleep(50);
-      }
+      Await.until(() -> leaderOf(admin, dead) < 0, "the failed disk is detected");
     }
   }
 

@@ -2,6 +2,7 @@ package io.milena.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -39,18 +40,17 @@ class MetadataMajorityTest {
       nodes.add(TestNode.start(directory.resolve("node-" + number), join));
     }
     try (Admin admin = nodes.getFirst().admin()) {
-      while (admin.describeMetadataQuorum().quorumInfo().get(60, TimeUnit.SECONDS).voters().size()
-          < 3) {
-        Thread.sleep(50);
-      }
+      Await.until(
+          () ->
+              admin.describeMetadataQuorum().quorumInfo().get(60, TimeUnit.SECONDS).voters().size()
+                  >= 3,
+          "three voters");
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 3))).all().get(60, TimeUnit.SECONDS);
     }
     nodes.removeLast().close();
     nodes.removeLast().close();
 
-    while (run("cluster") != ExitCode.UNREACHABLE) { // the quorum leader notices after a delay
-      Thread.sleep(50);
-    }
+    Await.until(() -> run("cluster") == ExitCode.UNREACHABLE, "the quorum has no leader");
     assertThat(out.toString())
         .contains(
             "no leader: 2 of its voters (node 1, node 2, node 3) must be running",

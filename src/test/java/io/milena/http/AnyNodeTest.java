@@ -3,6 +3,7 @@ package io.milena.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -59,8 +60,7 @@ class AnyNodeTest {
     start(2, Map.of("milena.cluster.join", nodes.get(1).bootstrap()));
     start(3, Map.of("milena.cluster.join", nodes.get(1).bootstrap()));
     try (Admin admin = nodes.get(1).admin()) {
-      HttpClients.until(
-          () -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
+      Await.until(() -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
       // A partition on each node alone, and one on the first two.
       admin
           .createTopics(
@@ -72,7 +72,7 @@ class AnyNodeTest {
           .get(60, TimeUnit.SECONDS);
     }
     for (HttpClients each : clients.values()) {
-      HttpClients.until(
+      Await.until(
           () -> each.get("/topics").body().contains("\"double\",\"single\",\"whole\""),
           "every node knows the topics");
     }
@@ -178,7 +178,7 @@ class AnyNodeTest {
                   .statusCode())
           .isEqualTo(204);
       Set<String> received = new java.util.HashSet<>();
-      HttpClients.until(
+      Await.until(
           () -> {
             json(client.get(path + "/records?timeout=1000"))
                 .forEach(each -> received.add(each.path("value").asText()));
@@ -218,7 +218,7 @@ class AnyNodeTest {
       }
     }
     List<String> reported = new ArrayList<>();
-    HttpClients.until(
+    Await.until(
         () -> {
           reported.clear();
           reported.addAll(lags("milena_group_lag_records"));
@@ -251,7 +251,7 @@ class AnyNodeTest {
     }
     String stream = "/stream?topics=whole&from=earliest&follow=false&isolation=read_committed";
     for (HttpClients each : clients.values()) {
-      HttpClients.until(() -> each.get(stream).body().lines().count() == 9, "all is committed");
+      Await.until(() -> each.get(stream).body().lines().count() == 9, "all is committed");
     }
     try (Admin admin = nodes.get(1).admin()) {
       for (int node = 1; node <= 3; node++) {
@@ -359,7 +359,7 @@ class AnyNodeTest {
       assertThat(produce(3, "double", 0, "value-" + i)).isEqualTo(i);
     }
     for (List<String> each : streams) {
-      HttpClients.until(() -> each.size() >= 50, "the first records");
+      Await.until(() -> each.size() >= 50, "the first records");
     }
     Thread stopping = Thread.ofVirtual().start(() -> nodes.remove(1).close());
     for (int i = 50; i < 150; i++) {
@@ -373,7 +373,7 @@ class AnyNodeTest {
     List<String> all = IntStream.range(0, 200).mapToObj(i -> "value-" + i).toList();
     for (int i = 0; i < streams.size(); i++) {
       List<String> received = streams.get(i);
-      HttpClients.until(() -> received.size() >= 200, "the last record of stream " + i);
+      Await.until(() -> received.size() >= 200, "the last record of stream " + i);
       assertThat(received).as("stream %d", i).isEqualTo(all);
     }
   }
@@ -382,7 +382,7 @@ class AnyNodeTest {
   @Order(7)
   void aPartitionWithoutALeaderHoldsUpNoOther() throws Exception {
     HttpClients third = clients.get(3);
-    HttpClients.until(
+    Await.until(
         () -> third.get("/topics/single/partitions/0").body().contains("\"leader\":-1"),
         "the node of partition 0 has gone");
     JsonNode page = json(third.get("/records?topic=single&position=single:0=2,1=2,2=2&limit=3"));
@@ -407,17 +407,17 @@ class AnyNodeTest {
       List<String> sent = List.of("remote " + i, "local " + i);
       var _ = produce(3, "single", 1, sent.getFirst());
       var _ = produce(3, "single", 2, sent.getLast());
-      HttpClients.until(
+      Await.until(
           () -> {
             json(third.get(consumer + "/records?timeout=1000"))
                 .forEach(each -> polled.add(each.path("value").asText()));
             return polled.containsAll(sent);
           },
           "the consumer has " + sent);
-      HttpClients.until(() -> streamed.containsAll(sent), "the stream has " + sent);
+      Await.until(() -> streamed.containsAll(sent), "the stream has " + sent);
     }
     // The other nodes report the lag of groups that the lost node coordinated.
-    HttpClients.until(
+    Await.until(
         () ->
             lags("milena_group_lag_records").stream()
                     .filter(lag -> lag.matches("late-. [12] .*"))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cli.Commands;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -61,7 +62,7 @@ class BrowsingTest {
                 "1"));
     http = new HttpClients(node.http());
     admin = node.admin();
-    HttpClients.until(() -> admin.describeCluster().nodes().get().size() == 2, "both are there");
+    Await.until(() -> admin.describeCluster().nodes().get().size() == 2, "both are there");
     admin
         .createTopics(
             Stream.of(
@@ -175,7 +176,7 @@ class BrowsingTest {
         }
       }
     }
-    HttpClients.until(
+    Await.until(
         () -> offsets("mixed&isolation=read_committed") == sent.size() + 12,
         "all markers are written");
     for (int way = 0; way < 8; way++) {

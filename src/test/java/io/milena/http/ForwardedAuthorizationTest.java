@@ -2,6 +2,7 @@ package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -57,8 +58,7 @@ class ForwardedAuthorizationTest {
     }
     http = new HttpClients(nodes.getFirst().http());
     admin = nodes.getFirst().admin();
-    HttpClients.until(
-        () -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
+    Await.until(() -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
     nodes.getFirst().setPassword("ana", "secret");
   }
 
@@ -92,14 +92,14 @@ class ForwardedAuthorizationTest {
         "/v3/clusters/%s/brokers/2/configs".formatted(admin.describeCluster().clusterId().get());
     assertThat(get(configs).statusCode()).isEqualTo(403);
     allow(AclOperation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
-    HttpClients.until(() -> get(configs).statusCode() == 200, "node 2 knows the rule");
+    Await.until(() -> get(configs).statusCode() == 200, "node 2 knows the rule");
   }
 
   @Test
   void streamEndsOnRevokedPermissionAfterLeaderChange() throws Exception {
     admin.createTopics(List.of(new NewTopic("far", Map.of(0, List.of(2, 3))))).all().get();
     AclBinding rule = allow(AclOperation.READ, ResourceType.TOPIC, "far");
-    HttpClients.until(() -> get("/topics").body().contains("far"), "node 1 knows the topic");
+    Await.until(() -> get("/topics").body().contains("far"), "node 1 knows the topic");
     try (BufferedReader lines =
         new BufferedReader(
             new InputStreamReader(

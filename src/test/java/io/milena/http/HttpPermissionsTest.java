@@ -2,6 +2,7 @@ package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaGuid;
@@ -258,7 +259,7 @@ class HttpPermissionsTest {
       }
     }
     // The previous row's stream leaves the group only after its response.
-    HttpClients.until(
+    Await.until(
         () ->
             admin.listGroups().all().get().stream()
                 .noneMatch(each ->

@@ -3,6 +3,7 @@ package io.milena.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.FreePorts;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.RandomAccessFile;
 import java.net.ConnectException;
@@ -95,7 +96,7 @@ class HttpPortTest {
         CompletableFuture.supplyAsync(() -> TestNode.start(recovering, settings));
     try (HttpClients client = new HttpClients("http://" + settings.get("milena.http"))) {
       try {
-        HttpClients.until(() -> recoversOneOfTwo(client), "one of two logs is open");
+        Await.until(() -> recoversOneOfTwo(client), "one of two logs is open");
         assertThat(client.get("/health/live").statusCode()).isEqualTo(200);
         assertThat(client.get("/topics").statusCode()).isEqualTo(503);
       } finally {

@@ -3,6 +3,7 @@ package io.milena.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.ByteArrayInputStream;
 import java.net.InetAddress;
@@ -109,7 +110,7 @@ class HttpQuotasTest {
     String before = waits(quota);
     CompletableFuture<HttpResponse<String>> response =
         http.client().sendAsync(request, HttpResponse.BodyHandlers.ofString());
-    HttpClients.until(() -> !waits(quota).equals(before), "it waits");
+    Await.until(() -> !waits(quota).equals(before), "it waits");
     assertThatThrownBy(() -> response.get(500, TimeUnit.MILLISECONDS))
         .isInstanceOf(java.util.concurrent.TimeoutException.class);
     limit(quota, null);
@@ -179,9 +180,9 @@ class HttpQuotasTest {
     String before = waits("consumer_byte_rate");
     try (Socket reader = http.raw()) {
       HttpClients.write(reader, "GET " + path + "&limit=1 HTTP/1.1\r\nHost: localhost\r\n\r\n");
-      HttpClients.until(() -> !waits("consumer_byte_rate").equals(before), "it waits");
+      Await.until(() -> !waits("consumer_byte_rate").equals(before), "it waits");
     }
-    HttpClients.until(
+    Await.until(
         () ->
             admin
                 .describeConsumerGroups(List.of("held"))
@@ -200,7 +201,7 @@ class HttpQuotasTest {
   @EnabledOnOs(OS.LINUX)
   void servesHealthToAddressOverConnectionQuota() throws Exception {
     limit("connection_creation_rate", 1.0);
-    HttpClients.until(
+    Await.until(
         () -> getOnNewConnection("/topics").contains("connection_creation_rate"), "it is refused");
 
     assertThat(getOnNewConnection("/health")).startsWith("HTTP/1.1 200");

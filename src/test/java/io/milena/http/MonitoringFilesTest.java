@@ -2,6 +2,7 @@ package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ class MonitoringFilesTest {
       producer.send(new ProducerRecord<>("measured", "a")).get();
       consumer.commitSync(Map.of(new TopicPartition("measured", 0), new OffsetAndMetadata(0)));
       System.gc(); // So that there is a pause to be measured.
-      HttpClients.until(
+      Await.until(
           () -> {
             Set<String> missing = new TreeSet<>(named);
             missing.removeAll(present(http.get("/metrics").body()));

@@ -3,6 +3,7 @@ package io.milena.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.ByteArrayInputStream;
 import java.net.Socket;
@@ -74,7 +75,7 @@ class RestV2Test {
   private static List<JsonNode> records(String consumer, String format, int count)
       throws Exception {
     List<JsonNode> all = new ArrayList<>();
-    HttpClients.until(
+    Await.until(
         () -> {
           HttpResponse<byte[]> response =
               http.bytes(http.request(consumer + "/records?timeout=500").header("Accept", format));
@@ -101,7 +102,7 @@ class RestV2Test {
     assertThat(json(created).path("instance_id").asText()).isEqualTo("a b");
     String consumer = json(created).path("base_uri").asText().substring(node.http().length());
     List<String> read = new ArrayList<>();
-    HttpClients.until(
+    Await.until(
         () -> {
           HttpResponse<byte[]> response =
               http.bytes(
@@ -269,7 +270,7 @@ class RestV2Test {
     try (var consumer = node.consumer(Map.of())) {
       consumer.assign(List.of(new TopicPartition("verbatim", 0)));
       consumer.seekToBeginning(consumer.assignment());
-      HttpClients.until(
+      Await.until(
           () -> {
             consumer.poll(Duration.ofMillis(100)).forEach(record -> read.add(record.value()));
             return read.size() >= values.size();
@@ -594,7 +595,7 @@ class RestV2Test {
     try (var admin = node.admin()) {
       admin.deleteTopics(List.of("anew")).all().get();
     }
-    HttpClients.until(
+    Await.until(
         () -> json(http.get(subscribed + "/assignments")).path("partitions").isEmpty(),
         "the group knows that the topic is gone");
     create("anew", 1);
@@ -653,12 +654,12 @@ class RestV2Test {
     try (Socket one = http.raw()) {
       HttpClients.write(one, request);
     }
-    HttpClients.until(() -> answeredForRecords() == respondedAt + 1, "it has been given up");
+    Await.until(() -> answeredForRecords() == respondedAt + 1, "it has been given up");
     try (Socket ahead = http.raw()) {
       // This reaches the pipelining limit, so the node stops reading from the connection.
       HttpClients.write(ahead, request.repeat(4));
     }
-    HttpClients.until(() -> answeredForRecords() > respondedAt + 1, "that one, too");
+    Await.until(() -> answeredForRecords() > respondedAt + 1, "that one, too");
     http.send("POST", "/topics/left", JSON, "{\"records\":[{\"value\":1}]}");
     assertThat(records(consumer, JSON, 1).getFirst().path("value").asInt()).isEqualTo(1);
   }
@@ -703,7 +704,7 @@ class RestV2Test {
     String consumer =
         consumer("patterns", "{\"format\":\"json\",\"auto.offset.reset\":\"earliest\"}");
     assertThat(post(consumer + "/subscription", "{\"topic_pattern\":\"later-.*\"}")).isEqualTo(204);
-    HttpClients.until(
+    Await.until(
         () -> json(http.get(consumer + "/assignments")).path("partitions").size() == 1,
         "the first topic");
     create("later-2", 1);

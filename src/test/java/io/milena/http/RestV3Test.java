@@ -3,6 +3,7 @@ package io.milena.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -74,10 +75,12 @@ class RestV3Test {
               .toList();
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
-      long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-      while (records.size() < count && System.nanoTime() - deadline < 0) {
-        consumer.poll(Duration.ofMillis(200)).forEach(records::add);
-      }
+      Await.until(
+          () -> {
+            consumer.poll(Duration.ofMillis(200)).forEach(records::add);
+            return records.size() >= count;
+          },
+          count + " records");
     }
     return records;
   }
@@ -429,7 +432,7 @@ class RestV3Test {
     String group = cluster + "/consumer-groups/rewinders";
     try (var consumer = node.consumer(Map.of("group.id", "rewinders"))) {
       consumer.subscribe(List.of("rewound"));
-      HttpClients.until(
+      Await.until(
           () -> {
             consumer.poll(java.time.Duration.ofMillis(100));
             return consumer.assignment().size() == 1
@@ -518,7 +521,7 @@ class RestV3Test {
     http.send("POST", cluster + "/topics/linked/records", JSON, "{\"value\":{\"data\":1}}");
     try (var consumer = node.consumer(Map.of("group.id", "followers of ä?"))) {
       consumer.subscribe(List.of("linked"));
-      HttpClients.until(
+      Await.until(
           () -> {
             consumer.poll(Duration.ofMillis(100));
             return consumer.assignment().size() == 2;

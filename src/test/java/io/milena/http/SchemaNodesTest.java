@@ -2,6 +2,7 @@ package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -83,7 +84,7 @@ class SchemaNodesTest {
       int leader;
       Map<Integer, String> ids;
       try (Admin admin = nodes.getFirst().admin()) {
-        HttpClients.until(
+        Await.until(
             () -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
         ids = register(clients, 0);
         leader =

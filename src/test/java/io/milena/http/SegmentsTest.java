@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.management.ThreadMXBean;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
@@ -181,7 +182,7 @@ class SegmentsTest {
   void aSealedSegmentHasADate() throws Exception {
     JsonNode segments = list(TOPIC).path("segments");
     String path = segments.get(0).path("href").asText();
-    HttpClients.until(
+    Await.until(
         () -> http.get(path).headers().firstValue("Last-Modified").isPresent(),
         "its last second is over");
     String date = http.get(path).headers().firstValue("Last-Modified").orElseThrow();
@@ -323,7 +324,7 @@ class SegmentsTest {
             .all()
             .get();
       }
-      HttpClients.until(
+      Await.until(
           () ->
               !list("shrinking")
                   .path("segments")

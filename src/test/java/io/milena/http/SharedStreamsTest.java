@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -103,24 +104,23 @@ class SharedStreamsTest {
     send("shared", 0, 100);
     String stream = "/stream?topics=shared&group=team&from=earliest";
     try (Reader first = new Reader(stream)) {
-      HttpClients.until(() -> first.values.size() == 100, "the first has it all");
+      Await.until(() -> first.values.size() == 100, "the first has it all");
       try (Reader second = new Reader(stream)) {
         // Each round has keys for all four partitions. Send rounds until both members receive
         // records.
         int[] sent = {100};
-        HttpClients.until(
+        Await.until(
             () -> {
               send("shared", sent[0], sent[0] + 40);
               sent[0] += 40;
               return second.values.stream().anyMatch(value -> !first.values.contains(value));
             },
             "the second reads what the first does not");
-        HttpClients.until(
-            () -> union(first, second) == sent[0], "the two together have read everything");
+        Await.until(() -> union(first, second) == sent[0], "the two together have read everything");
         first.close();
         send("shared", sent[0], sent[0] + 40);
         int last = sent[0];
-        HttpClients.until(
+        Await.until(
             () -> {
               for (int i = last; i < last + 40; i++) {
                 if (!second.values.contains("value-" + i)) {
@@ -148,7 +148,7 @@ class SharedStreamsTest {
     String stream = "/stream?topics=unread&group=patient";
     try (Reader reader = new Reader(stream);
         var admin = node.admin()) {
-      HttpClients.until(
+      Await.until(
           () ->
               Long.valueOf(10)
                   .equals(
@@ -175,7 +175,7 @@ class SharedStreamsTest {
     create("regrouped", 1);
     send("regrouped", 0, 3);
     try (Reader reader = new Reader("/stream?topics=regrouped&group=again")) {
-      HttpClients.until(
+      Await.until(
           () -> {
             send("regrouped", 3, 4);
             return !reader.values.isEmpty();
@@ -186,7 +186,7 @@ class SharedStreamsTest {
       }
       create("regrouped", 1);
       send("regrouped", 10, 15);
-      HttpClients.until(() -> reader.values.size() == 6, "all that the new topic has");
+      Await.until(() -> reader.values.size() == 6, "all that the new topic has");
     }
   }
 
@@ -214,7 +214,7 @@ class SharedStreamsTest {
     send("limited", 0, 10);
     String stream = "/stream?topics=limited&group=batch&from=earliest&limit=4";
     assertThat(http.get(stream).body()).contains("value-0").contains("value-3");
-    HttpClients.until(
+    Await.until(
         () ->
             http.get("/metrics")
                 .body()
@@ -226,7 +226,7 @@ class SharedStreamsTest {
         .contains("value-4")
         .contains("value-7")
         .doesNotContain("value-3");
-    HttpClients.until(
+    Await.until(
         () -> http.get("/metrics").body().contains("milena_groups{state=\"empty\"}"),
         "the group has nobody left");
     assertThat(http.get("/metrics").body()).contains("milena_group_lag_seconds{group=\"batch\"");
@@ -239,7 +239,7 @@ class SharedStreamsTest {
     String stream = "/stream?topics=drained&group=nightly&from=earliest&follow=false";
     assertThat(http.get(stream).body().lines().toList()).hasSize(30);
     send("drained", 30, 35);
-    HttpClients.until(
+    Await.until(
         () -> http.get("/metrics").body().contains("milena_group_lag_records{group=\"nightly\""),
         "the first has committed");
     assertThat(http.get(stream).body().lines().toList())

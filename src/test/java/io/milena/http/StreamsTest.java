@@ -3,6 +3,7 @@ package io.milena.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.BufferedReader;
 import java.io.InputStream;
@@ -503,12 +504,12 @@ class StreamsTest {
       slow.setReceiveBufferSize(4_096);
       HttpClients.write(
           slow, "GET /stream?topics=slow&from=earliest HTTP/1.1\r\nHost: localhost\r\n\r\n");
-      HttpClients.until(() -> streams() >= 1, "the stream is open");
+      Await.until(() -> streams() >= 1, "the stream is open");
       // This client reads nothing, but others still get all records.
       assertThat(lines(http.get("/stream?topics=slow&from=earliest&follow=false").body()))
           .hasSize(3_000);
     }
-    HttpClients.until(() -> streams() == 0, "streams of readers that have gone are closed");
+    Await.until(() -> streams() == 0, "streams of readers that have gone are closed");
   }
 
   private static double streams() throws Exception {

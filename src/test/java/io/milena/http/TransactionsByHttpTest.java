@@ -3,6 +3,7 @@ package io.milena.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -79,7 +80,7 @@ class TransactionsByHttpTest {
   private static List<String> committed(String topic, int number) throws Exception {
     TopicPartition partition = new TopicPartition(topic, number);
     long end = end(partition, IsolationLevel.READ_UNCOMMITTED);
-    HttpClients.until(
+    Await.until(
         () -> end(partition, IsolationLevel.READ_COMMITTED) >= end, "every transaction has ended");
     List<String> values = new ArrayList<>();
     try (KafkaConsumer<String, String> consumer =
@@ -227,7 +228,7 @@ class TransactionsByHttpTest {
     HttpResponse<String> fenced = post(one.formatted("fenced"));
     assertThat(fenced.statusCode()).as(fenced.body()).isEqualTo(503);
     assertThat(fenced.body()).contains("nothing was written").contains("send it again");
-    HttpClients.until(
+    Await.until(
         () -> post(one.formatted("after")).statusCode() == 200, "a producer that may write");
     assertThat(committed("b", 0)).contains("before", "after").doesNotContain("fenced");
   }

@@ -6,15 +6,15 @@ import io.milena.common.Clock;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PeerSecurity;
+import io.milena.node.Await;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaWindow;
 import io.milena.security.Authorizer;
 import io.milena.security.ClusterSecret;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Uuid;
 
@@ -130,12 +130,7 @@ public final class WireServer implements AutoCloseable {
 
   /** Polls until the condition holds; fails at the deadline. */
   static void await(String description, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DEADLINE_MS);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime() - deadline).as(description).isNegative();
-      LockSupport.parkNanos(1_000_000);
-      Thread.yield();
-    }
+    Await.await(description).pollInterval(Duration.ofMillis(1)).until(condition::getAsBoolean);
   }
 
   @Override

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** Provides Awaitility with the defaults that all tests use. */
 public final class Await {
@@ -28,13 +29,21 @@ public final class Await {
         .atMost(TIMEOUT);
   }
 
-  /** Waits until a condition holds. An exception from the condition ends the wait. */
+  /**
+   * Waits until a condition holds. An exception from the condition ends the wait.
+   *
+   * @throws AssertionError if the condition does not hold within 60 seconds
+   */
   public static void until(Callable<Boolean> condition, String description) {
-    await(description).until(condition);
+    until(condition, description, TIMEOUT.toNanos());
   }
 
   /** Waits until a condition holds, with a custom timeout. */
   public static void until(Callable<Boolean> condition, String description, long timeoutNanos) {
-    await(description).atMost(Duration.ofNanos(timeoutNanos)).until(condition);
+    try {
+      await(description).atMost(Duration.ofNanos(timeoutNanos)).until(condition);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(e.getMessage(), e);
+    }
   }
 }

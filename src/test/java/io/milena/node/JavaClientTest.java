@@ -67,10 +67,12 @@ class JavaClientTest {
   private List<ConsumerRecord<String, String>> read(
       KafkaConsumer<String, String> consumer, int count) {
     List<ConsumerRecord<String, String>> records = new ArrayList<>();
-    long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-    while (records.size() < count && System.nanoTime() < deadline) {
-      consumer.poll(POLL).forEach(records::add);
-    }
+    Await.until(
+        () -> {
+          consumer.poll(POLL).forEach(records::add);
+          return records.size() >= count;
+        },
+        count + " records");
     return records;
   }
 
@@ -212,12 +214,13 @@ class JavaClientTest {
         KafkaConsumer<String, String> second = node.consumer(settings)) {
       first.subscribe(List.of("shared"));
       second.subscribe(List.of("shared"));
-      long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-      while ((first.assignment().size() != 2 || second.assignment().size() != 2)
-          && System.nanoTime() < deadline) {
-        first.poll(Duration.ofMillis(50));
-        second.poll(Duration.ofMillis(50));
-      }
+      Await.until(
+          () -> {
+            first.poll(Duration.ofMillis(50));
+            second.poll(Duration.ofMillis(50));
+            return first.assignment().size() == 2 && second.assignment().size() == 2;
+          },
+          "two partitions for each member");
       Set<TopicPartition> all = new HashSet<>(first.assignment());
       all.addAll(second.assignment());
       assertThat(first.assignment()).hasSize(2);

@@ -166,12 +166,14 @@ class LoadBalancedTest {
         consumer.assign(List.of(partition));
         consumer.seekToBeginning(List.of(partition));
         int[] next = {0};
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (next[0] < count && System.nanoTime() - deadline < 0) {
-          consumer
-              .poll(Duration.ofMillis(200))
-              .forEach(record -> assertThat(record.value()).isEqualTo("" + next[0]++));
-        }
+        Await.until(
+            () -> {
+              consumer
+                  .poll(Duration.ofMillis(200))
+                  .forEach(record -> assertThat(record.value()).isEqualTo("" + next[0]++));
+              return next[0] >= count;
+            },
+            "the records of " + topic);
         assertThat(next[0]).as("records of " + topic).isEqualTo(count);
       }
     }

@@ -152,11 +152,12 @@ class NodeFuzzTest {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).get(partition);
-      long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-      while (consumer.position(partition) < end) {
-        assertThat(System.nanoTime()).as("read in time, seed %d", seed).isLessThan(deadline);
-        consumer.poll(Duration.ofMillis(100)).forEach(records::add);
-      }
+      Await.until(
+          () -> {
+            consumer.poll(Duration.ofMillis(100)).forEach(records::add);
+            return consumer.position(partition) >= end;
+          },
+          "all records are read, seed " + seed);
     }
     return records;
   }

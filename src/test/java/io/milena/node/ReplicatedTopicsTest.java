@@ -163,19 +163,20 @@ class ReplicatedTopicsTest {
       consumer.assign(all);
       consumer.seekToBeginning(all);
       Map<TopicPartition, Long> ends = consumer.endOffsets(all, Duration.ofSeconds(60));
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (all.stream().anyMatch(each -> consumer.position(each) < ends.get(each))) {
-        assertThat(System.nanoTime() - deadline).as("reading everything in time").isNegative();
-        consumer
-            .poll(Duration.ofMillis(200))
-            .forEach(record -> {
-              int number = Integer.parseInt(record.value().split(":", 2)[0]);
-              Integer before = last.put(record.partition(), number);
-              if (!seen.add(number) || (before != null && before >= number)) {
-                violations.add("record " + number + " after " + before);
-              }
-            });
-      }
+      Await.until(
+          () -> {
+            consumer
+                .poll(Duration.ofMillis(200))
+                .forEach(record -> {
+                  int number = Integer.parseInt(record.value().split(":", 2)[0]);
+                  Integer before = last.put(record.partition(), number);
+                  if (!seen.add(number) || (before != null && before >= number)) {
+                    violations.add("record " + number + " after " + before);
+                  }
+                });
+            return all.stream().allMatch(each -> consumer.position(each) >= ends.get(each));
+          },
+          "all records are read");
     }
     if (seen.size() != count) {
       violations.add("%d records instead of %d".formatted(seen.size(), count));

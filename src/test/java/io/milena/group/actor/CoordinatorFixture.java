@@ -10,6 +10,7 @@ import io.milena.coordinator.actor.FakeMetadata;
 import io.milena.coordinator.actor.FakeReplica;
 import io.milena.group.GroupConfig;
 import io.milena.group.GroupRequest;
+import io.milena.node.Await;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import java.time.Duration;
@@ -20,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
@@ -38,8 +38,6 @@ import org.apache.kafka.common.protocol.Message;
 
 /** Runs a coordinator in a real actor system with in-memory replicas. */
 public final class CoordinatorFixture implements AutoCloseable {
-
-  private static final long POLL_NANOS = 2_000_000;
 
   public static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -142,13 +140,7 @@ public final class CoordinatorFixture implements AutoCloseable {
   }
 
   public static void until(BooleanSupplier condition) {
-    long deadline = System.nanoTime() + DEADLINE.toNanos();
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() > deadline) {
-        throw new AssertionError("not within " + DEADLINE);
-      }
-      LockSupport.parkNanos(POLL_NANOS);
-    }
+    Await.until(condition::getAsBoolean, "the coordinator reaches the expected state");
   }
 
   public static <T> T get(java.util.concurrent.CompletionStage<T> stage) {

@@ -25,6 +25,7 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.node.Await;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
@@ -43,7 +44,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -361,11 +361,9 @@ class LocalReplicasTest {
   }
 
   private static void awaitTrue(BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("time is up").isLessThan(deadline);
-      LockSupport.parkNanos(1_000_000);
-    }
+    Await.await("the replicas reach the expected state")
+        .pollInterval(Duration.ofMillis(1))
+        .until(condition::getAsBoolean);
   }
 
   private AppendOutcome append() {

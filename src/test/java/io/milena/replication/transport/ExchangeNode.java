@@ -19,6 +19,7 @@ import io.milena.network.NetworkConfig;
 import io.milena.network.WireServer;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PeerSecurity;
+import io.milena.node.Await;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import java.io.IOException;
@@ -33,8 +34,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -225,11 +224,7 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
 
   /** Waits until a condition holds. */
   static void await(String description, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + DEADLINE.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime() - deadline).as("not in time: " + description).isNegative();
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
-    }
+    Await.await(description).pollInterval(Duration.ofMillis(1)).until(condition::getAsBoolean);
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.recovery.OpenState;
+import io.milena.node.Await;
 import io.milena.replication.IsrListener;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
@@ -29,7 +30,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
@@ -399,15 +399,7 @@ class ReplicaActorTest {
   }
 
   private Runnable awaitIo() {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (System.nanoTime() < deadline) {
-      Runnable flush = io.poll();
-      if (flush != null) {
-        return flush;
-      }
-      LockSupport.parkNanos(1_000_000);
-    }
-    throw new AssertionError("nothing was handed to the disk threads");
+    return Await.await("an I/O task").until(io::poll, task -> task != null);
   }
 
   @Test
