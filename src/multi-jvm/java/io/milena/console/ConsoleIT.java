@@ -80,7 +80,7 @@ class ConsoleIT {
   static void stop() {
     Stream.of(traffic, visitor, producer, admin)
         .forEach(each -> Utils.closeQuietly(each, "a client"));
-    nodes.reversed().forEach(TestNode::close);
+    TestNode.closeAll(nodes);
   }
 
   @AfterEach

@@ -29,7 +29,7 @@ class MetadataMajorityTest {
 
   @AfterEach
   void stop() {
-    nodes.forEach(TestNode::close);
+    TestNode.closeAll(nodes);
   }
 
   @Test

@@ -92,7 +92,7 @@ class AnyNodeTest {
   @AfterAll
   static void stop() {
     clients.values().forEach(HttpClients::close);
-    nodes.values().forEach(TestNode::close);
+    TestNode.closeAll(nodes.values());
   }
 
   private static JsonNode json(HttpResponse<String> response) throws IOException {

@@ -66,7 +66,7 @@ class ForwardedAuthorizationTest {
   void stop() {
     http.close();
     admin.close();
-    nodes.forEach(TestNode::close);
+    TestNode.closeAll(nodes);
   }
 
   private AclBinding allow(AclOperation operation, ResourceType type, String name)

@@ -111,7 +111,7 @@ class SchemaNodesTest {
       }
     } finally {
       clients.forEach(HttpClients::close);
-      nodes.forEach(TestNode::close);
+      TestNode.closeAll(nodes);
     }
   }
 }

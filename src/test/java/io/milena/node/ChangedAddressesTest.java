@@ -49,7 +49,7 @@ class ChangedAddressesTest {
 
   @AfterEach
   void stop() {
-    running.reversed().forEach(TestNode::close);
+    TestNode.closeAll(running);
     running.clear();
   }
 

@@ -54,7 +54,7 @@ class DeadDirectoryTest {
 
   @AfterEach
   void stop() {
-    nodes.values().forEach(TestNode::close);
+    TestNode.closeAll(nodes.values());
   }
 
   private static List<TopicPartitionInfo> partitions(Admin admin) throws Exception {

@@ -74,7 +74,7 @@ class FollowersTest {
 
   @AfterAll
   static void stopNodes() {
-    NODES.values().forEach(TestNode::close);
+    TestNode.closeAll(NODES.values());
   }
 
   private static void createTopic(Admin admin, String name, Integer... replicas) throws Exception {

@@ -49,7 +49,7 @@ class LoadBalancedTest {
   @AfterEach
   void stopNodes() {
     executor.shutdownNow();
-    nodes.values().forEach(TestNode::close);
+    TestNode.closeAll(nodes.values());
   }
 
   private void start(int number, Map<String, String> more) {

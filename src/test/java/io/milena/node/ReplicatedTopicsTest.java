@@ -65,7 +65,7 @@ class ReplicatedTopicsTest {
 
   @AfterEach
   void stopNodes() {
-    nodes.values().forEach(TestNode::close);
+    TestNode.closeAll(nodes.values());
   }
 
   private void start(int number, String... join) {

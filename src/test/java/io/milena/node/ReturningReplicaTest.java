@@ -85,7 +85,7 @@ class ReturningReplicaTest {
   void stop() {
     producer.close(Duration.ZERO);
     admin.close(Duration.ZERO);
-    nodes.values().forEach(TestNode::close);
+    TestNode.closeAll(nodes.values());
   }
 
   @Test

@@ -59,7 +59,7 @@ class SaslTest {
 
   @AfterEach
   void stop() {
-    nodes.reversed().forEach(TestNode::close);
+    TestNode.closeAll(nodes);
   }
 
   private TestNode start(String mechanisms, Map<String, String> more) {

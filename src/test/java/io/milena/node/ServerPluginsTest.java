@@ -260,9 +260,14 @@ class ServerPluginsTest {
     assertThat(status("root@ops", "POST", v3, "{\"topic_name\":\"forbidden-http\"}"))
         .isBetween(400, 499);
     assertThat(status("root@ops", "POST", v3, "{\"topic_name\":\"allowed-http\"}")).isEqualTo(201);
-    try (var producer = first.producer(client("root@ops", "root@ops!"))) {
-      assertThatThrownBy(() -> producer.partitionsFor("forbidden-auto"))
-          .hasStackTraceContaining("PolicyViolation");
+    // The producer reports the error only after it has retried for max.block.ms.
+    Map<String, String> settings = new HashMap<>(client("root@ops", "root@ops!"));
+    settings.put("max.block.ms", "500");
+    try (var producer = first.producer(settings)) {
+      Await.await("automatic creation is rejected")
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> producer.partitionsFor("forbidden-auto"))
+                  .hasStackTraceContaining("PolicyViolation"));
     }
     // The policy rejects names with two underscores, but groups need the internal topic.
     ops.listConsumerGroupOffsets("group").all().get();

@@ -6,11 +6,14 @@ import io.milena.node.settings.StartOptions;
 import io.milena.security.ScramPasswords;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramMechanism;
@@ -40,6 +43,7 @@ public final class TestNode implements AutoCloseable {
     Map<String, String> overrides = new HashMap<>();
     overrides.put("group.initial.rebalance.delay.ms", "0");
     overrides.put("offsets.topic.num.partitions", "4");
+    overrides.put("transaction.state.log.num.partitions", "4");
     // Move leadership back to a restarted node within 1-2 seconds instead of 10-20.
     overrides.put("leader.imbalance.check.interval.seconds", "1");
     overrides.put("akka.cluster.sharding.rebalance-interval", "1s");
@@ -129,8 +133,26 @@ public final class TestNode implements AutoCloseable {
     Properties properties = new Properties();
     properties.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap());
     properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+    // A classic member learns of a rebalance from its next heartbeat. The newer protocol rejects
+    // this setting.
+    if (!"consumer".equalsIgnoreCase(settings.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG))) {
+      properties.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, "200");
+    }
     properties.putAll(settings);
     return properties;
+  }
+
+  /**
+   * Stops the nodes of a cluster concurrently. If they stopped one by one, each would hand over its
+   * leaderships, and the last would wait for a metadata quorum that no longer exists.
+   */
+  public static void closeAll(Collection<TestNode> nodes) {
+    Executor threads = task -> Thread.ofPlatform().start(task);
+    CompletableFuture.allOf(
+            nodes.stream()
+                .map(node -> CompletableFuture.runAsync(node::close, threads))
+                .toArray(CompletableFuture[]::new))
+        .join();
   }
 
   @Override

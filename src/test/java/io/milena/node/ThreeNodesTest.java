@@ -60,7 +60,7 @@ class ThreeNodesTest {
 
   @AfterEach
   void stopNodes() {
-    nodes.reversed().forEach(TestNode::close);
+    TestNode.closeAll(nodes);
   }
 
   private TestNode start(int number, String... join) {
