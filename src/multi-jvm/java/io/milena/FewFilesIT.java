@@ -20,6 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +48,7 @@ class FewFilesIT {
   }
 
   @Test
+  @Tag("extended")
   void everyPartitionAcceptsRecordsAndRetainsThemAfterKill() throws Exception {
     try (NodeProcess node = start();
         Admin admin = Admin.create(Map.of("bootstrap.servers", node.bootstrap()))) {

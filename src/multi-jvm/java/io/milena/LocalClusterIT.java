@@ -84,6 +84,7 @@ class LocalClusterIT {
   }
 
   @Test
+  @Tag("extended")
   void aClusterIsSecuredByOneOption() throws Exception {
     int port = firstOfFreePorts();
     String address = address(port);

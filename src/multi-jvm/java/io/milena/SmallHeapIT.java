@@ -23,6 +23,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +73,7 @@ class SmallHeapIT {
 
   /** Clients can create any number of groups, and each is retained for days. */
   @Test
+  @Tag("extended")
   void rejectsGroupsBeyondHeapCapacityAndServesExistingOnes() throws Exception {
     try (NodeProcess node = node("40m")) {
       node.start();

@@ -25,6 +25,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -389,6 +390,7 @@ class RestV2Test {
   }
 
   @Test
+  @Tag("extended")
   void consumerWaitsForAnOffsetThatAnOpenTransactionCommits() throws Exception {
     create("pending", 1);
     http.send(

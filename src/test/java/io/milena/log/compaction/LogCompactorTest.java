@@ -26,6 +26,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -226,6 +227,7 @@ class LogCompactorTest {
   }
 
   @Test
+  @Tag("slow")
   void killAtAnyStepPreservesContentsAndAllowsRecompaction() throws Exception {
     int kills = 0;
     for (long seed = 1; seed <= 2; seed++) {

@@ -21,6 +21,7 @@ import java.util.Queue;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
  * restart, partitions are reassigned, planners restart and decisions arrive late. Then the faults
  * stop and the loads stay constant. Use {@code -Dmilena.seeds=N} to run more seeds.
  */
+@Tag("slow")
 class LoadBalanceSimulationTest {
 
   private static final List<Long> SEEDS = Seeds.range(60);

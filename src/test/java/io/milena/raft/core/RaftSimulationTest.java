@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.InvariantViolation;
 import io.milena.Seeds;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,6 +25,7 @@ class RaftSimulationTest {
   private static final int SEEDS_PER_BUG = 2_000;
 
   @Test
+  @Tag("slow")
   void everySeedPreservesInvariantsAndRecovers() {
     var eventCounts = SimulatedCluster.EventCounts.NOTHING;
     for (long seed : SEEDS) {
