@@ -1,4 +1,4 @@
-# Prometheus alerts for Milena. Scrape every node: GET /metrics on its HTTP port (docs/reference/http.md lists the metrics).
+# Prometheus alerts for Milena. Scrape every node: GET /metrics on its HTTP port (docs/reference/metrics.md lists the metrics).
 groups:
   - name: milena
     rules:

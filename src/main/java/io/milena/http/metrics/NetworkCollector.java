@@ -34,7 +34,7 @@ final class NetworkCollector implements MultiCollector {
     Samples quotas =
         new Samples(
             "milena_quota_usage_ratio",
-            "Fraction of a client quota in use, for the heaviest users; 1 is the limit");
+            "Fraction of a client quota in use, for the 100 highest; 1 is the limit");
     for (QuotaUtilization use : now.quotas()) {
       quotas.add(
           use.ratio(),

@@ -86,7 +86,9 @@ final class PartitionCollector implements MultiCollector {
                 : 0;
       }
     }
-    Samples byRole = new Samples("milena_replicas", "Replicas on this node, by role");
+    Samples byRole =
+        new Samples(
+            "milena_replicas", "Replicas on this node, by role: leader, follower, idle or offline");
     roles.forEach((role, count) ->
         byRole.add(count, Labels.of("role", role.name().toLowerCase(Locale.ROOT))));
     return MetricSnapshots.of(

@@ -1,4 +1,4 @@
-/** The Prometheus metrics of a node; docs/reference/http.md lists their names. */
+/** The Prometheus metrics of a node; docs/reference/metrics.md lists their names. */
 @NullMarked
 package io.milena.http.metrics;
 

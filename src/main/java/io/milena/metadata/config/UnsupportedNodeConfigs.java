@@ -1,11 +1,13 @@
 package io.milena.metadata.config;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigDef.Importance;
@@ -84,6 +86,13 @@ final class UnsupportedNodeConfigs {
   }
 
   private UnsupportedNodeConfigs() {}
+
+  /** Returns all entries, sorted by their patterns. */
+  static List<Entry> all() {
+    return Stream.concat(BY_NAME.values().stream(), WILDCARDS.stream())
+        .sorted(Comparator.comparing(Entry::pattern))
+        .toList();
+  }
 
   /** Returns the entry of a setting; empty if the setting is implemented or unknown. */
   static Optional<Entry> find(String name) {

@@ -1,0 +1,145 @@
+package io.milena.docs;
+
+import static io.milena.docs.Markdown.code;
+import static io.milena.docs.Markdown.text;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.node.Await;
+import io.milena.node.TestNode;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+
+/**
+ * Generates the metrics reference by scraping a node. A metric without samples is missing from a
+ * scrape, so the node gets a workload, and the names in the source code are checked for
+ * completeness.
+ */
+final class MetricsPage {
+  private static final String INTRODUCTION =
+      """
+      # Metrics
+
+      Every node serves its metrics at `GET /metrics` on its HTTP port, in the Prometheus format, or in OpenMetrics if the `Accept` header
+      requests it. [Monitor a cluster](../operations/monitor.md) explains which of them to watch.
+
+      A metric is omitted while it has no samples. Micrometer's standard `jvm_*`, `process_*` and `system_*` metrics are also served.
+
+      The node measures lag (for up to 1,000 groups) and queries the metadata quorum at most every 5 s. A scrape waits at most one second for
+      either, and then returns the last known values. If a partition's leader does not respond, its lag keeps the previous value for one minute
+      and is then omitted.
+      """;
+  private static final Path SOURCES = Path.of("src/main/java/io/milena/http/metrics");
+  private static final Pattern DECLARED_NAME = Pattern.compile("\"(milena[._][a-z._]+)\"");
+  private static final Pattern FAMILY =
+      Pattern.compile("(?m)^# HELP (milena_\\w+) (.*)\n# TYPE \\w+ (\\w+)\n(.*)");
+  private static final Pattern LABEL = Pattern.compile("[{,](\\w+)=\"");
+
+  private MetricsPage() {}
+
+  static Markdown generate(Path directory) throws Exception {
+    Set<String> missing = declaredNames();
+    SortedMap<String, List<String>> rows = new TreeMap<>();
+    try (TestNode node =
+            TestNode.start(
+                directory,
+                Map.of("milena.http", "127.0.0.1:0", "offsets.topic.num.partitions", "1"));
+        Admin admin = node.admin();
+        var producer = node.producer(Map.of("client.id", "limited"));
+        HttpClient http = HttpClient.newHttpClient()) {
+      createResources(admin);
+      HttpRequest scrape = HttpRequest.newBuilder(URI.create(node.http() + "/metrics")).build();
+      try {
+        Await.until(
+            () -> {
+              producer.send(new ProducerRecord<>("orders", "value")).get();
+              rows.putAll(parse(http.send(scrape, BodyHandlers.ofString()).body()));
+              missing.removeIf(name ->
+                  Stream.of("", "_total", "_seconds")
+                      .anyMatch(suffix -> rows.containsKey(name + suffix)));
+              return missing.isEmpty();
+            },
+            "every metric has a sample");
+      } catch (AssertionError timeout) {
+        throw new AssertionError("Extend the workload in MetricsPage for " + missing, timeout);
+      }
+    }
+    return new Markdown()
+        .block(INTRODUCTION)
+        .table(List.copyOf(rows.values()), "Metric", "Type", "Labels", "Description");
+  }
+
+  private static void createResources(Admin admin) throws Exception {
+    admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1))).all().get();
+    admin
+        .alterConsumerGroupOffsets(
+            "billing", Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(0)))
+        .all()
+        .get();
+    ClientQuotaAlteration quota =
+        new ClientQuotaAlteration(
+            new ClientQuotaEntity(Map.of(ClientQuotaEntity.CLIENT_ID, "limited")),
+            List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 100_000.0)));
+    admin.alterClientQuotas(List.of(quota)).all().get();
+  }
+
+  /** Returns the table row of each metric in a scrape, by name. */
+  private static Map<String, List<String>> parse(String scrape) {
+    return FAMILY
+        .matcher(scrape)
+        .results()
+        .collect(
+            Collectors.toMap(
+                family -> family.group(1),
+                family ->
+                    List.of(
+                        code(family.group(1)),
+                        family.group(3),
+                        labels(family.group(4)),
+                        text(family.group(2)))));
+  }
+
+  private static String labels(String sample) {
+    return LABEL
+        .matcher(sample)
+        .results()
+        .map(label -> label.group(1))
+        .filter(label -> !label.equals("le"))
+        .map(Markdown::code)
+        .collect(Collectors.joining(", "));
+  }
+
+  private static Set<String> declaredNames() throws IOException {
+    Set<String> names = new TreeSet<>();
+    try (Stream<Path> sources = Files.list(SOURCES)) {
+      for (Path source : sources.toList()) {
+        DECLARED_NAME
+            .matcher(Files.readString(source))
+            .results()
+            .forEach(name -> names.add(name.group(1).replace('.', '_')));
+      }
+    }
+    assertThat(names).contains("milena_ready");
+    return names;
+  }
+}

@@ -1,0 +1,42 @@
+package io.milena.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.metadata.config.ConfigurationPage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks that the generated reference pages match the code, or regenerates them. */
+@Timeout(120)
+class ReferencePagesTest {
+  private static final String UPDATE = "milena.docs.update";
+  private static final String COMMAND = "mvn test -Dtest=ReferencePagesTest -D" + UPDATE + "=true";
+
+  @Test
+  void theConfigurationReferenceIsCurrent() throws IOException {
+    check("docs/reference/configuration.md", ConfigurationPage.generate());
+  }
+
+  @Test
+  void theCommandLineReferenceIsCurrent() throws IOException {
+    check("docs/reference/cli.md", CommandLinePage.generate());
+  }
+
+  @Test
+  void theMetricsReferenceIsCurrent(@TempDir Path directory) throws Exception {
+    check("docs/reference/metrics.md", MetricsPage.generate(directory));
+  }
+
+  private static void check(String page, Markdown generated) throws IOException {
+    String expected =
+        "<!-- Generated from the code. Do not edit; run: " + COMMAND + " -->\n\n" + generated;
+    if (Boolean.getBoolean(UPDATE)) {
+      Files.writeString(Path.of(page), expected);
+    }
+    assertThat(Path.of(page)).as("%s is stale; run: %s", page, COMMAND).hasContent(expected);
+  }
+}
