@@ -3,7 +3,9 @@ package io.milena.cli;
 import io.milena.cli.acls.AclsCommand;
 import io.milena.cli.certs.CertsCommand;
 import io.milena.cli.cluster.ClusterCommand;
+import io.milena.cli.cluster.FeaturesCommand;
 import io.milena.cli.cluster.ReadyCommand;
+import io.milena.cli.cluster.UnregisterCommand;
 import io.milena.cli.connect.ConnectCommand;
 import io.milena.cli.groups.GroupsCommand;
 import io.milena.cli.kafka.KafkaAclsCommand;
@@ -47,6 +49,8 @@ import picocli.CommandLine.ScopeType;
       StatusCommand.class,
       ReadyCommand.class,
       ClusterCommand.class,
+      UnregisterCommand.class,
+      FeaturesCommand.class,
       TopicsCommand.class,
       ProduceCommand.class,
       ConsumeCommand.class,

@@ -58,7 +58,7 @@ public final class MetadataClient implements MetadataService {
     if (command.sinceFormats() > ClusterFeatures.formats(image())) {
       return CompletableFuture.failedStage(
           new UnsupportedVersionException(
-              "The cluster's format version does not support this operation. Upgrade every node, then run kafka-features.sh upgrade --feature %s=%d"
+              "The cluster's format version does not support this operation. Upgrade every node, then run 'bin/milena features --upgrade %s' to reach level %d"
                   .formatted(ClusterFeatures.FORMATS, command.sinceFormats())));
     }
     CompletionStage<MetadataQuorum.Outcome> outcome =

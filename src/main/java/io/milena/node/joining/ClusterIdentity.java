@@ -150,8 +150,8 @@ public record ClusterIdentity(
                 + node.address()
                 + ", which has another data directory: give this node another "
                 + idSetting(config)
-                + ", or unregister that node first if it is permanently gone (kafka-cluster.sh"
-                + " unregister --id "
+                + ", or unregister that node first if it is permanently gone (bin/milena"
+                + " unregister "
                 + id
                 + ")");
       }
