@@ -193,8 +193,14 @@ public final class ConfigurationPage {
   }
 
   private static Optional<List<String>> groupRow(ConfigKey key) {
+    // No setting of a group type has an effect while that type is unsupported. Dead letters
+    // (errors.*) belong to share groups.
+    String type = key.name.split("\\.")[0].replace("errors", "share");
     return row(
-        key, status(GroupConfigDefinitions.nodeSynonym(key.name)).orElse(text(key.documentation)));
+        key,
+        status(GroupConfigDefinitions.nodeSynonym(key.name))
+            .or(() -> status("group." + type + ".session.timeout.ms"))
+            .orElse(text(key.documentation)));
   }
 
   /** Describes why a setting is not honored; empty if its node setting is. */
