@@ -35,6 +35,9 @@ class ArchitectureTest {
   private static final String METADATA_RULES =
       "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership)";
 
+  /** The group packages without their actors. */
+  private static final String GROUP_RULES = "io.milena.group(|.classic)";
+
   /** The schema registry without its store. */
   private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";
 
@@ -44,7 +47,7 @@ class ArchitectureTest {
 
   /** The packages whose subpackages must not form dependency cycles. */
   private static final List<String> DIVIDED =
-      List.of("log", "raft", "cluster", "metadata", "network", "api", "node", "connect");
+      List.of("log", "raft", "cluster", "metadata", "group", "network", "api", "node", "connect");
 
   private static final Pattern IMPORT =
       Pattern.compile("(?m)^import (?:static )?(io\\.milena[a-z.]*)\\.[A-Z]");
@@ -87,7 +90,7 @@ class ArchitectureTest {
           .layer("coordinator")
           .definedBy("io.milena.coordinator")
           .layer("group")
-          .definedBy("io.milena.group")
+          .definedBy(GROUP_RULES)
           .layer("transaction")
           .definedBy("io.milena.transaction")
           .layer("journal")
@@ -197,7 +200,7 @@ class ArchitectureTest {
               METADATA_RULES,
               "io.milena.replication",
               "io.milena.coordinator",
-              "io.milena.group",
+              GROUP_RULES,
               "io.milena.transaction",
               "io.milena.schema")
           .should()
@@ -214,7 +217,7 @@ class ArchitectureTest {
               "io.milena.replication",
               "io.milena.coordinator",
               "io.milena.quota",
-              "io.milena.group",
+              GROUP_RULES,
               "io.milena.transaction",
               "io.milena.monitor",
               SCHEMA_RULES)

@@ -3,6 +3,11 @@ package io.milena.coordinator;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the primitive types of Kafka's protocol into a growing buffer. */
@@ -71,6 +76,55 @@ public final class RecordWriter {
   public RecordWriter bytes(byte[] value) {
     int32(value.length);
     out.writeBytes(value);
+    return this;
+  }
+
+  /** Writes a string like {@link #compactString}, or the length 0 for null. */
+  public RecordWriter compactNullableString(@Nullable String value) {
+    return value == null ? varint(0) : compactString(value);
+  }
+
+  /** Writes the length plus one as a varint, followed by the bytes. */
+  public RecordWriter compactBytes(byte[] value) {
+    varint(value.length + 1);
+    out.writeBytes(value);
+    return this;
+  }
+
+  public RecordWriter uuid(Uuid value) {
+    return int64(value.getMostSignificantBits()).int64(value.getLeastSignificantBits());
+  }
+
+  /** Writes the number of elements plus one as a varint, followed by the elements. */
+  public <T> RecordWriter compactArray(Collection<T> elements, Consumer<T> element) {
+    varint(elements.size() + 1);
+    elements.forEach(element);
+    return this;
+  }
+
+  /** Ends a structure of a flexible version that has no tagged fields (KIP-482). */
+  public RecordWriter noTaggedFields() {
+    return varint(0);
+  }
+
+  /**
+   * Ends a structure of a flexible version with one tagged field. A field that has its default
+   * value must be omitted instead.
+   */
+  public RecordWriter taggedField(int tag, Consumer<RecordWriter> field) {
+    return taggedFields(Map.of(tag, field));
+  }
+
+  /** Ends a structure of a flexible version with the given fields, by tag. */
+  public RecordWriter taggedFields(Map<Integer, Consumer<RecordWriter>> fields) {
+    varint(fields.size());
+    new TreeMap<>(fields)
+        .forEach((tag, field) -> {
+          RecordWriter content = new RecordWriter();
+          field.accept(content);
+          varint(tag).varint(content.out.size());
+          out.writeBytes(content.out.toByteArray());
+        });
     return this;
   }
 

@@ -1,27 +1,41 @@
 package io.milena.group;
 
 import io.milena.coordinator.Effects;
+import io.milena.group.GroupContext.Completion;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** The appends that a group has in flight, in the order in which they were started. */
+/** The appends that a group has in flight. */
 final class Appends {
 
-  private final Map<Long, PendingAppend> inFlight = new LinkedHashMap<>();
+  /**
+   * An append in flight.
+   *
+   * @param producer the producer in whose transaction the records are written, or null
+   */
+  record Pending(
+      List<GroupRecord> records, Effects.@Nullable Producer producer, Completion completion) {}
+
+  private final Map<Long, Pending> inFlight = new HashMap<>();
   private long nextId;
 
-  void begin(Effects out, PendingAppend append) {
+  void begin(List<GroupRecord> records, Completion completion, Effects out) {
+    begin(new Pending(records, null, completion), out);
+  }
+
+  void begin(Pending append, Effects out) {
     long id = nextId++;
     inFlight.put(id, append);
     out.append(id, append.records(), append.producer());
   }
 
-  PendingAppend end(long appendId) {
-    @Nullable PendingAppend append = inFlight.remove(appendId);
+  Pending end(long appendId) {
+    Pending append = inFlight.remove(appendId);
     if (append == null) {
       throw new IllegalStateException("append " + appendId + " is not in flight");
     }
@@ -36,18 +50,10 @@ final class Appends {
     return inFlight.isEmpty();
   }
 
-  /** Returns true while the assignment of the given generation is being written. */
-  boolean hasAssignmentOf(int generation) {
-    return inFlight.values().stream()
-        .anyMatch(append ->
-            append instanceof PendingAppend.Assignment assignment
-                && assignment.generation() == generation);
-  }
-
   /** Returns the partitions with an offset commit in flight. A deletion must cover these too. */
   Set<TopicPartition> partitionsBeingStored() {
     Set<TopicPartition> partitions = new HashSet<>();
-    for (PendingAppend append : inFlight.values()) {
+    for (Pending append : inFlight.values()) {
       for (GroupRecord record : append.records()) {
         if (record instanceof GroupRecord.OffsetStored stored) {
           partitions.add(stored.partition());

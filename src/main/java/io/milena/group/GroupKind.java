@@ -3,18 +3,49 @@ package io.milena.group;
 import io.milena.coordinator.CoordinatorKind;
 import io.milena.coordinator.CoordinatorRecord;
 import io.milena.coordinator.CoordinatorSettings;
-import io.milena.coordinator.CoordinatorStateMachine;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
-/** The coordinator type for consumer groups, which are stored in {@code __consumer_offsets}. */
-public record GroupKind(GroupConfig config) implements CoordinatorKind {
+/** The coordinator type for groups, which are stored in {@code __consumer_offsets}. */
+public final class GroupKind implements CoordinatorKind {
+
+  private final GroupEnvironment environment;
+  private final Map<GroupType, GroupProtocol.Factory> factories = new EnumMap<>(GroupType.class);
+  private final List<RecordType> recordTypes;
+  private final GroupRecordCodec codec;
+
+  /**
+   * @param factories the supported types of groups, which must include the classic type
+   */
+  public GroupKind(GroupEnvironment environment, List<GroupProtocol.Factory> factories) {
+    this.environment = environment;
+    factories.forEach(factory -> this.factories.put(factory.type(), factory));
+    recordTypes = factories.stream().flatMap(factory -> factory.recordTypes().stream()).toList();
+    codec = new GroupRecordCodec(recordTypes);
+  }
+
+  GroupEnvironment environment() {
+    return environment;
+  }
+
+  GroupProtocol.Factory factory(GroupType type) {
+    return Objects.requireNonNull(factories.get(type), type.name());
+  }
+
+  Comparator<RecordKey> deletionOrder() {
+    return Comparator.comparingInt(key -> recordTypes.indexOf(key.type()));
+  }
 
   @Override
   public CoordinatorSettings settings() {
+    GroupConfig config = environment.config();
     return new CoordinatorSettings(
         Topic.GROUP_METADATA_TOPIC_NAME,
         config.offsetsTopicPartitions(),
@@ -31,8 +62,8 @@ public record GroupKind(GroupConfig config) implements CoordinatorKind {
   }
 
   @Override
-  public CoordinatorStateMachine create(String groupId) {
-    return new ClassicGroup(groupId, config);
+  public Group create(String groupId) {
+    return new Group(groupId, this);
   }
 
   @Override
@@ -46,7 +77,7 @@ public record GroupKind(GroupConfig config) implements CoordinatorKind {
   }
 
   @Override
-  public CoordinatorRecord decode(ByteBuffer key, @Nullable ByteBuffer value) {
-    return GroupRecordCodec.decode(key, value);
+  public GroupRecord decode(ByteBuffer key, @Nullable ByteBuffer value) {
+    return codec.decode(key, value);
   }
 }

@@ -21,11 +21,11 @@ public sealed interface GroupRecord extends CoordinatorRecord {
   /** A committed offset expired or was deleted (a tombstone). */
   record OffsetTombstone(String groupId, TopicPartition partition) implements GroupRecord {}
 
-  /** A group has a new generation, or one of its static members rejoined with a new member ID. */
-  record GenerationStored(String groupId, GroupMetadata metadata) implements GroupRecord {}
+  /** A membership record of any type of group. */
+  record Stored(String groupId, RecordKey recordKey, RecordValue value) implements GroupRecord {}
 
-  /** A group was deleted (a tombstone). */
-  record GroupTombstone(String groupId) implements GroupRecord {}
+  /** A membership record was deleted. */
+  record Tombstone(String groupId, RecordKey recordKey) implements GroupRecord {}
 
   /**
    * A record whose type or version this coordinator does not know. It is ignored, as in Kafka.

@@ -1,43 +1,36 @@
 package io.milena.group;
 
+import io.milena.coordinator.RecordReader;
 import io.milena.coordinator.RecordWriter;
-import io.milena.group.GroupMetadata.StoredMember;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.Readable;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes the records of {@code __consumer_offsets} in Kafka's formats. It writes the same
- * versions as Kafka 4.4 and reads all earlier versions too.
+ * versions as Kafka 4.4 and reads all earlier versions too. The values of membership records are
+ * defined by their {@link RecordType}.
  *
  * <pre>
- * key    int16 type: 0 and 1 offset commit, 2 group metadata
- *        1: group string, topic string, partition int32
- *        2: group string
+ * key    int16 type, group string, then
+ *        0, 1 (offset commit): topic string, partition int32
+ *        membership records: a string such as the member ID, if the type is named
  * value  int16 version, then for an offset commit
  *        0, 2: offset int64, metadata string, commit timestamp int64
  *        1:    as 0, then expire timestamp int64
  *        3:    offset int64, leader epoch int32, metadata string, commit timestamp int64
  *        4:    as 3 with a compact string and tagged fields (0: topic id)
- *        for group metadata
- *        0-3:  protocol type string, generation int32, protocol and leader nullable string,
- *              state timestamp int64 (from 2), members: member id, instance id (from 3), client id,
- *              host, rebalance timeout int32 (from 1), session timeout int32, subscription bytes,
- *              assignment bytes
- *        4:    as 3 with compact strings, bytes and arrays, and tagged fields
  * </pre>
  */
 public final class GroupRecordCodec {
 
   private static final short OFFSET_KEY_0 = 0;
   private static final short OFFSET_KEY = 1;
-  private static final short GROUP_KEY = 2;
 
   /**
    * The version used for offsets with a client-specified expiration time, because later versions
@@ -46,29 +39,24 @@ public final class GroupRecordCodec {
   private static final short OFFSET_VALUE_WITH_EXPIRY = 1;
 
   private static final short OFFSET_VALUE = 4;
-
-  /** Kafka 4.4 reads version 4 but still writes version 3. */
-  private static final short GROUP_VALUE_WRITTEN = 3;
-
-  private static final short GROUP_VALUE_NEWEST = 4;
   private static final int TOPIC_ID_TAG = 0;
-  private static final int TOPIC_ID_BYTES = 16;
 
-  private GroupRecordCodec() {}
+  private final Map<Integer, RecordType> types;
+
+  /** Creates a codec that reads offsets and the given types of membership records. */
+  public GroupRecordCodec(List<RecordType> types) {
+    this.types = types.stream().collect(Collectors.toUnmodifiableMap(RecordType::id, it -> it));
+  }
 
   /** Serializes the key of a record in the latest version. */
   public static ByteBuffer encodeKey(GroupRecord record) {
-    RecordWriter out = new RecordWriter();
-    switch (record) {
-      case GroupRecord.OffsetStored stored -> offsetKey(out, stored.groupId(), stored.partition());
-      case GroupRecord.OffsetTombstone gone -> offsetKey(out, gone.groupId(), gone.partition());
-      case GroupRecord.GenerationStored stored -> groupKey(out, stored.groupId());
-      case GroupRecord.GroupTombstone gone -> groupKey(out, gone.groupId());
-      case GroupRecord.Unknown unknown ->
-          throw new IllegalArgumentException(
-              "cannot write a record of an unknown type: " + unknown);
-    }
-    return out.toBuffer();
+    return switch (record) {
+      case GroupRecord.OffsetStored it -> offsetKey(it.groupId(), it.partition());
+      case GroupRecord.OffsetTombstone it -> offsetKey(it.groupId(), it.partition());
+      case GroupRecord.Stored it -> membershipKey(it.groupId(), it.recordKey());
+      case GroupRecord.Tombstone it -> membershipKey(it.groupId(), it.recordKey());
+      case GroupRecord.Unknown it -> throw cannotWrite(it);
+    };
   }
 
   /**
@@ -77,13 +65,25 @@ public final class GroupRecordCodec {
    */
   public static @Nullable ByteBuffer encodeValue(GroupRecord record) {
     return switch (record) {
-      case GroupRecord.OffsetStored stored -> offsetValue(stored.offset());
-      case GroupRecord.GenerationStored stored -> groupValue(stored.metadata());
-      case GroupRecord.OffsetTombstone _, GroupRecord.GroupTombstone _ -> null;
-      case GroupRecord.Unknown unknown ->
-          throw new IllegalArgumentException(
-              "cannot write a record of an unknown type: " + unknown);
+      case GroupRecord.OffsetStored it -> offsetValue(it.offset());
+      case GroupRecord.Stored it -> {
+        RecordWriter out = new RecordWriter().int16(it.value().version());
+        it.value().write(out);
+        yield out.toBuffer();
+      }
+      case GroupRecord.OffsetTombstone _, GroupRecord.Tombstone _ -> null;
+      case GroupRecord.Unknown it -> throw cannotWrite(it);
     };
+  }
+
+  /** Returns the serialized size of a record's key and value. */
+  public static int sizeBytes(GroupRecord record) {
+    ByteBuffer value = encodeValue(record);
+    return encodeKey(record).remaining() + (value == null ? 0 : value.remaining());
+  }
+
+  private static IllegalArgumentException cannotWrite(GroupRecord.Unknown record) {
+    return new IllegalArgumentException("cannot write a record of an unknown type: " + record);
   }
 
   /**
@@ -92,47 +92,57 @@ public final class GroupRecordCodec {
    * @param value the value, or null for a tombstone
    * @throws RuntimeException if the bytes do not match the format of their version
    */
-  public static GroupRecord decode(ByteBuffer key, @Nullable ByteBuffer value) {
-    Readable keyIn = new ByteBufferAccessor(key.duplicate());
-    short type = keyIn.readShort();
-    return switch (type) {
-      case OFFSET_KEY_0, OFFSET_KEY -> {
-        String groupId = readString(keyIn);
-        TopicPartition partition = new TopicPartition(readString(keyIn), keyIn.readInt());
-        if (value == null) {
-          yield new GroupRecord.OffsetTombstone(groupId, partition);
-        }
-        Readable in = new ByteBufferAccessor(value.duplicate());
-        short version = in.readShort();
-        yield version < 0 || version > OFFSET_VALUE
-            ? new GroupRecord.Unknown(groupId, type, version)
-            : new GroupRecord.OffsetStored(groupId, partition, readOffset(in, version));
-      }
-      case GROUP_KEY -> {
-        String groupId = readString(keyIn);
-        if (value == null) {
-          yield new GroupRecord.GroupTombstone(groupId);
-        }
-        Readable in = new ByteBufferAccessor(value.duplicate());
-        short version = in.readShort();
-        yield version < 0 || version > GROUP_VALUE_NEWEST
-            ? new GroupRecord.Unknown(groupId, type, version)
-            : new GroupRecord.GenerationStored(groupId, readGroup(in, version));
-      }
-      default ->
-          new GroupRecord.Unknown(
-              "",
-              type,
-              value == null || value.remaining() < 2 ? -1 : value.getShort(value.position()));
-    };
+  public GroupRecord decode(ByteBuffer key, @Nullable ByteBuffer value) {
+    RecordReader keyIn = new RecordReader(key);
+    short typeId = keyIn.int16();
+    if (typeId == OFFSET_KEY_0 || typeId == OFFSET_KEY) {
+      return decodeOffset(typeId, keyIn, value);
+    }
+    RecordType type = types.get((int) typeId);
+    if (type == null) {
+      return new GroupRecord.Unknown(
+          "",
+          typeId,
+          value == null || value.remaining() < 2 ? -1 : value.getShort(value.position()));
+    }
+    String groupId = keyIn.string();
+    RecordKey recordKey = type.isNamed() ? type.key(keyIn.string()) : type.key();
+    if (value == null) {
+      return new GroupRecord.Tombstone(groupId, recordKey);
+    }
+    RecordReader in = new RecordReader(value);
+    short version = in.int16();
+    return version < 0 || version > type.versionMax()
+        ? new GroupRecord.Unknown(groupId, typeId, version)
+        : new GroupRecord.Stored(groupId, recordKey, type.decoder().read(in, version));
   }
 
-  private static void offsetKey(RecordWriter out, String groupId, TopicPartition partition) {
-    out.int16(OFFSET_KEY).string(groupId).string(partition.topic()).int32(partition.partition());
+  private static GroupRecord decodeOffset(
+      short typeId, RecordReader key, @Nullable ByteBuffer value) {
+    String groupId = key.string();
+    TopicPartition partition = new TopicPartition(key.string(), key.int32());
+    if (value == null) {
+      return new GroupRecord.OffsetTombstone(groupId, partition);
+    }
+    RecordReader in = new RecordReader(value);
+    short version = in.int16();
+    return version < 0 || version > OFFSET_VALUE
+        ? new GroupRecord.Unknown(groupId, typeId, version)
+        : new GroupRecord.OffsetStored(groupId, partition, readOffset(in, version));
   }
 
-  private static void groupKey(RecordWriter out, String groupId) {
-    out.int16(GROUP_KEY).string(groupId);
+  private static ByteBuffer offsetKey(String groupId, TopicPartition partition) {
+    return new RecordWriter()
+        .int16(OFFSET_KEY)
+        .string(groupId)
+        .string(partition.topic())
+        .int32(partition.partition())
+        .toBuffer();
+  }
+
+  private static ByteBuffer membershipKey(String groupId, RecordKey key) {
+    RecordWriter out = new RecordWriter().int16(key.type().id()).string(groupId);
+    return (key.type().isNamed() ? out.string(key.name()) : out).toBuffer();
   }
 
   private static ByteBuffer offsetValue(CommittedOffset committed) {
@@ -150,121 +160,25 @@ public final class GroupRecordCodec {
         .int32(committed.leaderEpoch())
         .compactString(committed.metadata())
         .int64(committed.commitTimestampMs());
-    if (committed.topicId().equals(Uuid.ZERO_UUID)) {
-      return out.varint(0).toBuffer();
-    }
-    return out.varint(1)
-        .varint(TOPIC_ID_TAG)
-        .varint(TOPIC_ID_BYTES)
-        .int64(committed.topicId().getMostSignificantBits())
-        .int64(committed.topicId().getLeastSignificantBits())
-        .toBuffer();
+    return committed.topicId().equals(Uuid.ZERO_UUID)
+        ? out.noTaggedFields().toBuffer()
+        : out.taggedField(TOPIC_ID_TAG, field -> field.uuid(committed.topicId())).toBuffer();
   }
 
-  private static ByteBuffer groupValue(GroupMetadata group) {
-    RecordWriter out = new RecordWriter();
-    out.int16(GROUP_VALUE_WRITTEN)
-        .string(group.protocolType())
-        .int32(group.generation())
-        .nullableString(group.protocol())
-        .nullableString(group.leader())
-        .int64(group.stateTimestampMs())
-        .int32(group.members().size());
-    for (StoredMember member : group.members()) {
-      out.string(member.memberId())
-          .nullableString(member.groupInstanceId())
-          .string(member.clientId())
-          .string(member.clientHost())
-          .int32(member.rebalanceTimeoutMs())
-          .int32(member.sessionTimeoutMs())
-          .bytes(member.subscription())
-          .bytes(member.assignment());
-    }
-    return out.toBuffer();
-  }
-
-  private static CommittedOffset readOffset(Readable in, short version) {
+  private static CommittedOffset readOffset(RecordReader in, short version) {
     boolean flexible = version >= 4;
-    long offset = in.readLong();
-    int leaderEpoch = version >= 3 ? in.readInt() : -1;
-    String metadata = flexible ? readCompactString(in) : readString(in);
-    long commitTimestampMs = in.readLong();
-    OptionalLong expireTimestampMs = OptionalLong.empty();
-    if (version == OFFSET_VALUE_WITH_EXPIRY) {
-      long expireMs = in.readLong();
-      expireTimestampMs = expireMs < 0 ? OptionalLong.empty() : OptionalLong.of(expireMs);
-    }
-    Uuid topicId = Uuid.ZERO_UUID;
-    if (flexible) {
-      for (int left = in.readUnsignedVarint(); left > 0; left--) {
-        int tag = in.readUnsignedVarint();
-        int sizeBytes = in.readUnsignedVarint();
-        if (tag == TOPIC_ID_TAG) {
-          topicId = in.readUuid();
-        } else {
-          in.readArray(sizeBytes);
-        }
-      }
-    }
+    long offset = in.int64();
+    int leaderEpoch = version >= 3 ? in.int32() : -1;
+    String metadata = flexible ? in.compactString() : in.string();
+    long commitTimestampMs = in.int64();
+    long expireMs = version == OFFSET_VALUE_WITH_EXPIRY ? in.int64() : -1;
+    RecordReader topicId = flexible ? in.taggedFields().get(TOPIC_ID_TAG) : null;
     return new CommittedOffset(
-        offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId);
-  }
-
-  private static GroupMetadata readGroup(Readable in, short version) {
-    boolean flexible = version >= 4;
-    String protocolType = flexible ? readCompactString(in) : readString(in);
-    int generation = in.readInt();
-    String protocol = readNullable(in, flexible);
-    String leader = readNullable(in, flexible);
-    long stateTimestampMs = version >= 2 ? in.readLong() : -1;
-    int count = flexible ? in.readUnsignedVarint() - 1 : in.readInt();
-    if (count > in.remaining()) {
-      throw new IllegalArgumentException("invalid member count in group metadata: " + count);
-    }
-    List<StoredMember> members = new ArrayList<>(Math.max(0, count));
-    for (int i = 0; i < count; i++) {
-      String memberId = flexible ? readCompactString(in) : readString(in);
-      String instanceId = version >= 3 ? readNullable(in, flexible) : null;
-      String clientId = flexible ? readCompactString(in) : readString(in);
-      String clientHost = flexible ? readCompactString(in) : readString(in);
-      int rebalanceTimeoutMs = version >= 1 ? in.readInt() : -1;
-      int sessionTimeoutMs = in.readInt();
-      byte[] subscription = in.readArray(flexible ? in.readUnsignedVarint() - 1 : in.readInt());
-      byte[] assignment = in.readArray(flexible ? in.readUnsignedVarint() - 1 : in.readInt());
-      if (flexible) {
-        skipTaggedFields(in);
-      }
-      members.add(
-          new StoredMember(
-              memberId,
-              instanceId,
-              clientId,
-              clientHost,
-              rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
-              sessionTimeoutMs,
-              subscription,
-              assignment));
-    }
-    return new GroupMetadata(protocolType, generation, protocol, leader, stateTimestampMs, members);
-  }
-
-  private static void skipTaggedFields(Readable in) {
-    for (int left = in.readUnsignedVarint(); left > 0; left--) {
-      in.readUnsignedVarint();
-      in.readArray(in.readUnsignedVarint());
-    }
-  }
-
-  private static String readString(Readable in) {
-    return in.readString(in.readShort());
-  }
-
-  private static String readCompactString(Readable in) {
-    return in.readString(in.readUnsignedVarint() - 1);
-  }
-
-  private static @Nullable String readNullable(Readable in, boolean flexible) {
-    int lengthBytes = flexible ? in.readUnsignedVarint() - 1 : in.readShort();
-    return lengthBytes < 0 ? null : in.readString(lengthBytes);
+        offset,
+        leaderEpoch,
+        metadata,
+        commitTimestampMs,
+        expireMs < 0 ? OptionalLong.empty() : OptionalLong.of(expireMs),
+        topicId == null ? Uuid.ZERO_UUID : topicId.uuid());
   }
 }

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * The status of a group as last published by its coordinator. Reading it does not wake any actor.
  * Times are in milliseconds since the Unix epoch.
  *
+ * @param epoch the group epoch, or -1 for a classic group
+ * @param assignmentEpoch the group epoch for which the target assignment was computed, or -1 for a
+ *     classic group
  * @param protocolType the protocol type, such as "consumer" or "connect", or empty if the group
  *     only stores offsets
  * @param sinceMs the time of the last state change, or -1 if the group has never had members
@@ -23,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record GroupStatus(
     String groupId,
+    GroupType type,
+    int epoch,
+    int assignmentEpoch,
     String protocolType,
     GroupState state,
     long sinceMs,
@@ -32,19 +38,69 @@ public record GroupStatus(
 
   public static final int REBALANCE_HISTORY_SIZE = 5;
 
+  /** The maximum number of characters of a client's text that is retained for display (KIP-800). */
+  private static final int DISPLAY_LENGTH_MAX = 255;
+
+  /** Creates the status of a classic group, which does not publish its generation. */
+  public GroupStatus(
+      String groupId,
+      String protocolType,
+      GroupState state,
+      long sinceMs,
+      List<MemberStatus> members,
+      List<Cause> rebalances,
+      Map<String, ? extends Map<Integer, CommittedOffset>> offsets) {
+    this(
+        groupId,
+        GroupType.CLASSIC,
+        -1,
+        -1,
+        protocolType,
+        state,
+        sinceMs,
+        members,
+        rebalances,
+        offsets);
+  }
+
+  /** Returns a human-readable name for a member, such as "billing-1 at 10.0.0.7". */
+  public static String memberName(String clientId, String clientHost) {
+    return truncate(clientId) + " at " + clientHost.substring(clientHost.indexOf('/') + 1);
+  }
+
+  /** Shortens a text from a client to the length that is retained for display. */
+  public static String truncate(String text) {
+    return text.substring(0, Math.min(text.length(), DISPLAY_LENGTH_MAX));
+  }
+
   /**
    * The status of a member.
    *
    * @param isAwaited whether the rebalance in progress is waiting for this member
-   * @param assignment the assignment as serialized by the group leader, which must not be modified
+   * @param assignment the assignment, which must not be modified. It has the format of {@link
+   *     ConsumerProtocol} unless a classic group has another protocol type.
+   * @param epoch the member epoch, or -1 in a classic group
+   * @param pendingRevocation the partitions that the member has been told to give up
    */
   @SuppressWarnings("ArrayRecordComponent") // opaque client bytes, never compared
   public record MemberStatus(
-      String memberId, String clientId, String clientHost, boolean isAwaited, byte[] assignment) {
+      String memberId,
+      String clientId,
+      String clientHost,
+      boolean isAwaited,
+      byte[] assignment,
+      int epoch,
+      List<TopicPartition> pendingRevocation) {
+
+    /** Creates the status of a member of a classic group. */
+    public MemberStatus(
+        String memberId, String clientId, String clientHost, boolean isAwaited, byte[] assignment) {
+      this(memberId, clientId, clientHost, isAwaited, assignment, -1, List.of());
+    }
 
     /** Returns a human-readable name. */
     public String name() {
-      return Member.name(clientId, clientHost);
+      return memberName(clientId, clientHost);
     }
   }
 
@@ -61,7 +117,7 @@ public record GroupStatus(
         .setGroupId(groupId)
         .setProtocolType(protocolType)
         .setGroupState(state.protocolName())
-        .setGroupType(ClassicGroup.TYPE);
+        .setGroupType(type.protocolName());
   }
 
   /** Returns the committed offset of a partition, or null if there is none. */
@@ -71,12 +127,12 @@ public record GroupStatus(
   }
 
   /**
-   * Returns the member that each partition is assigned to. The result is empty unless this is a
-   * consumer group.
+   * Returns the member that each partition is assigned to. The result is empty for a classic group
+   * whose members are not consumers.
    */
   public Map<TopicPartition, MemberStatus> readers() {
     Map<TopicPartition, MemberStatus> readers = new HashMap<>();
-    if (protocolType.equals(Membership.CONSUMER_PROTOCOL_TYPE)) {
+    if (type != GroupType.CLASSIC || protocolType.equals(ConsumerProtocol.PROTOCOL_TYPE)) {
       members.forEach(
           member -> assigned(member).forEach(partition -> readers.put(partition, member)));
     }
@@ -101,6 +157,16 @@ public record GroupStatus(
     }
     Map<String, Map<Integer, CommittedOffset>> some = new HashMap<>(offsets);
     some.keySet().removeIf(topics.negate());
-    return new GroupStatus(groupId, protocolType, state, sinceMs, members, rebalances, some);
+    return new GroupStatus(
+        groupId,
+        type,
+        epoch,
+        assignmentEpoch,
+        protocolType,
+        state,
+        sinceMs,
+        members,
+        rebalances,
+        some);
   }
 }

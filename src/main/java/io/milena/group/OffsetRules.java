@@ -23,6 +23,7 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates and handles requests that commit, fetch and delete offsets, and determines when offsets
@@ -34,38 +35,46 @@ final class OffsetRules {
 
   private final String groupId;
   private final GroupConfig config;
-  private final Membership members;
-  private final Rebalance rebalance;
   private final Appends appends;
   private final OffsetTable offsets = new OffsetTable();
 
-  OffsetRules(
-      String groupId,
-      GroupConfig config,
-      Membership members,
-      Rebalance rebalance,
-      Appends appends) {
+  OffsetRules(String groupId, GroupConfig config, Appends appends) {
     this.groupId = groupId;
     this.config = config;
-    this.members = members;
-    this.rebalance = rebalance;
     this.appends = appends;
+  }
+
+  /**
+   * Applies a record if it concerns offsets.
+   *
+   * @param producerId the producer in whose transaction the record was written, or null
+   */
+  void replay(GroupRecord record, @Nullable Long producerId) {
+    switch (record) {
+      case GroupRecord.OffsetStored it when producerId != null ->
+          offsets.addPending(it.partition(), producerId, it.offset());
+      case GroupRecord.OffsetStored it -> offsets.put(it.partition(), it.offset());
+      case GroupRecord.OffsetTombstone it -> offsets.remove(it.partition());
+      case GroupRecord.Stored _, GroupRecord.Tombstone _, GroupRecord.Unknown _ -> {}
+    }
   }
 
   OffsetTable table() {
     return offsets;
   }
 
-  void commit(long requestId, CommitOffsets request, boolean groupExists, Moment now, Effects out) {
+  void commit(
+      long requestId,
+      CommitOffsets request,
+      GroupProtocol protocol,
+      boolean groupExists,
+      Moment now,
+      Effects out) {
     OffsetCommitRequestData data = request.data();
-    Errors error = validateCommit(request, groupExists);
+    Errors error = validateCommit(request, protocol, groupExists, now);
     if (error != Errors.NONE) {
       out.reply(requestId, request.errorResponse(error));
       return;
-    }
-    Member member = members.find(data.memberId());
-    if (member != null) {
-      rebalance.keepAlive(member, now);
     }
     OptionalLong expireTimestampMs =
         data.retentionTimeMs() < 0
@@ -106,13 +115,16 @@ final class OffsetRules {
       out.reply(requestId, response);
     } else {
       appends.begin(
-          out,
-          new PendingAppend.Response(
+          new Appends.Pending(
               records,
               request.producer(),
-              requestId,
-              response,
-              failure -> request.errorResponse(toCommitError(failure))));
+              (outcome, _, effects) ->
+                  effects.reply(
+                      requestId,
+                      outcome == Errors.NONE
+                          ? response
+                          : request.errorResponse(toCommitError(outcome)))),
+          out);
     }
   }
 
@@ -124,53 +136,38 @@ final class OffsetRules {
     };
   }
 
-  private Errors validateCommit(CommitOffsets request, boolean groupExists) {
-    OffsetCommitRequestData data = request.data();
-    int generation = data.generationIdOrMemberEpoch();
-    if (!groupExists && generation >= 0) {
+  private static Errors validateCommit(
+      CommitOffsets request, GroupProtocol protocol, boolean groupExists, Moment now) {
+    if (!groupExists && request.data().generationIdOrMemberEpoch() >= 0) {
       return request.version() >= FIRST_VERSION_WITH_NOT_FOUND
           ? Errors.GROUP_ID_NOT_FOUND
           : Errors.ILLEGAL_GENERATION;
     }
-    if (rebalance.state() == GroupState.DEAD) {
-      return Errors.COORDINATOR_NOT_AVAILABLE;
-    }
-    if (generation < 0 && rebalance.state() == GroupState.EMPTY) {
-      return Errors.NONE; // A simple consumer, or an administrator.
-    }
-    boolean transactional = request.producer() != null;
-    if (generation < 0 && data.memberId().isEmpty() && data.groupInstanceId() == null) {
-      // Older transactional clients send no membership information. They are fenced by their
-      // transaction instead.
-      return transactional ? Errors.NONE : Errors.UNKNOWN_MEMBER_ID;
-    }
-    Errors error = members.validate(data.memberId(), data.groupInstanceId());
-    if (error != Errors.NONE) {
-      return error;
-    }
-    if (generation != rebalance.generation()) {
-      return Errors.ILLEGAL_GENERATION;
-    }
-    return !transactional && rebalance.state() == GroupState.COMPLETING_REBALANCE
-        ? Errors.REBALANCE_IN_PROGRESS
-        : Errors.NONE;
+    return protocol.validateCommit(request, now);
   }
 
-  void fetch(long requestId, FetchOffsets request, Effects out) {
+  void fetch(long requestId, FetchOffsets request, GroupProtocol protocol, Effects out) {
+    Errors error = protocol.validateFetch(request);
     out.reply(
         requestId,
-        rebalance.state() == GroupState.DEAD
-            ? request.errorResponse(Errors.GROUP_ID_NOT_FOUND)
-            : OffsetResponses.fetched(request.data(), offsets, request.requireStable()));
+        error == Errors.NONE
+            ? OffsetResponses.fetched(request.data(), offsets, request.requireStable())
+            : request.errorResponse(error));
   }
 
-  void delete(long requestId, DeleteOffsets request, boolean groupExists, Effects out) {
-    if (!groupExists || rebalance.state() == GroupState.DEAD) {
+  void delete(
+      long requestId,
+      DeleteOffsets request,
+      GroupProtocol protocol,
+      boolean groupExists,
+      Effects out) {
+    if (!groupExists) {
       out.reply(requestId, request.errorResponse(Errors.GROUP_ID_NOT_FOUND));
       return;
     }
-    if (rebalance.state() != GroupState.EMPTY && !members.isConsumerGroup()) {
-      out.reply(requestId, request.errorResponse(Errors.NON_EMPTY_GROUP));
+    Errors rejection = protocol.validateOffsetDeletion();
+    if (rejection != Errors.NONE) {
+      out.reply(requestId, request.errorResponse(rejection));
       return;
     }
     Set<TopicPartition> beingStored = appends.partitionsBeingStored();
@@ -178,7 +175,8 @@ final class OffsetRules {
     List<GroupRecord> records = new ArrayList<>();
     for (OffsetDeleteRequestTopic topic : request.data().topics()) {
       OffsetDeleteResponseTopic result = new OffsetDeleteResponseTopic().setName(topic.name());
-      Errors error = isSubscribed(topic.name()) ? Errors.GROUP_SUBSCRIBED_TO_TOPIC : Errors.NONE;
+      Errors error =
+          protocol.isSubscribed(topic.name()) ? Errors.GROUP_SUBSCRIBED_TO_TOPIC : Errors.NONE;
       for (OffsetDeleteRequestPartition index : topic.partitions()) {
         TopicPartition partition = new TopicPartition(topic.name(), index.partitionIndex());
         if (error == Errors.NONE
@@ -200,20 +198,15 @@ final class OffsetRules {
       out.reply(requestId, response);
     } else {
       appends.begin(
-          out,
-          new PendingAppend.Response(
-              records,
-              requestId,
-              response,
-              failure -> request.errorResponse(WriteErrors.toClient(failure))));
+          records,
+          (outcome, _, effects) ->
+              effects.reply(
+                  requestId,
+                  outcome == Errors.NONE
+                      ? response
+                      : request.errorResponse(WriteErrors.toClient(outcome))),
+          out);
     }
-  }
-
-  private boolean isSubscribed(String topic) {
-    return rebalance
-        .subscribedTopics()
-        .map(topics -> topics.contains(topic))
-        .orElse(members.isConsumerGroup());
   }
 
   /**
@@ -243,37 +236,20 @@ final class OffsetRules {
     return records;
   }
 
-  /**
-   * Returns tombstones for expired offsets (KIP-211). For an empty group, the retention period
-   * starts when the group became empty. For a simple consumer, it starts at each commit. In a group
-   * with members, only the offsets of topics that are no longer subscribed expire, and their
-   * retention period starts at the commit.
-   */
-  List<GroupRecord> expired(long nowMs) {
-    boolean empty = rebalance.state() == GroupState.EMPTY;
-    boolean simple = members.protocolType() == null;
-    boolean settled =
-        members.isConsumerGroup()
-            && rebalance.state() == GroupState.STABLE
-            && rebalance.subscribedTopics().isPresent();
+  /** Returns tombstones for the expired offsets of topics that are not subscribed (KIP-211). */
+  List<GroupRecord> expired(GroupProtocol protocol, long nowMs) {
     List<GroupRecord> records = new ArrayList<>();
-    if (!empty && !settled) {
-      return records;
-    }
-    long emptySinceMs = rebalance.stateTimestampMs();
     Set<TopicPartition> beingStored = appends.partitionsBeingStored();
     offsets.forEach((partition, offset) -> {
-      long retainedSinceMs =
-          empty && !simple && emptySinceMs >= 0 ? emptySinceMs : offset.commitTimestampMs();
-      boolean over =
-          offset.expireTimestampMs().isPresent()
-              ? nowMs >= offset.expireTimestampMs().getAsLong()
-              : nowMs - retainedSinceMs >= config.offsetsRetentionMs();
-      boolean needed =
-          beingStored.contains(partition)
-              || offsets.isPending(partition)
-              || (!empty && isSubscribed(partition.topic()));
-      if (over && !needed) {
+      OptionalLong retainedSinceMs = protocol.retainedSinceMs(offset);
+      if (retainedSinceMs.isPresent()
+          && nowMs
+              >= offset
+                  .expireTimestampMs()
+                  .orElse(retainedSinceMs.getAsLong() + config.offsetsRetentionMs())
+          && !beingStored.contains(partition)
+          && !offsets.isPending(partition)
+          && !protocol.isSubscribed(partition.topic())) {
         records.add(new GroupRecord.OffsetTombstone(groupId, partition));
       }
     });

@@ -1,6 +1,7 @@
 /**
- * The deterministic core of the group coordinator. It validates requests, returns the records to
- * append, and updates its state by replaying them.
+ * The deterministic core of the group coordinator. {@link io.milena.group.Group} holds what all
+ * types of groups share: committed offsets, stored records, deletion, expiry and listing. Each type
+ * implements {@link io.milena.group.GroupProtocol} in a subpackage.
  */
 @NullMarked
 package io.milena.group;

@@ -36,6 +36,7 @@ import io.milena.metadata.actor.MetadataQuorumSettings;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.config.group.GroupConfigCache;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.membership.PeerActivityTracker;
@@ -360,7 +361,13 @@ final class NodeStarter {
     LocalReplicas replicas = replicas(system, metadata, registration);
     NodeLogDirectories used = new NodeLogDirectories(directories, replicas);
     GroupCoordinator groups =
-        new GroupCoordinator(nodeId, GroupSettings.of(fixedValues), replicas, metadata, clock);
+        new GroupCoordinator(
+            nodeId,
+            GroupSettings.of(fixedValues),
+            new GroupConfigCache(metadata::image, identity.staticConfig()),
+            replicas,
+            metadata,
+            clock);
     ProducerIds producerIds = new ProducerIds(metadata, nodeId, registration::nodeEpoch);
     PrivateClient nodes =
         PrivateClient.ofNode(config.security().betweenNodes(), clusterIdentity.secret());

@@ -3,7 +3,8 @@ package io.milena.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.group.GroupMetadata.StoredMember;
+import io.milena.group.classic.GroupMetadata;
+import io.milena.group.classic.GroupMetadata.StoredMember;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -28,6 +29,7 @@ class GroupRecordCodecTest {
       GOLDEN.stream()
           .filter(line -> line[0].equals("writer"))
           .collect(Collectors.toMap(line -> line[1], line -> line[2]));
+  private static final GroupKind KIND = TestGroups.kind(GroupConfig.DEFAULT);
   private static final TopicPartition PARTITION = new TopicPartition("t", 3);
 
   @ParameterizedTest
@@ -42,7 +44,7 @@ class GroupRecordCodecTest {
             version == 1 ? OptionalLong.of(1700000999999L) : OptionalLong.empty(),
             version >= 4 ? new Uuid(0x0102030405060708L, 0x1112131415161718L) : Uuid.ZERO_UUID);
     GroupRecord record =
-        GroupRecordCodec.decode(offsetKey(), bytes(VALUES.get("offset-commit-value-v" + version)));
+        KIND.decode(offsetKey(), bytes(VALUES.get("offset-commit-value-v" + version)));
     assertThat(record).isEqualTo(new GroupRecord.OffsetStored("g", PARTITION, expected));
   }
 
@@ -50,7 +52,7 @@ class GroupRecordCodecTest {
   @ValueSource(strings = {"1", "4", "4-without-topic-id"})
   void anOffsetIsWrittenAsKafkaWritesIt(String name) {
     String golden = VALUES.get("offset-commit-value-v" + name);
-    GroupRecord record = GroupRecordCodec.decode(offsetKey(), bytes(golden));
+    GroupRecord record = KIND.decode(offsetKey(), bytes(golden));
     assertThat(hex(GroupRecordCodec.encodeValue(record))).isEqualTo(golden);
   }
 
@@ -58,12 +60,14 @@ class GroupRecordCodecTest {
   @ValueSource(ints = {0, 1, 2, 3, 4})
   void everyVersionOfAGenerationIsRead(int version) {
     GroupRecord record =
-        GroupRecordCodec.decode(groupKey(), bytes(VALUES.get("group-metadata-value-v" + version)));
+        KIND.decode(groupKey(), bytes(VALUES.get("group-metadata-value-v" + version)));
     assertThat(record)
         .usingRecursiveComparison()
+        .ignoringFields("recordKey")
         .isEqualTo(
-            new GroupRecord.GenerationStored(
+            new GroupRecord.Stored(
                 "g",
+                GroupMetadata.TYPE.key(),
                 new GroupMetadata(
                     "consumer",
                     3,
@@ -85,11 +89,13 @@ class GroupRecordCodecTest {
   @Test
   void aGenerationWithoutMembersHasNoProtocolAndNoLeader() {
     GroupRecord record =
-        GroupRecordCodec.decode(groupKey(), bytes(VALUES.get("group-metadata-value-v4-empty")));
+        KIND.decode(groupKey(), bytes(VALUES.get("group-metadata-value-v4-empty")));
     assertThat(record)
         .isEqualTo(
-            new GroupRecord.GenerationStored(
-                "g", new GroupMetadata("consumer", 4, null, null, 1700000000123L, List.of())));
+            new GroupRecord.Stored(
+                "g",
+                GroupMetadata.TYPE.key(),
+                new GroupMetadata("consumer", 4, null, null, 1700000000123L, List.of())));
   }
 
   @Test
@@ -98,7 +104,7 @@ class GroupRecordCodecTest {
     assertThat(log).hasSizeGreaterThan(5);
     for (String[] line : log) {
       ByteBuffer value = line[3].equals("-") ? null : bytes(line[3]);
-      GroupRecord record = GroupRecordCodec.decode(bytes(line[2]), value);
+      GroupRecord record = KIND.decode(bytes(line[2]), value);
       assertThat(record).isNotInstanceOf(GroupRecord.Unknown.class);
       assertThat(record.groupId()).startsWith("golden-");
       assertThat(hex(GroupRecordCodec.encodeKey(record))).as(line[1]).isEqualTo(line[2]);
@@ -108,17 +114,17 @@ class GroupRecordCodecTest {
 
   @Test
   void ignoresRecordsOfLaterVersions() {
-    assertThat(GroupRecordCodec.decode(offsetKey(), bytes("0005ffff")))
+    assertThat(KIND.decode(offsetKey(), bytes("0005ffff")))
         .isEqualTo(new GroupRecord.Unknown("g", (short) 1, (short) 5));
-    assertThat(GroupRecordCodec.decode(bytes("0003000167"), bytes("0000")))
-        .isEqualTo(new GroupRecord.Unknown("", (short) 3, (short) 0));
+    assertThat(KIND.decode(bytes("0063000167"), bytes("0000")))
+        .isEqualTo(new GroupRecord.Unknown("", (short) 99, (short) 0));
   }
 
   @Test
   void rejectsTruncatedRecord() {
     String whole = VALUES.get("group-metadata-value-v3");
     ByteBuffer truncated = bytes(whole.substring(0, whole.length() / 2 / 2 * 2));
-    assertThatThrownBy(() -> GroupRecordCodec.decode(groupKey(), truncated))
+    assertThatThrownBy(() -> KIND.decode(groupKey(), truncated))
         .isInstanceOf(RuntimeException.class);
   }
 
@@ -127,7 +133,7 @@ class GroupRecordCodecTest {
   }
 
   private static ByteBuffer groupKey() {
-    return GroupRecordCodec.encodeKey(new GroupRecord.GroupTombstone("g"));
+    return GroupRecordCodec.encodeKey(new GroupRecord.Tombstone("g", GroupMetadata.TYPE.key()));
   }
 
   private static ByteBuffer bytes(String hex) {

@@ -2,8 +2,8 @@ package io.milena.api.groups;
 
 import io.milena.api.AuthorizedOperations;
 import io.milena.api.Stages;
-import io.milena.group.GroupRequest;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.group.classic.ClassicRequest;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ public final class DescribeGroupsHandler implements ApiHandler {
     DescribeGroupsRequestData data = (DescribeGroupsRequestData) message;
     List<CompletableFuture<DescribedGroup>> responses = new ArrayList<>(data.groups().size());
     for (String groupId : data.groups()) {
-      GroupRequest.Describe request = new GroupRequest.Describe(groupId, context.apiVersion());
+      ClassicRequest.Describe request = new ClassicRequest.Describe(groupId, context.apiVersion());
       Errors error = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, groupId);
       responses.add(
           error == Errors.NONE

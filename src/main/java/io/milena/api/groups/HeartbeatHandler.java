@@ -1,7 +1,7 @@
 package io.milena.api.groups;
 
-import io.milena.group.GroupRequest;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.group.classic.ClassicRequest;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +41,7 @@ public final class HeartbeatHandler implements ApiHandler {
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     HeartbeatRequestData data = (HeartbeatRequestData) message;
     context.require(AclOperation.READ, ResourceType.GROUP, data.groupId());
-    GroupRequest.Heartbeat request = new GroupRequest.Heartbeat(data);
+    ClassicRequest.Heartbeat request = new ClassicRequest.Heartbeat(data);
     return data.groupId().isEmpty()
         ? CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_GROUP_ID))
         : coordinator.submit(request);

@@ -1,7 +1,7 @@
 package io.milena.api.groups;
 
-import io.milena.group.GroupRequest;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.group.classic.ClassicRequest;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletableFuture;
@@ -45,8 +45,8 @@ public final class JoinGroupHandler implements ApiHandler {
     JoinGroupRequestData data = (JoinGroupRequestData) message;
     context.require(AclOperation.READ, ResourceType.GROUP, data.groupId());
     String instanceId = data.groupInstanceId();
-    GroupRequest.Join request =
-        new GroupRequest.Join(
+    ClassicRequest.Join request =
+        new ClassicRequest.Join(
             data,
             context.apiVersion(),
             context.clientId(),

@@ -1,7 +1,7 @@
 package io.milena.api.groups;
 
-import io.milena.group.GroupRequest;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.group.classic.ClassicRequest;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.List;
@@ -56,7 +56,7 @@ public final class LeaveGroupHandler implements ApiHandler {
                 .setGroupId(data.groupId())
                 .setMembers(List.of(new MemberIdentity().setMemberId(data.memberId())))
             : data;
-    GroupRequest.Leave request = new GroupRequest.Leave(normalised);
+    ClassicRequest.Leave request = new ClassicRequest.Leave(normalised);
     if (data.groupId().isEmpty()) {
       return CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_GROUP_ID));
     }

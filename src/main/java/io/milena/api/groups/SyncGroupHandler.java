@@ -1,7 +1,7 @@
 package io.milena.api.groups;
 
-import io.milena.group.GroupRequest;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.group.classic.ClassicRequest;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +46,7 @@ public final class SyncGroupHandler implements ApiHandler {
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     SyncGroupRequestData data = (SyncGroupRequestData) message;
     context.require(AclOperation.READ, ResourceType.GROUP, data.groupId());
-    GroupRequest.Sync request = new GroupRequest.Sync(data);
+    ClassicRequest.Sync request = new ClassicRequest.Sync(data);
     if (data.groupId().isEmpty()) {
       return CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_GROUP_ID));
     }

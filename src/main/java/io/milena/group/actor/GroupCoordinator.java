@@ -6,10 +6,14 @@ import io.milena.coordinator.actor.Coordinator;
 import io.milena.coordinator.actor.CoordinatorTopic;
 import io.milena.coordinator.actor.TransactionMarker;
 import io.milena.group.GroupConfig;
+import io.milena.group.GroupEnvironment;
 import io.milena.group.GroupKind;
+import io.milena.group.GroupProtocol;
 import io.milena.group.GroupRequest;
 import io.milena.group.GroupStatus;
+import io.milena.group.classic.ClassicGroup;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.replication.ReplicaDirectory;
 import java.util.List;
 import java.util.UUID;
@@ -20,10 +24,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
 /**
- * The group coordinator of a node, which is a {@link Coordinator} for consumer groups. This class
- * is thread-safe.
+ * The group coordinator of a node, which is a {@link Coordinator} for all types of groups. This
+ * class is thread-safe.
  */
 public final class GroupCoordinator {
+
+  /** The supported types of groups. */
+  public static final List<GroupProtocol.Factory> TYPES = List.of(ClassicGroup.FACTORY);
 
   private final GroupConfig config;
   private final Coordinator coordinator;
@@ -31,11 +38,14 @@ public final class GroupCoordinator {
   public GroupCoordinator(
       int nodeId,
       GroupConfig config,
+      GroupConfigLookup groupConfigs,
       ReplicaDirectory replicas,
       MetadataService metadata,
       Clock clock) {
     this.config = config;
-    this.coordinator = new Coordinator(nodeId, new GroupKind(config), replicas, metadata, clock);
+    GroupKind kind =
+        new GroupKind(new GroupEnvironment(config, metadata::image, groupConfigs), TYPES);
+    this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, clock);
   }
 
   /**

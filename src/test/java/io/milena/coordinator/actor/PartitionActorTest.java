@@ -8,10 +8,11 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
 import io.milena.coordinator.CoordinatorEvent;
-import io.milena.group.GroupKind;
 import io.milena.group.GroupRequest;
+import io.milena.group.TestGroups;
 import io.milena.group.actor.CoordinatorFixture;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.group.classic.ClassicRequest;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -121,7 +122,7 @@ class PartitionActorTest {
     // A response from another group shows that the partition has handled all earlier messages.
     StateMachineActor.Serve<DescribedGroup> other =
         new StateMachineActor.Serve<>(
-            new GroupRequest.Describe("other", (short) 6), new CompletableFuture<>());
+            new ClassicRequest.Describe("other", (short) 6), new CompletableFuture<>());
     partition.tell(new PartitionActor.Route(other));
     get(other.future());
     notified.complete(null);
@@ -209,12 +210,12 @@ class PartitionActorTest {
     return kit.spawn(
         PartitionActor.create(
             new CoordinatorLog(
-                replica, 0, new GroupKind(CoordinatorFixture.quickConfig()), Clock.system()),
+                replica, 0, TestGroups.kind(CoordinatorFixture.quickConfig()), Clock.system()),
             routes));
   }
 
   private static StateMachineActor.Serve<DescribedGroup> describe() {
     return new StateMachineActor.Serve<>(
-        new GroupRequest.Describe("g", (short) 6), new CompletableFuture<>());
+        new ClassicRequest.Describe("g", (short) 6), new CompletableFuture<>());
   }
 }

@@ -10,6 +10,8 @@ import io.milena.coordinator.actor.FakeMetadata;
 import io.milena.coordinator.actor.FakeReplica;
 import io.milena.group.GroupConfig;
 import io.milena.group.GroupRequest;
+import io.milena.group.classic.ClassicRequest;
+import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.node.Await;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
@@ -72,7 +74,14 @@ public final class CoordinatorFixture implements AutoCloseable {
             return Clock.system().monotonicNanos();
           }
         };
-    coordinator = new GroupCoordinator(FakeMetadata.NODE_ID, config, directory, metadata, clock);
+    coordinator =
+        new GroupCoordinator(
+            FakeMetadata.NODE_ID,
+            config,
+            _ -> EffectiveGroupConfig.DEFAULT,
+            directory,
+            metadata,
+            clock);
     CompletableFuture<Boolean> started = new CompletableFuture<>();
     kit.spawn(telling(started, coordinator.behavior()));
     get(started);
@@ -211,7 +220,7 @@ public final class CoordinatorFixture implements AutoCloseable {
             .setRebalanceTimeoutMs(sessionTimeoutMs);
     data.protocols().add(new JoinGroupRequestProtocol().setName("range").setMetadata(new byte[0]));
     return send(
-        new GroupRequest.Join(
+        new ClassicRequest.Join(
             data, (short) 9, "client", "/127.0.0.1", GroupCoordinator.newMemberId("client")));
   }
 

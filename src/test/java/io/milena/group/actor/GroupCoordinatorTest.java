@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.coordinator.actor.FakeReplica;
 import io.milena.group.GroupRequest;
+import io.milena.group.classic.ClassicRequest;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.replication.ReplicaRole;
 import java.util.List;
@@ -120,7 +121,7 @@ class GroupCoordinatorTest {
     assertThat(joined.generationId()).isEqualTo(1);
     SyncGroupResponseData synced =
         it.send(
-            new GroupRequest.Sync(
+            new ClassicRequest.Sync(
                 new SyncGroupRequestData()
                     .setGroupId("g")
                     .setMemberId(memberId)
@@ -134,7 +135,7 @@ class GroupCoordinatorTest {
     assertThat(stateOf("g")).isEqualTo("Stable");
     assertThat(
             it.send(
-                    new GroupRequest.Heartbeat(
+                    new ClassicRequest.Heartbeat(
                         new HeartbeatRequestData()
                             .setGroupId("g")
                             .setMemberId(memberId)
@@ -172,7 +173,7 @@ class GroupCoordinatorTest {
     String memberId = it.join("g", "", sessionTimeoutMs).memberId();
     it.join("g", memberId, sessionTimeoutMs);
     it.send(
-        new GroupRequest.Sync(
+        new ClassicRequest.Sync(
             new SyncGroupRequestData().setGroupId("g").setMemberId(memberId).setGenerationId(1)));
   }
 
@@ -185,7 +186,7 @@ class GroupCoordinatorTest {
 
   /** Describes a group. An empty group without offsets is removed at the next expiration check. */
   private DescribedGroup describe(String groupId) {
-    return it.send(new GroupRequest.Describe(groupId, (short) 6));
+    return it.send(new ClassicRequest.Describe(groupId, (short) 6));
   }
 
   @Test
@@ -202,8 +203,8 @@ class GroupCoordinatorTest {
             .setRebalanceTimeoutMs(60_000);
     data.protocols().add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("range"));
     CompletionStage<JoinGroupResponseData> parked =
-        it.coordinator.submit(new GroupRequest.Join(data, (short) 9, "c", "/h", "unused"));
-    it.send(new GroupRequest.Describe("g", (short) 6));
+        it.coordinator.submit(new ClassicRequest.Join(data, (short) 9, "c", "/h", "unused"));
+    it.send(new ClassicRequest.Describe("g", (short) 6));
     assertThat(parked.toCompletableFuture()).isNotDone();
     it.replicaOf("g").become(ReplicaRole.FOLLOWER, 1);
     assertThat(Errors.forCode(get(parked).errorCode())).isEqualTo(Errors.NOT_COORDINATOR);

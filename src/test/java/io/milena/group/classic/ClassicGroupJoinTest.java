@@ -1,7 +1,8 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.group.GroupState;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -103,7 +104,7 @@ class ClassicGroupJoinTest {
     delayed.advance(2);
     assertThat(delayed.response(JoinGroupResponseData.class, first).members()).hasSize(2);
     assertThat(delayed.response(JoinGroupResponseData.class, second).members()).isEmpty();
-    assertThat(delayed.group.generation()).isEqualTo(1);
+    assertThat(delayed.group.epoch()).isEqualTo(1);
   }
 
   @Test
@@ -215,7 +216,7 @@ class ClassicGroupJoinTest {
     assertThat(it.error(it.sync("nobody", 1, Map.of()))).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
     long wrong =
         it.send(
-            new GroupRequest.Sync(
+            new ClassicRequest.Sync(
                 new org.apache.kafka.common.message.SyncGroupRequestData()
                     .setGroupId("g")
                     .setMemberId(members.get(0))

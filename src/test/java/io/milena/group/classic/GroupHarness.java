@@ -1,7 +1,13 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
+import io.milena.group.Group;
+import io.milena.group.GroupConfig;
+import io.milena.group.GroupRecord;
+import io.milena.group.GroupRequest;
+import io.milena.group.GroupState;
+import io.milena.group.TestGroups;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -42,7 +48,7 @@ final class GroupHarness {
   final List<GroupRecord> log = new ArrayList<>();
   final Deque<Effects.Append> heldAppends = new ArrayDeque<>();
   private final Map<Long, Message> replies = new HashMap<>();
-  ClassicGroup group;
+  Group group;
   boolean holdAppends;
   private long nowMs = 1_000_000;
   private long nextRequestId;
@@ -50,7 +56,7 @@ final class GroupHarness {
 
   GroupHarness(GroupConfig config) {
     this.config = config;
-    this.group = new ClassicGroup(GROUP, config);
+    this.group = TestGroups.kind(config).create(GROUP);
   }
 
   static GroupHarness create() {
@@ -122,7 +128,7 @@ final class GroupHarness {
 
   /** Simulates a coordinator move, which loses all state that was only in memory. */
   void restart() {
-    group = new ClassicGroup(GROUP, config);
+    group = TestGroups.kind(config).create(GROUP);
     log.forEach(group::replay);
     heldAppends.clear();
     run(group.resume(now()));
@@ -194,7 +200,7 @@ final class GroupHarness {
 
   long join(JoinGroupRequestData data, int version) {
     return send(
-        new GroupRequest.Join(
+        new ClassicRequest.Join(
             data, (short) version, "client", "/127.0.0.1", "client-" + nextMember++));
   }
 
@@ -226,13 +232,13 @@ final class GroupHarness {
     assignments.forEach((member, assignment) ->
         data.assignments()
             .add(new SyncGroupRequestAssignment().setMemberId(member).setAssignment(assignment)));
-    return send(new GroupRequest.Sync(data));
+    return send(new ClassicRequest.Sync(data));
   }
 
   Errors heartbeat(String memberId, int generation) {
     return error(
         send(
-            new GroupRequest.Heartbeat(
+            new ClassicRequest.Heartbeat(
                 new HeartbeatRequestData()
                     .setGroupId(GROUP)
                     .setMemberId(memberId)
@@ -241,7 +247,7 @@ final class GroupHarness {
 
   long leave(MemberIdentity... members) {
     return send(
-        new GroupRequest.Leave(
+        new ClassicRequest.Leave(
             new LeaveGroupRequestData().setGroupId(GROUP).setMembers(List.of(members))));
   }
 
@@ -309,7 +315,7 @@ final class GroupHarness {
     Map<String, byte[]> assignments = new HashMap<>();
     members.forEach(member ->
         assignments.put(member, member.getBytes(java.nio.charset.StandardCharsets.UTF_8)));
-    members.forEach(member -> sync(member, group.generation(), assignments));
+    members.forEach(member -> sync(member, group.epoch(), assignments));
     if (group.state() != GroupState.STABLE) {
       throw new AssertionError("the group is " + group.state());
     }

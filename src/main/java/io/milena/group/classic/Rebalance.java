@@ -1,14 +1,19 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
+import io.milena.group.GroupConfig;
+import io.milena.group.GroupContext;
+import io.milena.group.GroupState;
+import io.milena.group.GroupStatus;
+import io.milena.group.RebalanceHistory;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
 import org.apache.kafka.common.message.SyncGroupResponseData;
@@ -29,10 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Rebalance {
 
-  private final String groupId;
+  private final GroupContext context;
   private final GroupConfig config;
   private final Membership members;
-  private final Appends appends;
+  private final RebalanceHistory history = new RebalanceHistory();
 
   private GroupState state = GroupState.EMPTY;
   private GroupState previousState = GroupState.EMPTY;
@@ -40,9 +45,6 @@ final class Rebalance {
   private @Nullable String protocol;
   private long stateTimestampMs = -1;
   private Optional<Set<String>> subscribedTopics = Optional.empty();
-
-  private boolean stopped;
-  private List<GroupStatus.Cause> causes = List.of();
 
   private long joinDeadlineMs = Member.NEVER;
 
@@ -61,11 +63,10 @@ final class Rebalance {
    */
   private long wakeAtMs = Member.NEVER;
 
-  Rebalance(String groupId, GroupConfig config, Membership members, Appends appends) {
-    this.groupId = groupId;
-    this.config = config;
+  Rebalance(GroupContext context, Membership members) {
+    this.context = context;
+    this.config = context.coordinatorConfig();
     this.members = members;
-    this.appends = appends;
   }
 
   GroupState state() {
@@ -94,7 +95,7 @@ final class Rebalance {
 
   /** Returns the causes of the most recent rebalances, newest first. */
   List<GroupStatus.Cause> causes() {
-    return causes;
+    return history.causes();
   }
 
   /** Returns whether the rebalance in progress cannot complete without this member. */
@@ -102,7 +103,7 @@ final class Rebalance {
     return switch (state) {
       case PREPARING_REBALANCE -> !member.isAwaitingJoin();
       case COMPLETING_REBALANCE -> members.isLeader(member.memberId);
-      case EMPTY, STABLE, DEAD -> false;
+      default -> false;
     };
   }
 
@@ -125,43 +126,18 @@ final class Rebalance {
     state = members.isEmpty() ? GroupState.EMPTY : GroupState.STABLE;
     if (members.size() > config.maxSize()) {
       prepare("it had more members than group.max.size", now, out);
+    } else if (leader == null && !members.isEmpty()) {
+      prepare("its last member with the consumer protocol left", now, out);
     }
   }
 
-  void toDead() {
+  /** Marks the group as dead because this instance is being discarded. */
+  void stop() {
     previousState = state;
     state = GroupState.DEAD;
     joinDeadlineMs = Member.NEVER;
     syncDeadlineMs = Member.NEVER;
     wakeAtMs = Member.NEVER;
-  }
-
-  /** Returns the group to the empty state because its deletion could not be stored. */
-  void reviveAsEmpty() {
-    if (!stopped) {
-      state = GroupState.EMPTY;
-    }
-  }
-
-  /**
-   * Resets the state after a deletion was stored. A later group with the same ID starts from
-   * scratch.
-   */
-  void reset() {
-    reviveAsEmpty();
-    previousState = GroupState.EMPTY;
-    generation = 0;
-    causes = List.of();
-    protocol = null;
-    stateTimestampMs = -1;
-    subscribedTopics = Optional.empty();
-    members.restore(null, null);
-  }
-
-  /** Marks the group as permanently dead because this node is no longer its coordinator. */
-  void stop() {
-    stopped = true;
-    toDead();
   }
 
   private void moveTo(GroupState next, Moment now) {
@@ -262,7 +238,7 @@ final class Rebalance {
         }
       }
       case PREPARING_REBALANCE -> maybeComplete(now, out);
-      case EMPTY, DEAD -> {}
+      default -> {}
     }
   }
 
@@ -276,7 +252,7 @@ final class Rebalance {
     switch (state) {
       case EMPTY, STABLE, COMPLETING_REBALANCE -> prepare(cause, now, out);
       case PREPARING_REBALANCE -> maybeComplete(now, out);
-      case DEAD -> {}
+      default -> {}
     }
   }
 
@@ -289,10 +265,7 @@ final class Rebalance {
 
   /** Starts a rebalance, which requires all members to rejoin. */
   void prepare(String cause, Moment now, Effects out) {
-    causes =
-        Stream.concat(Stream.of(new GroupStatus.Cause(now.wallClockMs(), cause)), causes.stream())
-            .limit(GroupStatus.REBALANCE_HISTORY_SIZE)
-            .toList();
+    history.add(cause, now);
     if (state == GroupState.COMPLETING_REBALANCE) {
       resetAssignments(Errors.REBALANCE_IN_PROGRESS, now, out);
     }
@@ -359,7 +332,7 @@ final class Rebalance {
       protocol = null;
       subscribedTopics = members.subscribedTopics(null);
       moveTo(GroupState.EMPTY, now);
-      appends.begin(out, new PendingAppend.Bookkeeping(List.of(snapshot(Map.of()))));
+      store(Map.of(), (_, _, _) -> {}, out);
       return;
     }
     protocol = members.selectProtocol();
@@ -456,23 +429,34 @@ final class Rebalance {
         .setAssignment(member.assignment);
   }
 
-  /** Returns the current generation as a record. */
-  GroupRecord snapshot(Map<String, byte[]> assignments) {
+  /** Writes the current generation with the given assignments. */
+  void store(Map<String, byte[]> assignments, GroupContext.Completion completion, Effects out) {
+    context.writeSnapshot(GroupMetadata.TYPE.key(), snapshot(assignments), completion, out);
+  }
+
+  /** Returns the assignment that each member currently has. */
+  Map<String, byte[]> assignments() {
+    Map<String, byte[]> assignments = HashMap.newHashMap(members.size());
+    for (Member member : members.all()) {
+      assignments.put(member.memberId, member.assignment);
+    }
+    return assignments;
+  }
+
+  GroupMetadata snapshot(Map<String, byte[]> assignments) {
     List<GroupMetadata.StoredMember> stored = new ArrayList<>(members.size());
     for (Member member : members.all()) {
       stored.add(
           member.toStored(protocol, assignments.getOrDefault(member.memberId, Member.NO_BYTES)));
     }
     String type = members.protocolType();
-    return new GroupRecord.GenerationStored(
-        groupId,
-        new GroupMetadata(
-            type == null ? "" : type,
-            generation,
-            protocol,
-            members.leaderId(),
-            stateTimestampMs,
-            stored));
+    return new GroupMetadata(
+        type == null ? "" : type,
+        generation,
+        protocol,
+        members.leaderId(),
+        stateTimestampMs,
+        stored);
   }
 
   // ---- pending requests

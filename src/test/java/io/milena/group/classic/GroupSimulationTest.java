@@ -1,4 +1,4 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +7,12 @@ import io.milena.Seeds;
 import io.milena.coordinator.CoordinatorRecord;
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
+import io.milena.group.Group;
+import io.milena.group.GroupConfig;
+import io.milena.group.GroupRecord;
+import io.milena.group.GroupRequest;
+import io.milena.group.GroupState;
+import io.milena.group.TestGroups;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -75,7 +81,7 @@ class GroupSimulationTest {
     private final Map<String, String> owners = new HashMap<>();
 
     private final List<Client> clients = new ArrayList<>();
-    private ClassicGroup group = new ClassicGroup("g", config);
+    private Group group = TestGroups.kind(config).create("g");
     private int incarnation;
     private int storedGeneration;
     private long nowMs;
@@ -105,7 +111,7 @@ class GroupSimulationTest {
       assertThat(group.state()).isEqualTo(GroupState.STABLE);
       List<Integer> assigned = new ArrayList<>();
       for (Client client : clients) {
-        assertThat(client.generation).as(client.memberId).isEqualTo(group.generation());
+        assertThat(client.generation).as(client.memberId).isEqualTo(group.epoch());
         assertThat(client.stable).as(client.memberId).isTrue();
         assigned.addAll(client.assignment);
       }
@@ -150,17 +156,17 @@ class GroupSimulationTest {
       appends.clear();
       waiting.clear();
       incarnation++;
-      group = new ClassicGroup("g", config);
+      group = TestGroups.kind(config).create("g");
       log.forEach(group::replay);
       apply(group.resume(now()));
-      assertThat(group.generation()).isEqualTo(storedGeneration);
+      assertThat(group.epoch()).isEqualTo(storedGeneration);
     }
 
     void store(List<CoordinatorRecord> records) {
       for (CoordinatorRecord record : records) {
-        if (record instanceof GroupRecord.GenerationStored stored) {
-          assertThat(stored.metadata().generation()).isGreaterThanOrEqualTo(storedGeneration);
-          storedGeneration = stored.metadata().generation();
+        if (record instanceof GroupRecord.Stored(_, _, GroupMetadata stored)) {
+          assertThat(stored.generation()).isGreaterThanOrEqualTo(storedGeneration);
+          storedGeneration = stored.generation();
         }
       }
       log.addAll(records);
@@ -225,8 +231,8 @@ class GroupSimulationTest {
 
     /** Assigns a unique ID to each copy of a JoinGroup request, as a real connection would. */
     GroupRequest<?> arrived(GroupRequest<?> request) {
-      return request instanceof GroupRequest.Join join
-          ? new GroupRequest.Join(
+      return request instanceof ClassicRequest.Join join
+          ? new ClassicRequest.Join(
               join.data(),
               join.version(),
               join.clientId(),
@@ -239,7 +245,7 @@ class GroupSimulationTest {
     void check() {
       group.checkInvariants();
       if (random.nextInt(50) == 0) {
-        ClassicGroup replayed = new ClassicGroup("g", config);
+        Group replayed = TestGroups.kind(config).create("g");
         log.forEach(replayed::replay);
         for (int partition = 0; partition < PARTITIONS; partition++) {
           TopicPartition at = new TopicPartition("topic", partition);
@@ -275,7 +281,7 @@ class GroupSimulationTest {
 
       void leave() {
         send(
-            new GroupRequest.Leave(
+            new ClassicRequest.Leave(
                 new LeaveGroupRequestData()
                     .setGroupId("g")
                     .setMembers(List.of(new MemberIdentity().setMemberId(memberId)))),
@@ -331,7 +337,7 @@ class GroupSimulationTest {
                     .setName("range")
                     .setMetadata(GroupHarness.subscription("topic")));
         ask(
-            new GroupRequest.Join(data, (short) 9, "c", "/h", ""),
+            new ClassicRequest.Join(data, (short) 9, "c", "/h", ""),
             response -> onJoined((JoinGroupResponseData) response));
       }
 
@@ -374,7 +380,7 @@ class GroupSimulationTest {
                         .setAssignment(partitions));
           }
         }
-        ask(new GroupRequest.Sync(data), response -> onSynced((SyncGroupResponseData) response));
+        ask(new ClassicRequest.Sync(data), response -> onSynced((SyncGroupResponseData) response));
       }
 
       private void onSynced(SyncGroupResponseData response) {
@@ -414,7 +420,7 @@ class GroupSimulationTest {
             3_000,
             () -> {
               ask(
-                  new GroupRequest.Heartbeat(data),
+                  new ClassicRequest.Heartbeat(data),
                   response -> {
                     Errors error = Errors.forCode(((HeartbeatResponseData) response).errorCode());
                     if (error == Errors.NONE) {

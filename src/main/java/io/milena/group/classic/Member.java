@@ -1,7 +1,8 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import io.milena.coordinator.Effects;
-import io.milena.group.GroupMetadata.StoredMember;
+import io.milena.group.GroupStatus;
+import io.milena.group.classic.GroupMetadata.StoredMember;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,12 +14,6 @@ final class Member {
   static final long NEVER = Long.MAX_VALUE;
 
   static final byte[] NO_BYTES = {};
-
-  /**
-   * The maximum number of characters of a client ID or reason that is retained for display
-   * (KIP-800).
-   */
-  private static final int DISPLAY_LENGTH_MAX = 255;
 
   final String memberId;
   final @Nullable String groupInstanceId;
@@ -101,11 +96,7 @@ final class Member {
 
   /** Returns a human-readable name. */
   String name() {
-    return name(clientId, clientHost);
-  }
-
-  static String name(String clientId, String clientHost) {
-    return truncate(clientId) + " at " + clientHost.substring(clientHost.indexOf('/') + 1);
+    return GroupStatus.memberName(clientId, clientHost);
   }
 
   /**
@@ -116,11 +107,7 @@ final class Member {
     return name()
         + " "
         + description
-        + (reason == null || reason.isEmpty() ? "" : " (" + truncate(reason) + ")");
-  }
-
-  private static String truncate(String message) {
-    return message.substring(0, Math.min(message.length(), DISPLAY_LENGTH_MAX));
+        + (reason == null || reason.isEmpty() ? "" : " (" + GroupStatus.truncate(reason) + ")");
   }
 
   boolean isStatic() {

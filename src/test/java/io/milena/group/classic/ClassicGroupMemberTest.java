@@ -1,7 +1,9 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.group.GroupRecord;
+import io.milena.group.GroupState;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
@@ -61,13 +63,13 @@ class ClassicGroupMemberTest {
     List<String> members = it.stable(1);
     assertThat(it.error(it.leave(members.get(0)))).isEqualTo(Errors.NONE);
     assertThat(it.group.state()).isEqualTo(GroupState.EMPTY);
-    assertThat(it.group.generation()).isEqualTo(2);
+    assertThat(it.group.epoch()).isEqualTo(2);
     assertThat(it.log.getLast())
         .isInstanceOfSatisfying(
-            GroupRecord.GenerationStored.class,
+            GroupRecord.Stored.class,
             stored -> {
-              assertThat(stored.metadata().members()).isEmpty();
-              assertThat(stored.metadata().protocol()).isNull();
+              assertThat(((GroupMetadata) stored.value()).members()).isEmpty();
+              assertThat(((GroupMetadata) stored.value()).protocol()).isNull();
             });
   }
 
@@ -198,7 +200,7 @@ class ClassicGroupMemberTest {
   void aStaticMemberThatReturnsWithAnotherProtocolCausesARebalance() {
     stableStatic();
     long again = it.join(it.joinData("", "a", "sticky", "range"), 9);
-    assertThat(it.group.generation()).isEqualTo(2);
+    assertThat(it.group.epoch()).isEqualTo(2);
     assertThat(joined(again).protocolName()).isEqualTo("sticky");
   }
 
@@ -237,7 +239,7 @@ class ClassicGroupMemberTest {
   void membersAreDescribedOnceTheGroupIsStable() {
     List<String> members = it.stable(1);
     DescribedGroup group =
-        it.response(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 6)));
+        it.response(DescribedGroup.class, it.send(new ClassicRequest.Describe("g", (short) 6)));
     assertThat(group.groupState()).isEqualTo("Stable");
     assertThat(group.protocolData()).isEqualTo("range");
     assertThat(group.protocolType()).isEqualTo("consumer");
@@ -250,11 +252,11 @@ class ClassicGroupMemberTest {
   @Test
   void unknownGroupIsDescribedAsDeadAndIsErrorFromVersion6() {
     DescribedGroup before =
-        it.response(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 5)));
+        it.response(DescribedGroup.class, it.send(new ClassicRequest.Describe("g", (short) 5)));
     assertThat(before.groupState()).isEqualTo("Dead");
     assertThat(before.errorCode()).isEqualTo(Errors.NONE.code());
     DescribedGroup since =
-        it.response(DescribedGroup.class, it.send(new GroupRequest.Describe("g", (short) 6)));
+        it.response(DescribedGroup.class, it.send(new ClassicRequest.Describe("g", (short) 6)));
     assertThat(since.errorCode()).isEqualTo(Errors.GROUP_ID_NOT_FOUND.code());
     assertThat(since.errorMessage()).isEqualTo("Group g not found.");
   }

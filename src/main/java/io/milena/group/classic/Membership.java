@@ -1,4 +1,4 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import io.milena.coordinator.Effects;
 import java.nio.ByteBuffer;

@@ -1,8 +1,11 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.coordinator.CoordinatorEvent;
+import io.milena.group.GroupConfig;
+import io.milena.group.GroupRecord;
+import io.milena.group.GroupRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -148,9 +151,9 @@ class ClassicGroupOffsetTest {
     it.leave(members.get(0));
     it.restart();
     assertThat(it.committed()).isEqualTo(42);
-    assertThat(it.group.generation()).isEqualTo(2);
+    assertThat(it.group.epoch()).isEqualTo(2);
     it.stable(1);
-    assertThat(it.group.generation()).isEqualTo(3);
+    assertThat(it.group.epoch()).isEqualTo(3);
   }
 
   // ---- expiry (KIP-211)
@@ -169,7 +172,8 @@ class ClassicGroupOffsetTest {
     it.run(it.group.expire(it.now()));
     assertThat(it.committed()).isEqualTo(-1);
     assertThat(it.group.exists()).as("the group is removed with its last offset").isFalse();
-    assertThat(it.log.getLast()).isEqualTo(new GroupRecord.GroupTombstone("g"));
+    assertThat(it.log.getLast())
+        .isEqualTo(new GroupRecord.Tombstone("g", GroupMetadata.TYPE.key()));
   }
 
   @Test
@@ -282,7 +286,7 @@ class ClassicGroupOffsetTest {
     it.restart();
     assertThat(it.group.exists()).isFalse();
     it.stable(1);
-    assertThat(it.group.generation()).isEqualTo(1);
+    assertThat(it.group.epoch()).isEqualTo(1);
   }
 
   @Test

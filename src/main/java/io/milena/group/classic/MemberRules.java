@@ -1,11 +1,12 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
 import io.milena.coordinator.WriteErrors;
-import io.milena.group.GroupRequest.Heartbeat;
-import io.milena.group.GroupRequest.Leave;
-import io.milena.group.GroupRequest.Sync;
+import io.milena.group.GroupState;
+import io.milena.group.classic.ClassicRequest.Heartbeat;
+import io.milena.group.classic.ClassicRequest.Leave;
+import io.milena.group.classic.ClassicRequest.Sync;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,12 +23,13 @@ final class MemberRules {
 
   private final Membership members;
   private final Rebalance rebalance;
-  private final Appends appends;
 
-  MemberRules(Membership members, Rebalance rebalance, Appends appends) {
+  /** The generation whose assignment is being written, or -1. */
+  private int generationBeingStored = -1;
+
+  MemberRules(Membership members, Rebalance rebalance) {
     this.members = members;
     this.rebalance = rebalance;
-    this.appends = appends;
   }
 
   void sync(long requestId, Sync request, Moment now, Effects out) {
@@ -38,7 +40,6 @@ final class MemberRules {
       return;
     }
     switch (rebalance.state()) {
-      case EMPTY, DEAD -> out.reply(requestId, request.errorResponse(Errors.UNKNOWN_MEMBER_ID));
       case PREPARING_REBALANCE ->
           out.reply(requestId, request.errorResponse(Errors.REBALANCE_IN_PROGRESS));
       case COMPLETING_REBALANCE -> {
@@ -46,7 +47,7 @@ final class MemberRules {
         rebalance.completeSync(member, Rebalance.syncError(Errors.REBALANCE_IN_PROGRESS), out);
         member.syncRequestId = requestId;
         rebalance.syncArrived(member.memberId);
-        if (members.isLeader(member.memberId) && !appends.hasAssignmentOf(rebalance.generation())) {
+        if (members.isLeader(member.memberId) && generationBeingStored != rebalance.generation()) {
           storeAssignment(request, out);
         }
       }
@@ -55,13 +56,11 @@ final class MemberRules {
         rebalance.keepAlive(member, now);
         out.reply(requestId, rebalance.assignmentOf(member));
       }
+      default -> out.reply(requestId, request.errorResponse(Errors.UNKNOWN_MEMBER_ID));
     }
   }
 
   private Errors validateSync(Sync request) {
-    if (rebalance.state() == GroupState.DEAD) {
-      return Errors.COORDINATOR_NOT_AVAILABLE;
-    }
     Errors error = members.validate(request.data().memberId(), request.data().groupInstanceId());
     if (error != Errors.NONE) {
       return error;
@@ -84,23 +83,26 @@ final class MemberRules {
     for (SyncGroupRequestAssignment assignment : request.data().assignments()) {
       assignments.put(assignment.memberId(), assignment.assignment());
     }
-    appends.begin(
-        out,
-        new PendingAppend.Assignment(
-            List.of(rebalance.snapshot(assignments)), rebalance.generation(), assignments));
+    int generation = rebalance.generation();
+    generationBeingStored = generation;
+    rebalance.store(
+        assignments,
+        (error, now, effects) -> assignmentStored(generation, assignments, error, now, effects),
+        out);
   }
 
   /**
    * Handles the outcome of writing an assignment. It is ignored if another rebalance has started in
    * the meantime.
    */
-  void assignmentStored(PendingAppend.Assignment append, Errors error, Moment now, Effects out) {
+  private void assignmentStored(
+      int generation, Map<String, byte[]> assignments, Errors error, Moment now, Effects out) {
     if (rebalance.state() != GroupState.COMPLETING_REBALANCE
-        || rebalance.generation() != append.generation()) {
+        || rebalance.generation() != generation) {
       return;
     }
     if (error == Errors.NONE) {
-      rebalance.settle(append.assignments(), now, out);
+      rebalance.settle(assignments, now, out);
     } else {
       rebalance.resetAssignments(WriteErrors.toClient(error), now, out);
       rebalance.prepare("its assignment could not be stored: " + error, now, out);
@@ -112,9 +114,6 @@ final class MemberRules {
    * and updates its deadline.
    */
   Errors heartbeat(Heartbeat request, Moment now) {
-    if (rebalance.state() == GroupState.DEAD) {
-      return Errors.COORDINATOR_NOT_AVAILABLE;
-    }
     Errors error = members.validate(request.data().memberId(), request.data().groupInstanceId());
     Member member = members.find(request.data().memberId());
     if (error != Errors.NONE || member == null) {
@@ -124,7 +123,6 @@ final class MemberRules {
       return Errors.ILLEGAL_GENERATION;
     }
     return switch (rebalance.state()) {
-      case EMPTY, DEAD -> Errors.UNKNOWN_MEMBER_ID;
       case PREPARING_REBALANCE -> {
         rebalance.keepAlive(member, now);
         yield Errors.REBALANCE_IN_PROGRESS;
@@ -134,14 +132,11 @@ final class MemberRules {
         rebalance.keepAlive(member, now);
         yield Errors.NONE;
       }
+      default -> Errors.UNKNOWN_MEMBER_ID;
     };
   }
 
   void leave(long requestId, Leave request, Moment now, Effects out) {
-    if (rebalance.state() == GroupState.DEAD) {
-      out.reply(requestId, request.errorResponse(Errors.COORDINATOR_NOT_AVAILABLE));
-      return;
-    }
     List<MemberResponse> responses = new ArrayList<>();
     String cause = null;
     boolean anyWent = false;

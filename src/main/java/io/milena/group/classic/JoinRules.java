@@ -1,11 +1,12 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
 import io.milena.coordinator.WriteErrors;
-import io.milena.group.GroupRequest.Join;
+import io.milena.group.GroupConfig;
+import io.milena.group.GroupState;
+import io.milena.group.classic.ClassicRequest.Join;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,13 +23,25 @@ final class JoinRules {
   private final GroupConfig config;
   private final Membership members;
   private final Rebalance rebalance;
-  private final Appends appends;
 
-  JoinRules(GroupConfig config, Membership members, Rebalance rebalance, Appends appends) {
+  /**
+   * A static member that rejoined with a new member ID and retains its assignment.
+   *
+   * @param previous the previous state of the member, which is restored if the write fails
+   * @param previousLeader the ID of the previous leader
+   */
+  private record StaticReturn(
+      int generation,
+      Member previous,
+      Member current,
+      String previousLeader,
+      Join request,
+      long requestId) {}
+
+  JoinRules(GroupConfig config, Membership members, Rebalance rebalance) {
     this.config = config;
     this.members = members;
     this.rebalance = rebalance;
-    this.appends = appends;
   }
 
   void join(long requestId, Join request, Moment now, Effects out) {
@@ -37,8 +50,6 @@ final class JoinRules {
     if (request.data().sessionTimeoutMs() < config.minSessionTimeoutMs()
         || request.data().sessionTimeoutMs() > config.maxSessionTimeoutMs()) {
       out.reply(requestId, request.errorResponse(Errors.INVALID_SESSION_TIMEOUT));
-    } else if (rebalance.state() == GroupState.DEAD) {
-      out.reply(requestId, request.errorResponse(Errors.COORDINATOR_NOT_AVAILABLE));
     } else if (!hasCapacityFor(memberId)) {
       removeOverLimit(memberId, now, out);
       out.reply(
@@ -74,11 +85,11 @@ final class JoinRules {
   private boolean hasCapacityFor(String memberId) {
     Member member = members.find(memberId);
     return switch (rebalance.state()) {
-      case EMPTY, DEAD -> true;
       case PREPARING_REBALANCE ->
           (member != null && member.isAwaitingJoin())
               || members.awaitingJoinCount() < config.maxSize();
       case COMPLETING_REBALANCE, STABLE -> member != null || members.size() < config.maxSize();
+      default -> true;
     };
   }
 
@@ -137,12 +148,12 @@ final class JoinRules {
     boolean unchanged = member.offersExactly(protocols);
     boolean respondImmediately =
         switch (rebalance.state()) {
-          case PREPARING_REBALANCE, EMPTY, DEAD -> false;
           // The response to the member's earlier request was lost, so send it again.
           case COMPLETING_REBALANCE -> unchanged;
           // A leader rejoins to trigger a rebalance, because subscriptions or partitions have
           // changed.
           case STABLE -> unchanged && !members.isLeader(memberId);
+          default -> false;
         };
     if (respondImmediately) {
       out.reply(requestId, rebalance.joinResponseFor(member));
@@ -198,7 +209,7 @@ final class JoinRules {
       case COMPLETING_REBALANCE ->
           rebalance.prepare(current.name() + " rejoined during a rebalance", now, out);
       case PREPARING_REBALANCE -> rebalance.maybeComplete(now, out);
-      case EMPTY, DEAD ->
+      default ->
           throw new IllegalStateException(
               "an empty or dead group has the member " + previous.memberId);
     }
@@ -211,28 +222,20 @@ final class JoinRules {
       Member current,
       String previousLeader,
       Effects out) {
-    Map<String, byte[]> assignments = HashMap.newHashMap(members.size());
-    for (Member member : members.all()) {
-      assignments.put(member.memberId, member.assignment);
-    }
-    appends.begin(
-        out,
-        new PendingAppend.StaticMemberReturned(
-            List.of(rebalance.snapshot(assignments)),
-            rebalance.generation(),
-            previous,
-            current,
-            previousLeader,
-            request,
-            requestId));
+    StaticReturn append =
+        new StaticReturn(
+            rebalance.generation(), previous, current, previousLeader, request, requestId);
+    rebalance.store(
+        rebalance.assignments(),
+        (error, now, effects) -> staticMemberReturned(append, error, now, effects),
+        out);
   }
 
   /**
    * Completes the join of a returning static member after the write, or rolls it back if the write
    * failed.
    */
-  void staticMemberReturned(
-      PendingAppend.StaticMemberReturned append, Errors error, Moment now, Effects out) {
+  private void staticMemberReturned(StaticReturn append, Errors error, Moment now, Effects out) {
     Member current = append.current();
     boolean overtaken =
         rebalance.state() != GroupState.STABLE
@@ -247,8 +250,8 @@ final class JoinRules {
           current,
           append.request().errorResponse(WriteErrors.toClient(error), Membership.UNKNOWN_MEMBER_ID),
           out);
-      members.replace(current, append.former());
-      rebalance.keepAlive(append.former(), now);
+      members.replace(current, append.previous());
+      rebalance.keepAlive(append.previous(), now);
       return;
     }
     JoinGroupResponseData response = rebalance.joinResponseFor(current);
@@ -257,7 +260,7 @@ final class JoinRules {
     } else {
       // An older client must not consider itself the leader, or it would compute an assignment that
       // is never used. Returning the previous leader's ID makes it act as a follower.
-      response.setLeader(append.formerLeader()).setMembers(List.of());
+      response.setLeader(append.previousLeader()).setMembers(List.of());
     }
     rebalance.completeJoin(current, response, out);
     rebalance.keepAlive(current, now);

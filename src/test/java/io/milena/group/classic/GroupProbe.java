@@ -1,7 +1,9 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
+import io.milena.group.Group;
+import io.milena.group.GroupRequest;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
@@ -13,7 +15,7 @@ final class GroupProbe {
 
   private GroupProbe() {}
 
-  static long committed(ClassicGroup group, TopicPartition partition, Moment now) {
+  static long committed(Group group, TopicPartition partition, Moment now) {
     OffsetFetchRequestGroup request =
         new OffsetFetchRequestGroup()
             .setGroupId(group.key())

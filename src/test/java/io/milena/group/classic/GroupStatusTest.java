@@ -1,7 +1,8 @@
-package io.milena.group;
+package io.milena.group.classic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.group.GroupStatus;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
