@@ -93,6 +93,8 @@ class ArchitectureTest {
           .definedBy(GROUP_RULES)
           .layer("transaction")
           .definedBy("io.milena.transaction")
+          .layer("share")
+          .definedBy("io.milena.share.state")
           .layer("journal")
           .definedBy("io.milena.journal")
           .layer("actors")
@@ -164,11 +166,13 @@ class ArchitectureTest {
           .mayOnlyBeAccessedByLayers("actors", "cluster", "edges", "node", "cli")
           .whereLayer("group")
           .mayOnlyBeAccessedByLayers("actors", "cluster", "edges", "node", "cli")
+          .whereLayer("share")
+          .mayOnlyBeAccessedByLayers("group", "actors", "cluster", "edges", "node", "cli")
           .whereLayer("transaction")
           .mayOnlyBeAccessedByLayers("actors", "cluster", "edges", "node", "cli")
           .whereLayer("coordinator")
           .mayOnlyBeAccessedByLayers(
-              "group", "transaction", "actors", "cluster", "edges", "node", "cli")
+              "group", "transaction", "share", "actors", "cluster", "edges", "node", "cli")
           .whereLayer("raft")
           .mayOnlyBeAccessedByLayers(
               "metadata", "journal", "actors", "cluster", "edges", "node", "cli");
@@ -202,6 +206,7 @@ class ArchitectureTest {
               "io.milena.coordinator",
               GROUP_RULES,
               "io.milena.transaction",
+              "io.milena.share.state",
               "io.milena.schema")
           .should()
           .dependOnClassesThat()
@@ -219,6 +224,7 @@ class ArchitectureTest {
               "io.milena.quota",
               GROUP_RULES,
               "io.milena.transaction",
+              "io.milena.share.state",
               "io.milena.monitor",
               SCHEMA_RULES)
           .should()

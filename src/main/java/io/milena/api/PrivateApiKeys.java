@@ -59,5 +59,8 @@ public final class PrivateApiKeys {
   /** Returns the logs that the node has quarantined. */
   public static final short QUARANTINED_LOGS = 0x4D18;
 
+  /** Reads or changes the state of share-partitions; see the package {@code api.share.state}. */
+  public static final short SHARE_STATE = 0x4D20;
+
   private PrivateApiKeys() {}
 }

@@ -1,14 +1,13 @@
 package io.milena.coordinator;
 
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.Message;
 
 /**
- * A request for one coordinated entity, expressed in Kafka's message classes.
+ * A request for one coordinated entity.
  *
  * @param <A> the type of the response, or of the part of the response that concerns this entity
  */
-public interface CoordinatorRequest<A extends Message> {
+public interface CoordinatorRequest<A> {
 
   /** Returns the key of the target entity, such as a group ID or a transactional ID. */
   String key();

@@ -2,7 +2,6 @@ package io.milena.coordinator;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +49,7 @@ public final class Effects {
    * @param requestId the ID of the request
    * @param response the response body
    */
-  public record Reply(long requestId, Message response) {}
+  public record Reply(long requestId, Object response) {}
 
   /** Returns the appends to write, in order. */
   public List<Append> appends() {
@@ -86,7 +85,7 @@ public final class Effects {
   }
 
   /** Responds to a request. Does nothing if the request ID is {@link #NO_REQUEST}. */
-  public void reply(long requestId, Message response) {
+  public void reply(long requestId, Object response) {
     if (requestId != NO_REQUEST) {
       replies.add(new Reply(requestId, response));
     }

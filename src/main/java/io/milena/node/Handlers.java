@@ -35,6 +35,7 @@ import io.milena.api.security.QuotaHandlers;
 import io.milena.api.security.SaslHandlers;
 import io.milena.api.security.TokenHandlers;
 import io.milena.api.security.UserHandlers;
+import io.milena.api.share.state.ShareStateApi;
 import io.milena.api.topics.AlterPartitionReassignmentsHandler;
 import io.milena.api.topics.CreatePartitionsHandler;
 import io.milena.api.topics.CreateTopicsHandler;
@@ -81,6 +82,7 @@ final class Handlers {
     apis.add(new ClusterLoadApi(services.metadata(), clusterLoad));
     apis.add(new ReplicaStallsApi(nodeId, services.replicas()));
     apis.add(services.transactions().report());
+    apis.add(new ShareStateApi(services.shareState().coordinator()));
     apis.add(new HttpAddressApi(httpAddress));
     apis.add(new BacklogApi(services.replicas()));
     apis.add(quotaUses);

@@ -2,6 +2,7 @@ package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
 import io.milena.api.peer.PeerCalls;
+import io.milena.api.share.state.ShareStateClient;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
 import io.milena.cluster.OtherNodes;
@@ -77,6 +78,7 @@ public final class Node {
       LocalReplicas replicas,
       Replication replication,
       PeerCalls peers,
+      ShareStateClient shareState,
       SchemaRegistry schemas,
       List<ApiHandler> apis,
       KafkaServer server,
@@ -104,6 +106,11 @@ public final class Node {
 
   private volatile boolean stopped;
   private volatile @Nullable Thread restarting;
+
+  /** Returns the store of share-partition state. */
+  ShareStateClient shareState() {
+    return parts.shareState();
+  }
 
   private Node(NodeConfig config, DataDirectory data, Parts parts) {
     this.data = data;
@@ -293,6 +300,7 @@ public final class Node {
   private static void abandon(Parts parts) {
     parts.watch().close();
     parts.replication().close();
+    parts.shareState().close();
     parts.peers().close();
     parts.schemas().close();
     parts.http().stop();
@@ -330,6 +338,7 @@ public final class Node {
     parts.watch().close();
     parts.http().stop();
     parts.replication().close();
+    parts.shareState().close();
     parts.peers().close();
     parts.schemas().close();
     await(parts.server().stop(DRAIN_TIMEOUT_MS), "Closing connections");

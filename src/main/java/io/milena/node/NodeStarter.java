@@ -13,6 +13,7 @@ import io.milena.api.NodeIdentity;
 import io.milena.api.Policies;
 import io.milena.api.nodes.QuarantinedLogsApi;
 import io.milena.api.nodes.QuotaUtilizationApi;
+import io.milena.api.share.state.ShareStateClient;
 import io.milena.cluster.ClusterJoiner;
 import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.ClusterMetadata;
@@ -29,6 +30,7 @@ import io.milena.cluster.ShutdownIsrCheck;
 import io.milena.cluster.fencing.PeerCrashDetector;
 import io.milena.cluster.fencing.SelfFencingDetector;
 import io.milena.common.Clock;
+import io.milena.coordinator.actor.Coordinator;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.HttpNode;
 import io.milena.http.transport.HttpQuotas;
@@ -80,6 +82,7 @@ import io.milena.replication.actor.LogDirectories;
 import io.milena.schema.store.SchemaRegistry;
 import io.milena.security.Authorizer;
 import io.milena.security.ServerPlugins;
+import io.milena.share.state.ShareStateKind;
 import io.milena.transaction.actor.ProducerIds;
 import java.time.Duration;
 import java.util.List;
@@ -329,6 +332,7 @@ final class NodeStarter {
           services.replicas(),
           services.replication(),
           services.transactions().peers(),
+          services.shareState(),
           services.schemas(),
           apis,
           server,
@@ -343,6 +347,7 @@ final class NodeStarter {
       watch.close();
       http.stop(); // frees the port for the next attempt
       services.replication().close();
+      services.shareState().close();
       services.transactions().peers().close();
       services.schemas().close();
       server.stop(0).join();
@@ -374,15 +379,7 @@ final class NodeStarter {
     Duration cutOffTime = MetadataSettings.cutOffTime(config);
     LeaderLookup lookup =
         new LeaderLookup(nodeId, metadata, replicas, () -> member.isDisconnectedFor(cutOffTime));
-    return new Services(
-        member,
-        registration,
-        replicas,
-        used,
-        replication(metadata, replicas),
-        lookup,
-        groups,
-        producerIds,
+    Transactions transactions =
         Transactions.of(
             nodeId,
             TransactionSettings.of(fixedValues),
@@ -392,10 +389,30 @@ final class NodeStarter {
             groups,
             producerIds,
             nodes,
-            clock),
+            clock);
+    return new Services(
+        member,
+        registration,
+        replicas,
+        used,
+        replication(metadata, replicas),
+        lookup,
+        groups,
+        producerIds,
+        transactions,
+        new ShareStateClient(
+            nodeId, shareStateCoordinator(replicas, metadata), metadata, transactions.peers()),
         new SchemaRegistry(nodeId, metadata, replicas, nodes, clock),
         new NodeReporter(nodeId, metadata, replicas, used, groups, lookup, clock),
         nodes);
+  }
+
+  private Coordinator shareStateCoordinator(LocalReplicas replicas, MetadataService metadata) {
+    ShareStateKind kind =
+        new ShareStateKind(
+            ShareStateKind.settingsOf(name -> identity.config(metadata.image(), name)),
+            metadata::image);
+    return new Coordinator(nodeId, kind, replicas, metadata, clock);
   }
 
   private PeerDiscovery peerDiscovery(ActorSystem<Void> system, Services services) {
@@ -444,6 +461,7 @@ final class NodeStarter {
     // Coordinators must not append until the clean shutdown marker has been removed.
     spawn(system, services.groups().behavior(), "groups");
     spawn(system, services.transactions().coordinator().behavior(), "transactions");
+    spawn(system, services.shareState().coordinator().behavior(), "share-state");
     services.registration().unfence();
     services.producerIds().prefetch();
     server.start();

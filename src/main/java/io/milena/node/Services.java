@@ -1,6 +1,7 @@
 package io.milena.node;
 
 import io.milena.api.LeaderLookup;
+import io.milena.api.share.state.ShareStateClient;
 import io.milena.cluster.MetadataMember;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
@@ -27,6 +28,7 @@ record Services(
     GroupCoordinator groups,
     ProducerIds producerIds,
     Transactions transactions,
+    ShareStateClient shareState,
     SchemaRegistry schemas,
     NodeReporter reporter,
     PrivateClient nodes) {

@@ -290,7 +290,7 @@ final class TransactionSimulation {
       for (Effects.Reply reply : effects.replies()) {
         Consumer<Message> replyTo = waiting.remove(reply.requestId());
         if (replyTo != null) {
-          replyTo.accept(reply.response());
+          replyTo.accept((Message) reply.response());
         }
       }
       Transaction alive = core;

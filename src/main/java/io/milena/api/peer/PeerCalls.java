@@ -9,6 +9,7 @@ import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -85,17 +86,41 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       ApiMessage request,
       Class<T> responseType,
       Duration timeout) {
+    RequestHeader header =
+        new RequestHeader(api, version, clientId, correlations.incrementAndGet());
+    return call(
+        nodeId,
+        timeout,
+        (socket, deadlineNanos) ->
+            responseType.cast(
+                socket.call(client.identityFrame(caller), header, request, deadlineNanos)));
+  }
+
+  /**
+   * Calls an inter-node API as this node. The outcomes are those of a Kafka request.
+   *
+   * @return the body of the response
+   */
+  public CompletionStage<ByteBuffer> call(
+      int nodeId, short key, short version, ByteBuffer body, Duration timeout) {
+    return call(
+        nodeId,
+        timeout,
+        (socket, deadlineNanos) ->
+            socket.call(client.identityFrame(null), key, version, body, deadlineNanos));
+  }
+
+  /** One request and its response on a connection. */
+  @FunctionalInterface
+  private interface Exchange<T> {
+    T run(PeerSocket socket, long deadlineNanos) throws IOException;
+  }
+
+  private <T> CompletionStage<T> call(int nodeId, Duration timeout, Exchange<T> exchange) {
     CompletableFuture<T> result = new CompletableFuture<>();
     threads.execute(() -> {
       try {
-        result.complete(
-            responseType.cast(
-                peer(nodeId)
-                    .call(
-                        client.identityFrame(caller),
-                        new RequestHeader(api, version, clientId, correlations.incrementAndGet()),
-                        request,
-                        System.nanoTime() + timeout.toNanos())));
+        result.complete(peer(nodeId).call(exchange, System.nanoTime() + timeout.toNanos()));
       } catch (SocketTimeoutException late) {
         result.completeExceptionally(
             new TimeoutException("node " + nodeId + " did not respond within " + timeout));
@@ -178,8 +203,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       this.address = InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port());
     }
 
-    ApiMessage call(byte[] frame, RequestHeader header, ApiMessage request, long deadlineNanos)
-        throws IOException, InterruptedException {
+    <T> T call(Exchange<T> exchange, long deadlineNanos) throws IOException, InterruptedException {
       if (!free.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
         throw new SocketTimeoutException("all connections to it are in use");
       }
@@ -187,7 +211,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       boolean fine = false;
       try {
         socket = take();
-        ApiMessage response = socket.call(frame, header, request, deadlineNanos);
+        T response = exchange.run(socket, deadlineNanos);
         fine = true;
         return response;
       } finally {

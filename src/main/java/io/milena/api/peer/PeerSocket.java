@@ -1,5 +1,6 @@
 package io.milena.api.peer;
 
+import io.milena.network.peer.PrivateClient;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -65,6 +66,20 @@ final class PeerSocket implements AutoCloseable {
     ApiMessage message = ApiMessageType.fromApiKey(header.apiKey().id).newResponse();
     message.read(new ByteBufferAccessor(response), header.apiVersion());
     return message;
+  }
+
+  /** Calls an inter-node API, with the same outcomes as a Kafka request. */
+  ByteBuffer call(byte[] requester, short key, short version, ByteBuffer body, long deadlineNanos)
+      throws IOException {
+    if (!Arrays.equals(requester, identityFrame)) {
+      socket.getOutputStream().write(requester);
+      identityFrame = requester;
+    }
+    long leftMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+    ByteBuffer response =
+        PrivateClient.call(socket, key, version, body, Math.clamp(leftMs, 1, Integer.MAX_VALUE));
+    usedNanos = System.nanoTime();
+    return response;
   }
 
   private ByteBuffer receive(long deadlineNanos) throws IOException {

@@ -13,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.Message;
 
 /**
  * The entry point to one type of coordinator on a node, used by the Kafka and HTTP handlers. This
@@ -75,7 +74,7 @@ public final class Coordinator {
    * @return the response, which may contain an error code. The stage never completes exceptionally,
    *     and may complete on the thread of the entity's actor.
    */
-  public <A extends Message> CompletionStage<A> submit(CoordinatorRequest<A> request) {
+  public <A> CompletionStage<A> submit(CoordinatorRequest<A> request) {
     CompletableFuture<A> response = new CompletableFuture<>();
     StateMachineActor.Serve<A> serve = new StateMachineActor.Serve<>(request, response);
     if (pendingRequests.incrementAndGet() > PENDING_REQUESTS_MAX) {

@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,14 +56,13 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
    *
    * @param <A> the type of the response
    */
-  record Serve<A extends Message>(CoordinatorRequest<A> request, CompletableFuture<A> future)
-      implements Command {
+  record Serve<A>(CoordinatorRequest<A> request, CompletableFuture<A> future) implements Command {
     void reject(Errors error) {
       future.complete(request.errorResponse(error));
     }
 
     @SuppressWarnings("unchecked") // the state machine returns the request's response type
-    void complete(Message response) {
+    void complete(Object response) {
       future.complete((A) response);
     }
   }

@@ -36,6 +36,8 @@ public final class InternalTopicReplicas {
           "offsets.topic.replication.factor",
           Topic.TRANSACTION_STATE_TOPIC_NAME,
           "transaction.state.log.replication.factor",
+          Topic.SHARE_GROUP_STATE_TOPIC_NAME,
+          "share.coordinator.state.topic.replication.factor",
           SchemaValidation.TOPIC,
           "offsets.topic.replication.factor");
 

@@ -110,7 +110,7 @@ final class GroupHarness {
     for (Effects.Append append : effects.appends()) {
       heldAppends.add(append);
     }
-    effects.replies().forEach(reply -> replies.put(reply.requestId(), reply.response()));
+    effects.replies().forEach(reply -> replies.put(reply.requestId(), (Message) reply.response()));
     if (!holdAppends) {
       completeAppends(Errors.NONE);
     }

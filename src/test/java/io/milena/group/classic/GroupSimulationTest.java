@@ -196,7 +196,7 @@ class GroupSimulationTest {
       for (Effects.Reply reply : effects.replies()) {
         Consumer<Message> receiver = waiting.remove(reply.requestId());
         if (receiver != null && !(faulty() && random.nextInt(20) == 0)) {
-          after(random.nextInt(50), () -> receiver.accept(reply.response()));
+          after(random.nextInt(50), () -> receiver.accept((Message) reply.response()));
         }
       }
     }

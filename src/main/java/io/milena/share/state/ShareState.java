@@ -1,0 +1,20 @@
+package io.milena.share.state;
+
+import java.util.List;
+
+/**
+ * The durable state of a share-partition.
+ *
+ * @param stateEpoch increases whenever the state is initialized, reset or deleted
+ * @param startOffset the offset below which all records are complete. It may be below the log
+ *     start.
+ * @param ranges sorted and disjoint; the offsets between them have never been delivered
+ */
+public record ShareState(int stateEpoch, long startOffset, List<StateRange> ranges) {
+
+  /** The maximum number of ranges, with which a snapshot takes at most 13 MB. */
+  public static final int RANGES_MAX = 400_000;
+
+  /** The start offset of a share-partition that has no state. */
+  public static final long NO_OFFSET = -1;
+}

@@ -1,0 +1,68 @@
+package io.milena.share.state;
+
+import io.milena.coordinator.CoordinatorRecord;
+import java.util.List;
+
+/** A record in {@code __share_group_state}. */
+sealed interface ShareStateRecord extends CoordinatorRecord {
+
+  /** The slot of a snapshot. */
+  int SNAPSHOT_SLOT = -1;
+
+  SharePartitionKey partition();
+
+  /**
+   * Returns what distinguishes this record's key from the other keys of its share-partition. The
+   * updates after each snapshot use the slots 0, 1, 2 and so on, so compaction keeps all of them.
+   */
+  int slot();
+
+  @Override
+  default String key() {
+    return partition().coordinatorKey();
+  }
+
+  /**
+   * The fields of a snapshot that updates do not change.
+   *
+   * @param writerEpoch increases with each writer that opens the state
+   * @param metadataIndex an index of the metadata log at which the topic had been created
+   * @param createdAtMs the wall-clock time at which the state epoch began
+   */
+  record Header(
+      int stateEpoch, int leaderEpoch, int writerEpoch, long metadataIndex, long createdAtMs) {}
+
+  /**
+   * Kafka's ShareSnapshot, which holds the complete state.
+   *
+   * @param sequence the number of the current writer's last write
+   */
+  record Snapshot(
+      SharePartitionKey partition,
+      int snapshotEpoch,
+      Header header,
+      long sequence,
+      long writtenAtMs,
+      long startOffset,
+      List<StateRange> ranges)
+      implements ShareStateRecord {
+    @Override
+    public int slot() {
+      return SNAPSHOT_SLOT;
+    }
+  }
+
+  /** Kafka's ShareUpdate, which changes the state of the snapshot with the same epoch. */
+  record Update(
+      SharePartitionKey partition,
+      int slot,
+      int snapshotEpoch,
+      int leaderEpoch,
+      long sequence,
+      long startOffset,
+      List<StateRange> ranges)
+      implements ShareStateRecord {}
+
+  /** Removes a snapshot or an update. */
+  record Tombstone(SharePartitionKey partition, int slot) implements ShareStateRecord {}
+}

@@ -1,0 +1,160 @@
+package io.milena.share.state;
+
+import io.milena.coordinator.RecordWriter;
+import io.milena.share.state.ShareStateRecord.Header;
+import io.milena.share.state.ShareStateRecord.Snapshot;
+import io.milena.share.state.ShareStateRecord.Tombstone;
+import io.milena.share.state.ShareStateRecord.Update;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serializes Kafka's ShareSnapshot and ShareUpdate records. Milena's additions are in a tagged
+ * field of the value and of each range, and in four bytes after the key of an update.
+ */
+final class ShareStateRecordCodec {
+
+  private static final int SNAPSHOT = 0;
+  private static final int UPDATE = 1;
+  private static final int VERSION = 0;
+
+  /** Kafka numbers its own tagged fields from 0, so this tag does not collide with them. */
+  private static final int TAG = 10_000;
+
+  private static final int SNAPSHOT_TAG_BYTES = Long.BYTES + Integer.BYTES + Long.BYTES;
+
+  private ShareStateRecordCodec() {}
+
+  static ByteBuffer encodeKey(ShareStateRecord record) {
+    SharePartitionKey key = record.partition();
+    boolean isSnapshot = record.slot() == ShareStateRecord.SNAPSHOT_SLOT;
+    RecordWriter out =
+        new RecordWriter()
+            .int16(isSnapshot ? SNAPSHOT : UPDATE)
+            .string(key.groupId())
+            .int64(key.topicId().getMostSignificantBits())
+            .int64(key.topicId().getLeastSignificantBits())
+            .int32(key.partition());
+    return (isSnapshot ? out : out.int32(record.slot())).toBuffer();
+  }
+
+  static @Nullable ByteBuffer encodeValue(ShareStateRecord record) {
+    RecordWriter out = new RecordWriter().int16(VERSION);
+    return switch (record) {
+      case Snapshot snapshot -> {
+        Header header = snapshot.header();
+        out.int32(snapshot.snapshotEpoch()).int32(header.stateEpoch()).int32(header.leaderEpoch());
+        out.int64(snapshot.startOffset()).int64(header.createdAtMs()).int64(snapshot.writtenAtMs());
+        writeRanges(out, snapshot.ranges());
+        beginTag(out, SNAPSHOT_TAG_BYTES).int64(snapshot.sequence());
+        yield out.int32(header.writerEpoch()).int64(header.metadataIndex()).toBuffer();
+      }
+      case Update update -> {
+        out.int32(update.snapshotEpoch()).int32(update.leaderEpoch()).int64(update.startOffset());
+        writeRanges(out, update.ranges());
+        yield beginTag(out, Long.BYTES).int64(update.sequence()).toBuffer();
+      }
+      case Tombstone _ -> null;
+    };
+  }
+
+  private static void writeRanges(RecordWriter out, List<StateRange> ranges) {
+    out.varint(ranges.size() + 1);
+    for (StateRange range : ranges) {
+      out.int64(range.firstOffset()).int64(range.lastOffset());
+      out.int8(range.state().id()).int16(range.deliveryCount());
+      if (range.dueAtMs() == 0) {
+        out.varint(0);
+      } else {
+        beginTag(out, Long.BYTES).int64(range.dueAtMs());
+      }
+    }
+  }
+
+  private static RecordWriter beginTag(RecordWriter out, int bytes) {
+    return out.varint(1).varint(TAG).varint(bytes);
+  }
+
+  /**
+   * Deserializes a record.
+   *
+   * @throws RuntimeException if it is malformed, or has an unknown type or version. Skipping it
+   *     could lose acknowledgements.
+   */
+  static ShareStateRecord decode(ByteBuffer keyBytes, @Nullable ByteBuffer value) {
+    ByteBufferAccessor keyIn = new ByteBufferAccessor(keyBytes.duplicate());
+    int type = keyIn.readShort();
+    if (type != SNAPSHOT && type != UPDATE) {
+      throw new IllegalArgumentException("Unknown share state record type " + type);
+    }
+    SharePartitionKey key =
+        new SharePartitionKey(
+            keyIn.readString(keyIn.readShort()), keyIn.readUuid(), keyIn.readInt());
+    int slot = ShareStateRecord.SNAPSHOT_SLOT;
+    if (type == UPDATE) {
+      slot = keyIn.remaining() > 0 ? keyIn.readInt() : 0;
+    }
+    if (value == null) {
+      return new Tombstone(key, slot);
+    }
+    ByteBufferAccessor in = new ByteBufferAccessor(value.duplicate());
+    int version = in.readShort();
+    if (version != VERSION) {
+      throw new IllegalArgumentException("Unknown share state record version " + version);
+    }
+    return type == SNAPSHOT ? readSnapshot(key, in) : readUpdate(key, slot, in);
+  }
+
+  private static Snapshot readSnapshot(SharePartitionKey key, ByteBufferAccessor in) {
+    int snapshotEpoch = in.readInt();
+    int stateEpoch = in.readInt();
+    int leaderEpoch = in.readInt();
+    long startOffset = in.readLong();
+    long createdAtMs = in.readLong();
+    long writtenAtMs = in.readLong();
+    List<StateRange> ranges = readRanges(in);
+    ByteBuffer tag = readTag(in, SNAPSHOT_TAG_BYTES);
+    long sequence = tag.getLong();
+    Header header = new Header(stateEpoch, leaderEpoch, tag.getInt(), tag.getLong(), createdAtMs);
+    return new Snapshot(key, snapshotEpoch, header, sequence, writtenAtMs, startOffset, ranges);
+  }
+
+  private static Update readUpdate(SharePartitionKey key, int slot, ByteBufferAccessor in) {
+    int snapshotEpoch = in.readInt();
+    int leaderEpoch = in.readInt();
+    long startOffset = in.readLong();
+    List<StateRange> ranges = readRanges(in);
+    long sequence = readTag(in, Long.BYTES).getLong();
+    return new Update(key, slot, snapshotEpoch, leaderEpoch, sequence, startOffset, ranges);
+  }
+
+  private static List<StateRange> readRanges(ByteBufferAccessor in) {
+    List<StateRange> ranges = new ArrayList<>();
+    for (int left = in.readUnsignedVarint() - 1; left > 0; left--) {
+      ranges.add(
+          new StateRange(
+              in.readLong(),
+              in.readLong(),
+              DeliveryState.forId(in.readByte()),
+              in.readShort(),
+              readTag(in, Long.BYTES).getLong()));
+    }
+    return ranges;
+  }
+
+  /** Reads all tagged fields and returns Milena's, or that many zero bytes if it is missing. */
+  private static ByteBuffer readTag(ByteBufferAccessor in, int bytes) {
+    byte[] found = new byte[bytes];
+    for (int left = in.readUnsignedVarint(); left > 0; left--) {
+      int tag = in.readUnsignedVarint();
+      byte[] field = in.readArray(in.readUnsignedVarint());
+      if (tag == TAG) {
+        found = field;
+      }
+    }
+    return ByteBuffer.wrap(found);
+  }
+}

@@ -1,0 +1,32 @@
+package io.milena.share.state;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The exclusive writer of a share-partition's state. Each call is retried until it succeeds, the
+ * writer is fenced, or it is closed. At most one call may be in flight.
+ *
+ * <p>A call fails with {@code FencedLeaderEpochException} if a newer leader has opened the state,
+ * and with {@code FencedStateEpochException} if the state was reset, deleted or opened again. The
+ * caller must then discard what it knows about the share-partition.
+ */
+public interface ShareStateWriter {
+
+  /**
+   * Fences all earlier writers and reads the state. This must be the first call. It fails with
+   * {@code GroupIdNotFoundException} if the share-partition has no state.
+   */
+  CompletableFuture<ShareState> open();
+
+  /**
+   * Overwrites the given offsets, with later ranges taking precedence, and discards everything
+   * below the start offset. It completes once the change is replicated, and flushed if the topic
+   * has {@code durability=fsync}. It fails with {@code PolicyViolationException}, without any
+   * effect, if the state would exceed {@link ShareState#RANGES_MAX}.
+   */
+  CompletableFuture<Void> write(long startOffset, List<StateRange> ranges);
+
+  /** Stops retrying and cancels the call in flight, which may still take effect. */
+  void close();
+}

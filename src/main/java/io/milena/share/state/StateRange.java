@@ -1,0 +1,35 @@
+package io.milena.share.state;
+
+/**
+ * Consecutive offsets of a share-partition that have the same state.
+ *
+ * @param lastOffset the last offset, inclusive
+ * @param deliveryCount the number of delivery attempts, at most {@link Short#MAX_VALUE}
+ * @param dueAtMs the wall-clock time before which the records are not delivered, or 0 for none
+ */
+public record StateRange(
+    long firstOffset, long lastOffset, DeliveryState state, int deliveryCount, long dueAtMs) {
+
+  public StateRange {
+    if (firstOffset < 0
+        || lastOffset < firstOffset
+        || deliveryCount < 0
+        || deliveryCount > Short.MAX_VALUE) {
+      throw new IllegalArgumentException(
+          "Invalid range %d-%d with delivery count %d"
+              .formatted(firstOffset, lastOffset, deliveryCount));
+    }
+  }
+
+  StateRange withOffsets(long first, long last) {
+    return new StateRange(first, last, state, deliveryCount, dueAtMs);
+  }
+
+  /** Returns whether the other range directly follows this one and has the same state. */
+  boolean mergesWith(StateRange next) {
+    return lastOffset + 1 == next.firstOffset
+        && state == next.state
+        && deliveryCount == next.deliveryCount
+        && dueAtMs == next.dueAtMs;
+  }
+}
