@@ -7,6 +7,7 @@ import io.milena.common.LoopThreads.ReplacedException;
 import io.milena.files.FileBudget;
 import io.milena.network.handler.ConnectionContext.TimerTask;
 import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
 import io.milena.network.transport.BufferPool;
 import io.milena.network.transport.PlainTransport;
 import io.milena.network.transport.PooledBuffer;
@@ -94,8 +95,8 @@ public final class NetworkLoop implements Executor {
   /** Runs the computations of TLS handshakes. */
   final Executor handshakes;
 
-  /** Secures connections to other nodes. */
-  final PeerSecurity peerSecurity;
+  /** Creates connections to other nodes. */
+  final PrivateClient client;
 
   final DiskTasks diskTasks;
 
@@ -118,7 +119,7 @@ public final class NetworkLoop implements Executor {
 
   private final int unauthenticatedMax;
   private boolean isClosingUnauthenticated;
-  private final Set<PeerConnection> peers = new HashSet<>();
+  private final Set<AsyncPeerConnection> peers = new HashSet<>();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
   private final ArrayDeque<SelectionKey> readyKeys = new ArrayDeque<>();
   private final Consumer<SelectionKey> addReadyKey = readyKeys::add;
@@ -155,7 +156,7 @@ public final class NetworkLoop implements Executor {
     this.unauthenticatedMax = unauthenticatedMax(config);
     this.dispatcher = dispatcher;
     this.guard = guard;
-    this.peerSecurity = peerSecurity;
+    this.client = PrivateClient.ofNode(peerSecurity, guard.secret());
     this.handshakes = handshakes;
     this.pool = pool;
     this.peerLog = peerLog;
@@ -363,11 +364,11 @@ public final class NetworkLoop implements Executor {
     runGuarded(() -> onClosed.accept(connection));
   }
 
-  void peerOpened(PeerConnection peer) {
+  void peerOpened(AsyncPeerConnection peer) {
     peers.add(peer);
   }
 
-  void peerClosed(PeerConnection peer) {
+  void peerClosed(AsyncPeerConnection peer) {
     peers.remove(peer);
   }
 

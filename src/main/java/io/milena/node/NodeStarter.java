@@ -429,7 +429,7 @@ final class NodeStarter {
   private PeerCrashDetector nodeWatch(Services services, OtherNodes others) {
     return new PeerCrashDetector(
         nodeId,
-        services.nodes()::introduce,
+        services.nodes()::awaitClose,
         (gone, nodeEpoch) -> {
           services.member().reportExit(gone, nodeEpoch);
           others.gone(gone, nodeEpoch);

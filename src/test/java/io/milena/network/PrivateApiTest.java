@@ -133,7 +133,7 @@ class PrivateApiTest {
         WireClient connection = server.connect()) {
       for (NodeAuthentication proof :
           List.of(new NodeAuthentication(client), new NodeAuthentication(null))) {
-        connection.send(proof.frame(WireServer.GUARD.secret()).array());
+        connection.send(WireClient.frame(proof));
         connection.send(WireClient.frame(ApiKeys.HEARTBEAT, 4, 12, new HeartbeatRequestData()));
         connection.receive(ApiKeys.HEARTBEAT, 4, 12, new HeartbeatResponseData());
       }

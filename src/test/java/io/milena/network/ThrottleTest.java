@@ -155,7 +155,7 @@ class ThrottleTest {
     try (WireClient waiting = connect();
         WireClient node = connect()) {
       waiting.send(Produces.frame(1, new byte[1]));
-      node.send(new NodeAuthentication(null).frame(WireServer.GUARD.secret()).array());
+      node.send(WireClient.frame(new NodeAuthentication(null)));
       heartbeat(node, 1);
       letItWork();
       assertThat(produced).hasValue(0);
@@ -174,7 +174,7 @@ class ThrottleTest {
     }
     try (WireClient rejected = connect();
         WireClient node = connect()) {
-      node.send(new NodeAuthentication(null).frame(WireServer.GUARD.secret()).array());
+      node.send(WireClient.frame(new NodeAuthentication(null)));
       heartbeat(node, 1);
       clock.advanceMs(1_000);
       letItWork();

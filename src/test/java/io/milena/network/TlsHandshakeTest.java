@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.common.Clock;
 import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
 import io.milena.network.transport.TlsContext;
 import java.io.IOException;
 import java.io.InputStream;
@@ -143,7 +144,10 @@ class TlsHandshakeTest {
   void logsClientThatDoesNotTrustTheNode() throws Exception {
     try (WireServer server = start(Map.of(), Clock.system(), List.of());
         LoggedWarnings warnings = new LoggedWarnings()) {
-      assertThatThrownBy(() -> exchange(server, trusting(untrusted.trusting())))
+      PrivateClient client = PrivateClient.ofNonMember(trusting(untrusted.trusting()), null);
+      InetSocketAddress address =
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
+      assertThatThrownBy(() -> client.connect(address, 20_000).close())
           .hasMessageContaining("ssl.truststore");
       WireServer.await("the failure is logged", () -> !warnings.messages().isEmpty());
       assertThat(warnings.messages().getFirst())
@@ -278,7 +282,8 @@ class TlsHandshakeTest {
     InetSocketAddress address =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
     Socket connected = new Socket(address.getAddress(), address.getPort());
-    return (SSLSocket) trusting(settings).secure(connected, address, 10_000);
+    return (SSLSocket)
+        TlsContext.ofClient(settings).connect(connected, address.getHostString(), server.port());
   }
 
   private static void assertResponded(Socket socket) throws IOException {
@@ -300,7 +305,11 @@ class TlsHandshakeTest {
             trusting(own.trusting()),
             WireServer.config(),
             Clock.system())) {
-      assertThatThrownBy(server::connect).hasMessageContaining("has expired");
+      PrivateClient client = PrivateClient.ofNonMember(trusting(own.trusting()), null);
+      InetSocketAddress address =
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
+      assertThatThrownBy(() -> client.connect(address, 20_000).close())
+          .hasMessageContaining("has expired");
     }
   }
 }

@@ -1,6 +1,9 @@
 package io.milena.network;
 
+import io.milena.network.handler.PrivateApi;
+import io.milena.network.peer.NodeAuthentication;
 import io.milena.network.peer.PeerSecurity;
+import io.milena.network.transport.TlsContext;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -51,9 +54,24 @@ public final class WireClient implements Closeable {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     connected.connect(address);
     connected.setTcpNoDelay(true);
-    socket = security.secure(connected, address, READ_TIMEOUT_MS);
+    connected.setSoTimeout(READ_TIMEOUT_MS);
+    TlsContext tls = security.tls();
+    socket = tls == null ? connected : tls.connect(connected, address.getHostString(), port);
     socket.setSoTimeout(READ_TIMEOUT_MS);
     in = new DataInputStream(socket.getInputStream());
+  }
+
+  /** Returns the frame with which a node authenticates to a {@link WireServer}. */
+  static byte[] frame(NodeAuthentication proof) {
+    ByteBuffer body = proof.encode(WireServer.GUARD.secret());
+    int size = PrivateApi.HEADER_BYTES + body.remaining();
+    return ByteBuffer.allocate(4 + size)
+        .putInt(size)
+        .putShort(PrivateApi.NODE_PROOF)
+        .putShort((short) 0)
+        .putInt(0)
+        .put(body)
+        .array();
   }
 
   /** Returns a complete frame, including its size field. */

@@ -4,8 +4,8 @@ import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.ClusterInfo;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
  * Handles CLUSTER_INFO, which gives a joining node the cluster's identity and the addresses of its
  * nodes.
  */
-public final class ClusterInfoApi implements PrivateApi {
+public final class ClusterInfoApi extends SingleVersionApi {
 
   private final MetadataService metadata;
   private final String secret;
@@ -26,33 +26,9 @@ public final class ClusterInfoApi implements PrivateApi {
    *     does not disclose it
    */
   public ClusterInfoApi(MetadataService metadata, String secret) {
+    super(PrivateApiKeys.CLUSTER_INFO, "CLUSTER_INFO", (short) 0, AccessLevel.JOINING_NODE);
     this.metadata = metadata;
     this.secret = secret;
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.CLUSTER_INFO;
-  }
-
-  @Override
-  public String name() {
-    return "CLUSTER_INFO";
-  }
-
-  @Override
-  public AccessLevel accessLevel() {
-    return AccessLevel.JOINING_NODE;
-  }
-
-  @Override
-  public short minVersion() {
-    return 0;
-  }
-
-  @Override
-  public short maxVersion() {
-    return 0;
   }
 
   @Override

@@ -5,8 +5,8 @@ import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.LoadInfo;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
  * Handles CLUSTER_LOAD, which reports the load on each node and the leaders that were moved to
  * balance it.
  */
-public final class ClusterLoadApi implements PrivateApi {
+public final class ClusterLoadApi extends SingleVersionApi {
 
   /** The only version. */
   public static final short VERSION = 0;
@@ -24,33 +24,9 @@ public final class ClusterLoadApi implements PrivateApi {
   private final ClusterLoad load;
 
   public ClusterLoadApi(MetadataService metadata, ClusterLoad load) {
+    super(PrivateApiKeys.CLUSTER_LOAD, "CLUSTER_LOAD", VERSION, AccessLevel.CLIENT);
     this.metadata = metadata;
     this.load = load;
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.CLUSTER_LOAD;
-  }
-
-  @Override
-  public String name() {
-    return "CLUSTER_LOAD";
-  }
-
-  @Override
-  public AccessLevel accessLevel() {
-    return AccessLevel.CLIENT;
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
   }
 
   @Override

@@ -8,8 +8,8 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.DelegationToken;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.security.JoinToken;
 import io.milena.security.TokenSecret;
 import java.io.ByteArrayInputStream;
@@ -30,7 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
  * gives it the credentials that all nodes share. A token can be used once. The request contains the
  * token's ID and secret as UTF strings.
  */
-public final class JoinApi implements PrivateApi {
+public final class JoinApi extends SingleVersionApi {
 
   private static final String INVALID_TOKEN_MESSAGE =
       "the token has already been used, has expired, or belongs to another cluster: create a new"
@@ -62,37 +62,13 @@ public final class JoinApi implements PrivateApi {
       Clock clock,
       Function<ClusterInfo, JoinResponse> joinHandler,
       Executor files) {
+    super(JOIN, "JOIN", (short) 0, AccessLevel.UNAUTHENTICATED);
     this.metadata = metadata;
     this.tokens = tokens;
     this.clock = clock;
     this.joinHandler = joinHandler;
     this.files = files;
     this.nextLineNanos = new AtomicLong(clock.monotonicNanos());
-  }
-
-  @Override
-  public short key() {
-    return JOIN;
-  }
-
-  @Override
-  public String name() {
-    return "JOIN";
-  }
-
-  @Override
-  public AccessLevel accessLevel() {
-    return AccessLevel.UNAUTHENTICATED;
-  }
-
-  @Override
-  public short minVersion() {
-    return 0;
-  }
-
-  @Override
-  public short maxVersion() {
-    return 0;
   }
 
   @Override

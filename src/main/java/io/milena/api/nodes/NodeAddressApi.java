@@ -4,8 +4,8 @@ import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.NodeAddressInfo;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
  * Handles {@link PrivateApiKeys#NODE_ADDRESS}, with which nodes exchange their identities and
  * addresses. It is also served during startup.
  */
-public final class NodeAddressApi implements PrivateApi {
+public final class NodeAddressApi extends SingleVersionApi {
 
   private final UnaryOperator<NodeAddressInfo> responder;
 
@@ -26,27 +26,8 @@ public final class NodeAddressApi implements PrivateApi {
    * @param responder records the caller's identity and returns this node's; must not block
    */
   public NodeAddressApi(UnaryOperator<NodeAddressInfo> responder) {
+    super(PrivateApiKeys.NODE_ADDRESS, "NODE_ADDRESS", NodeAddressInfo.VERSION, AccessLevel.NODE);
     this.responder = responder;
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.NODE_ADDRESS;
-  }
-
-  @Override
-  public String name() {
-    return "NODE_ADDRESS";
-  }
-
-  @Override
-  public short minVersion() {
-    return NodeAddressInfo.VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return NodeAddressInfo.VERSION;
   }
 
   @Override

@@ -3,8 +3,8 @@ package io.milena.api.nodes;
 import io.milena.api.PrivateApiKeys;
 import io.milena.monitor.health.QuarantinedLogs;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /** QUARANTINED_LOGS: lists the logs that this node has set aside for the operator. */
-public final class QuarantinedLogsApi implements PrivateApi {
+public final class QuarantinedLogsApi extends SingleVersionApi {
 
   /** The only version. */
   public static final short VERSION = 0;
@@ -29,33 +29,9 @@ public final class QuarantinedLogsApi implements PrivateApi {
    * @param io runs the listing
    */
   public QuarantinedLogsApi(Supplier<List<Path>> quarantined, Executor io) {
+    super(PrivateApiKeys.QUARANTINED_LOGS, "QUARANTINED_LOGS", VERSION, AccessLevel.CLIENT);
     this.quarantined = quarantined;
     this.io = io;
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.QUARANTINED_LOGS;
-  }
-
-  @Override
-  public String name() {
-    return "QUARANTINED_LOGS";
-  }
-
-  @Override
-  public AccessLevel accessLevel() {
-    return AccessLevel.CLIENT;
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
   }
 
   /** Concurrent requests share one listing, so that they occupy at most one I/O thread. */

@@ -3,8 +3,8 @@ package io.milena.api.nodes;
 import io.milena.api.PrivateApiKeys;
 import io.milena.common.Clock;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaUtilization;
 import java.nio.ByteBuffer;
@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * Handles {@link PrivateApiKeys#QUOTA_UTILIZATION}, which lists the clients with the highest quota
  * utilization on this node.
  */
-public final class QuotaUtilizationApi implements PrivateApi {
+public final class QuotaUtilizationApi extends SingleVersionApi {
 
   /** The only version. */
   public static final short VERSION = 0;
@@ -25,33 +25,9 @@ public final class QuotaUtilizationApi implements PrivateApi {
   private final Clock clock;
 
   public QuotaUtilizationApi(QuotaManager quotas, Clock clock) {
+    super(PrivateApiKeys.QUOTA_UTILIZATION, "QUOTA_UTILIZATION", VERSION, AccessLevel.CLIENT);
     this.quotas = quotas;
     this.clock = clock;
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.QUOTA_UTILIZATION;
-  }
-
-  @Override
-  public String name() {
-    return "QUOTA_UTILIZATION";
-  }
-
-  @Override
-  public AccessLevel accessLevel() {
-    return AccessLevel.CLIENT;
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
   }
 
   @Override

@@ -3,8 +3,8 @@ package io.milena.api.nodes;
 import io.milena.api.PrivateApiKeys;
 import io.milena.monitor.health.ReplicaStallReason;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
  * stalled. Published replica views show which high watermarks are stalled, and only those leaders
  * are queried for the followers that they are waiting for.
  */
-public final class ReplicaStallsApi implements PrivateApi {
+public final class ReplicaStallsApi extends SingleVersionApi {
 
   /** The only version. */
   public static final short VERSION = 0;
@@ -37,33 +37,9 @@ public final class ReplicaStallsApi implements PrivateApi {
   private final ReplicaDirectory replicas;
 
   public ReplicaStallsApi(int nodeId, ReplicaDirectory replicas) {
+    super(PrivateApiKeys.REPLICA_STALLS, "REPLICA_STALLS", VERSION, AccessLevel.CLIENT);
     this.nodeId = nodeId;
     this.replicas = replicas;
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.REPLICA_STALLS;
-  }
-
-  @Override
-  public String name() {
-    return "REPLICA_STALLS";
-  }
-
-  @Override
-  public AccessLevel accessLevel() {
-    return AccessLevel.CLIENT;
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.network.handler.Caller;
+import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -21,12 +22,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.requests.RequestHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +41,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
 
   private static final int CONNECTIONS_MAX = 128;
   private static final int CONNECT_TIMEOUT_MS = 5_000;
+  private static final int RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
 
   /**
    * A connection that has been idle for this long is not reused, because the node may have closed
@@ -52,7 +52,6 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
   private final MetadataService metadata;
   private final PrivateClient client;
   private final Map<Integer, Peer> peers = new ConcurrentHashMap<>();
-  private final AtomicInteger correlations = new AtomicInteger();
   private final Executor threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("milena-peer-call-", 0).factory());
 
@@ -86,14 +85,12 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       ApiMessage request,
       Class<T> responseType,
       Duration timeout) {
-    RequestHeader header =
-        new RequestHeader(api, version, clientId, correlations.incrementAndGet());
     return call(
         nodeId,
         timeout,
-        (socket, deadlineNanos) ->
+        (connection, deadlineNanos) ->
             responseType.cast(
-                socket.call(client.identityFrame(caller), header, request, deadlineNanos)));
+                connection.call(caller, api, version, clientId, request, deadlineNanos)));
   }
 
   /**
@@ -106,14 +103,13 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
     return call(
         nodeId,
         timeout,
-        (socket, deadlineNanos) ->
-            socket.call(client.identityFrame(null), key, version, body, deadlineNanos));
+        (connection, deadlineNanos) -> connection.call(key, version, body, deadlineNanos));
   }
 
   /** One request and its response on a connection. */
   @FunctionalInterface
   private interface Exchange<T> {
-    T run(PeerSocket socket, long deadlineNanos) throws IOException;
+    T run(BlockingPeerConnection connection, long deadlineNanos) throws IOException;
   }
 
   private <T> CompletionStage<T> call(int nodeId, Duration timeout, Exchange<T> exchange) {
@@ -183,6 +179,8 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
     peers.clear();
   }
 
+  private record Idle(BlockingPeerConnection connection, long sinceNanos) {}
+
   /** The connection pool for one incarnation of another node. */
   private static final class Peer {
 
@@ -191,8 +189,8 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
     private final PrivateClient client;
     private final InetSocketAddress address;
     private final Semaphore free = new Semaphore(CONNECTIONS_MAX, true);
-    private final ConcurrentLinkedDeque<PeerSocket> idle = new ConcurrentLinkedDeque<>();
-    private final Set<PeerSocket> open = ConcurrentHashMap.newKeySet();
+    private final ConcurrentLinkedDeque<Idle> idle = new ConcurrentLinkedDeque<>();
+    private final Set<BlockingPeerConnection> open = ConcurrentHashMap.newKeySet();
     private volatile boolean ended;
 
     Peer(NodeImage node, PrivateClient client) {
@@ -207,44 +205,41 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
       if (!free.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
         throw new SocketTimeoutException("all connections to it are in use");
       }
-      PeerSocket socket = null;
-      boolean fine = false;
       try {
-        socket = take();
-        T response = exchange.run(socket, deadlineNanos);
-        fine = true;
-        return response;
-      } finally {
-        if (socket != null) {
-          if (fine) {
-            idle.push(socket);
-          } else {
-            open.remove(socket);
-            socket.close();
-          }
+        BlockingPeerConnection connection = take();
+        try {
+          T response = exchange.run(connection, deadlineNanos);
+          idle.push(new Idle(connection, System.nanoTime()));
+          return response;
+        } catch (IOException | RuntimeException | Error failure) {
+          discard(connection);
+          throw failure;
         }
+      } finally {
         free.release();
       }
     }
 
-    private PeerSocket take() throws IOException {
-      for (PeerSocket known = idle.poll(); known != null; known = idle.poll()) {
-        if (System.nanoTime() - known.usedNanos < IDLE_NANOS_MAX) {
-          return known;
+    private void discard(BlockingPeerConnection connection) {
+      open.remove(connection);
+      connection.close();
+    }
+
+    private BlockingPeerConnection take() throws IOException {
+      for (Idle next = idle.poll(); next != null; next = idle.poll()) {
+        if (System.nanoTime() - next.sinceNanos < IDLE_NANOS_MAX) {
+          return next.connection;
         }
-        open.remove(known);
-        known.close();
+        discard(next.connection);
       }
-      PeerSocket fresh =
-          new PeerSocket(
-              client.connect(
-                  new InetSocketAddress(address.getHostString(), address.getPort()),
-                  CONNECT_TIMEOUT_MS),
-              client.identityFrame(null));
+      BlockingPeerConnection fresh =
+          client.connect(
+              new InetSocketAddress(address.getHostString(), address.getPort()),
+              CONNECT_TIMEOUT_MS,
+              RESPONSE_BYTES_MAX);
       open.add(fresh);
       if (ended) {
-        open.remove(fresh);
-        fresh.close();
+        discard(fresh);
         throw new IOException("it was fenced or restarted");
       }
       return fresh;
@@ -252,7 +247,7 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
 
     void end() {
       ended = true;
-      open.forEach(PeerSocket::close);
+      open.forEach(BlockingPeerConnection::close);
     }
   }
 }

@@ -5,8 +5,8 @@ import io.milena.api.Stages;
 import io.milena.common.Clock;
 import io.milena.log.producer.ActiveProducer;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  * views show which last stable offsets are stalled, and only those logs are queried for the
  * blocking transaction.
  */
-public final class ProducerReportApi implements PrivateApi {
+public final class ProducerReportApi extends SingleVersionApi {
 
   /** The only version. */
   public static final short VERSION = 0;
@@ -53,35 +53,11 @@ public final class ProducerReportApi implements PrivateApi {
       TransactionalClients clients,
       ReplicaDirectory replicas,
       Clock clock) {
+    super(PrivateApiKeys.PRODUCER_REPORT, "PRODUCER_REPORT", VERSION, AccessLevel.CLIENT);
     this.coordinated = coordinated;
     this.clients = clients;
     this.replicas = replicas;
     this.clock = clock;
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.PRODUCER_REPORT;
-  }
-
-  @Override
-  public String name() {
-    return "PRODUCER_REPORT";
-  }
-
-  @Override
-  public AccessLevel accessLevel() {
-    return AccessLevel.CLIENT;
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
   }
 
   @Override

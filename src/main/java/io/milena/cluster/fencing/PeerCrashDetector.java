@@ -8,10 +8,11 @@ import io.milena.metadata.image.NodeImage;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
-import java.net.Socket;
+import java.nio.channels.SocketChannel;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class PeerCrashDetector implements MetadataListener, AutoCloseable {
 
   private static final int CONNECT_TIMEOUT_MS = 1_000;
+
+  /** This includes loading the TLS classes on both sides, which takes long on a busy machine. */
+  private static final int HANDSHAKE_TIMEOUT_MS = 5_000;
 
   /**
    * The number of fast retries. An exiting process may briefly accept new connections after it has
@@ -47,20 +51,21 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
     void onExit(int nodeId, long nodeEpoch);
   }
 
-  /** Performs the mutual authentication of a connection between nodes. */
+  /** Holds an idle connection to another node. */
   @FunctionalInterface
-  public interface Handshake {
+  public interface IdleConnection {
 
     /**
-     * Authenticates a newly connected socket, and blocks until that is complete.
+     * Authenticates a connected socket, and then blocks until either side closes it.
      *
-     * @return the socket to read from afterwards
+     * @param timeoutMs the timeout for authenticating
      */
-    Socket secure(Socket connected, InetSocketAddress node, int timeoutMs) throws IOException;
+    void awaitClose(SocketChannel connected, InetSocketAddress node, int timeoutMs)
+        throws IOException;
   }
 
   private final int self;
-  private final Handshake handshake;
+  private final IdleConnection idle;
   private final ExitListener listener;
   private final Map<Integer, Watched> watched = new HashMap<>();
   private boolean closed;
@@ -68,12 +73,12 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
   /**
    * Creates the detector.
    *
-   * @param handshake the handshake without which inter-node listeners would close the connection
+   * @param idle authenticates each connection, which the listener would otherwise close
    * @param listener called once for each exited incarnation, on another thread
    */
-  public PeerCrashDetector(int self, Handshake handshake, ExitListener listener) {
+  public PeerCrashDetector(int self, IdleConnection idle, ExitListener listener) {
     this.self = self;
-    this.handshake = handshake;
+    this.idle = idle;
     this.listener = listener;
   }
 
@@ -117,7 +122,7 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
     private final String host;
     private final int port;
     private volatile boolean ended;
-    private volatile @Nullable Socket open;
+    private volatile @Nullable SocketChannel open;
 
     Watched(NodeImage node) {
       nodeId = node.id();
@@ -128,10 +133,7 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
 
     void end() {
       ended = true;
-      Socket socket = open;
-      if (socket != null) {
-        closeQuietly(socket);
-      }
+      Utils.closeQuietly(open, "the connection to a node");
     }
 
     void run() {
@@ -139,12 +141,16 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
       int retries = 0;
       while (!ended) {
         long startNanos = System.nanoTime();
-        try (Socket socket = new Socket()) {
+        try (SocketChannel socket = SocketChannel.open()) {
           open = socket;
           InetSocketAddress node = new InetSocketAddress(host, port);
-          socket.connect(node, CONNECT_TIMEOUT_MS);
+          socket.socket().connect(node, CONNECT_TIMEOUT_MS);
           wasConnected = true;
-          awaitEnd(handshake.secure(socket, node, CONNECT_TIMEOUT_MS));
+          if (ended) {
+            // end() may have missed this socket.
+            return;
+          }
+          idle.awaitClose(socket, node, HANDSHAKE_TIMEOUT_MS);
         } catch (ConnectException failure) {
           if (wasConnected && isRefused(failure) && !ended) {
             listener.onExit(nodeId, nodeEpoch);
@@ -160,12 +166,6 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
         }
       }
     }
-
-    private void awaitEnd(Socket socket) throws IOException {
-      while (!ended && socket.getInputStream().read() >= 0) {
-        // A node sends nothing without a request.
-      }
-    }
   }
 
   private static boolean isRefused(ConnectException failure) {
@@ -177,14 +177,6 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
       Thread.sleep(millis);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-    }
-  }
-
-  private static void closeQuietly(Socket socket) {
-    try {
-      socket.close();
-    } catch (IOException ignored) {
-      // The socket is being discarded anyway.
     }
   }
 }

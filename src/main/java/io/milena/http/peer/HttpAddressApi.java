@@ -2,8 +2,8 @@ package io.milena.http.peer;
 
 import io.milena.api.PrivateApiKeys;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * The HTTP_ADDRESS API, which returns this node's HTTP address to another node or an authenticated
  * client. The response is {@code HOST:PORT} in UTF-8, or empty if the node has no HTTP port.
  */
-public final class HttpAddressApi implements PrivateApi {
+public final class HttpAddressApi extends SingleVersionApi {
 
   private final Supplier<String> address;
 
@@ -29,6 +29,7 @@ public final class HttpAddressApi implements PrivateApi {
    *     https:// if it uses TLS; or empty
    */
   public HttpAddressApi(Supplier<String> address) {
+    super(PrivateApiKeys.HTTP_ADDRESS, "HTTP_ADDRESS", (short) 0, AccessLevel.USER);
     this.address = address;
   }
 
@@ -45,31 +46,6 @@ public final class HttpAddressApi implements PrivateApi {
     return Optional.of(StandardCharsets.UTF_8.decode(response).toString())
         .filter(address -> !address.isEmpty())
         .map(address -> address.contains("://") ? address : "http://" + address);
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.HTTP_ADDRESS;
-  }
-
-  @Override
-  public String name() {
-    return "HTTP_ADDRESS";
-  }
-
-  @Override
-  public AccessLevel accessLevel() {
-    return AccessLevel.USER;
-  }
-
-  @Override
-  public short minVersion() {
-    return 0;
-  }
-
-  @Override
-  public short maxVersion() {
-    return 0;
   }
 
   @Override

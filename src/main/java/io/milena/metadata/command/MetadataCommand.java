@@ -111,7 +111,7 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       implements MetadataCommand<MetadataReply.ItemResults<String>> {}
 
   /**
-   * Promotes a node to voter in the metadata quorum, or demotes it to learner (KIP-853). {@link
+   * Promotes a node to voter in the metadata quorum, or demotes it to learner (KIP-853). {@code
    * MembershipPlan} and Raft determine whether the quorum can spare the node, or whether the node
    * is ready to vote. The remaining validation is the same as for any command.
    *

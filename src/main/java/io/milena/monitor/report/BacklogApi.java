@@ -4,8 +4,8 @@ import io.milena.api.PrivateApiKeys;
 import io.milena.monitor.Backlog.Position;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.replication.ReplicaDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
  * Handles BACKLOGS, which reports consumer group lag in the partitions that this node leads to the
  * node that coordinates the groups.
  */
-public final class BacklogApi implements PrivateApi {
+public final class BacklogApi extends SingleVersionApi {
 
   /** The only version. */
   static final short VERSION = 0;
@@ -25,27 +25,8 @@ public final class BacklogApi implements PrivateApi {
   private final BacklogReader reader;
 
   public BacklogApi(ReplicaDirectory replicas) {
+    super(PrivateApiKeys.BACKLOGS, "BACKLOGS", VERSION, AccessLevel.NODE);
     this.reader = new BacklogReader(replicas);
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.BACKLOGS;
-  }
-
-  @Override
-  public String name() {
-    return "BACKLOGS";
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
   }
 
   @Override

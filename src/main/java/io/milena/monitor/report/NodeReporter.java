@@ -12,8 +12,8 @@ import io.milena.monitor.NodeReport;
 import io.milena.monitor.NodeReportCodec;
 import io.milena.monitor.Sample;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
@@ -31,7 +31,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Builds this node's {@link NodeReport} from the state that actors have published, and serves it as
  * NODE_REPORT. Between requests, its only work is {@link #sample}. This class is thread-safe.
  */
-public final class NodeReporter implements PrivateApi {
+public final class NodeReporter extends SingleVersionApi {
 
   /** The only version. */
   static final short VERSION = 0;
@@ -55,6 +55,7 @@ public final class NodeReporter implements PrivateApi {
       GroupCoordinator groups,
       LeaderLookup lookup,
       Clock clock) {
+    super(PrivateApiKeys.NODE_REPORT, "NODE_REPORT", VERSION, AccessLevel.NODE);
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.replicas = replicas;
@@ -155,26 +156,6 @@ public final class NodeReporter implements PrivateApi {
   /** Creates a client that queries all nodes, including this one. The caller must close it. */
   public ReportClient client(PrivateClient nodes) {
     return new ReportClient(nodeId, metadata, nodes, this::report, new BacklogReader(replicas));
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.NODE_REPORT;
-  }
-
-  @Override
-  public String name() {
-    return "NODE_REPORT";
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
   }
 
   @Override

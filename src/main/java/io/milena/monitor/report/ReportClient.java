@@ -10,10 +10,10 @@ import io.milena.monitor.Backlog;
 import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.NodeReport;
 import io.milena.monitor.NodeReportCodec;
+import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ public final class ReportClient implements AutoCloseable {
   private static final int POSITIONS_MAX = 5_000;
 
   private interface Query<A> {
-    A run(int node, Socket connection) throws IOException;
+    A run(int node, BlockingPeerConnection connection) throws IOException;
   }
 
   private final int nodeId;
@@ -56,7 +56,7 @@ public final class ReportClient implements AutoCloseable {
   private final PrivateClient client;
   private final Supplier<NodeReport> ownReport;
   private final BacklogReader ownBacklogs;
-  private final Map<Integer, Socket> connections = new ConcurrentHashMap<>();
+  private final Map<Integer, BlockingPeerConnection> connections = new ConcurrentHashMap<>();
 
   /**
    * Nodes that failed to respond. They are skipped until the next round of reports, because each
@@ -85,12 +85,11 @@ public final class ReportClient implements AutoCloseable {
     queryOthers(
             metadata.image().nodes().keySet(),
             (_, connection) ->
-                PrivateClient.call(
-                    connection,
+                connection.call(
                     PrivateApiKeys.NODE_REPORT,
                     NodeReporter.VERSION,
                     ByteBuffer.allocate(0),
-                    TIMEOUT_MS))
+                    BlockingPeerConnection.deadlineIn(TIMEOUT_MS)))
         .forEach(
             (node, response) -> reports.put(node, NodeReportCodec.decode(Utils.toArray(response))));
     return reports;
@@ -116,8 +115,8 @@ public final class ReportClient implements AutoCloseable {
     return all;
   }
 
-  private static Map<Position, Backlog> backlogs(Socket connection, List<Position> positions)
-      throws IOException {
+  private static Map<Position, Backlog> backlogs(
+      BlockingPeerConnection connection, List<Position> positions) throws IOException {
     Map<Position, Backlog> reports = HashMap.newHashMap(positions.size());
     for (int from = 0; from < positions.size(); from += POSITIONS_MAX) {
       List<Position> some =
@@ -125,12 +124,11 @@ public final class ReportClient implements AutoCloseable {
       reports.putAll(
           BacklogFrames.backlogs(
               some,
-              PrivateClient.call(
-                  connection,
+              connection.call(
                   PrivateApiKeys.BACKLOGS,
                   BacklogApi.VERSION,
                   BacklogFrames.request(some),
-                  TIMEOUT_MS)));
+                  BlockingPeerConnection.deadlineIn(TIMEOUT_MS))));
     }
     return reports;
   }
@@ -165,8 +163,8 @@ public final class ReportClient implements AutoCloseable {
     return responses;
   }
 
-  private Socket connection(NodeImage node) throws IOException {
-    Socket connection = connections.get(node.id());
+  private BlockingPeerConnection connection(NodeImage node) throws IOException {
+    BlockingPeerConnection connection = connections.get(node.id());
     if (connection == null) {
       NodeImage.Endpoint endpoint = node.endpointForNodes();
       connection =

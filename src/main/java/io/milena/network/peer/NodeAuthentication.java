@@ -1,9 +1,8 @@
 package io.milena.network.peer;
 
 import io.milena.common.Principals;
+import io.milena.network.handler.Caller;
 import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateApi;
-import io.milena.network.transport.FrameReader;
 import io.milena.security.Authorizer;
 import io.milena.security.ClusterSecret;
 import java.net.InetAddress;
@@ -36,8 +35,19 @@ public record NodeAuthentication(@Nullable Client client) {
   @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
   public record Client(KafkaPrincipal principal, InetAddress address, byte[] serialized) {}
 
-  /** Encodes this request as a size-prefixed frame. */
-  public ByteBuffer frame(ClusterSecret secret) {
+  /** Returns the request for a client, or for the node itself if the caller is null. */
+  static NodeAuthentication of(@Nullable Caller caller) {
+    return new NodeAuthentication(
+        caller == null
+            ? null
+            : new Client(
+                caller.principal(),
+                caller.clientAddress().getAddress(),
+                caller.authorizer().serialize(caller.principal())));
+  }
+
+  /** Returns the request body. */
+  public ByteBuffer encode(ClusterSecret secret) {
     byte[] name =
         client == null
             ? new byte[0]
@@ -51,11 +61,7 @@ public record NodeAuthentication(@Nullable Client client) {
             + Byte.BYTES
             + address.length
             + custom.length;
-    return ByteBuffer.allocate(FrameReader.SIZE_FIELD_BYTES + PrivateApi.HEADER_BYTES + bodyBytes)
-        .putInt(PrivateApi.HEADER_BYTES + bodyBytes)
-        .putShort(PrivateApi.NODE_PROOF)
-        .putShort(VERSION)
-        .putInt(0)
+    return ByteBuffer.allocate(bodyBytes)
         .put(secret.proof())
         .putShort((short) name.length)
         .put(name)

@@ -20,11 +20,6 @@ public record ServedVersions(short lowest, short highest) {
         ByteBuffer.allocate(2 * Short.BYTES).putShort(lowest).putShort(highest).array());
   }
 
-  /** Returns whether a response's correlation ID marks it as an unsupported-version response. */
-  public static boolean isRejection(int requestCorrelationId, int correlationId) {
-    return correlationId == ~requestCorrelationId;
-  }
-
   /**
    * Describes the mismatch, as a clause about the node that rejected the request.
    *

@@ -18,6 +18,7 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
 import org.jspecify.annotations.Nullable;
 
 /** Authenticates the clients of one listener. This class is thread-safe. */
@@ -110,12 +111,17 @@ public final class ListenerAuthenticator {
       } catch (RuntimeException unreadable) {
         throw new IOException("malformed request during authentication", unreadable);
       }
-      out.write(
-          PeerAuthenticator.frame(
+      ByteBuffer bytes =
+          RequestUtils.serialize(
               new ResponseHeaderData().setCorrelationId(header.correlationId()),
               header.apiKey().responseHeaderVersion(header.apiVersion()),
               response,
-              header.apiVersion()));
+              header.apiVersion());
+      out.write(
+          ByteBuffer.allocate(Integer.BYTES + bytes.remaining())
+              .putInt(bytes.remaining())
+              .put(bytes)
+              .array());
       if (authentication.phase() == AuthenticationState.Phase.FAILED) {
         throw new IOException(authentication.failure());
       }

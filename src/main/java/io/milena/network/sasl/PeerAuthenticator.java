@@ -1,7 +1,6 @@
 package io.milena.network.sasl;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
 import javax.security.auth.callback.Callback;
@@ -18,11 +17,7 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.Message;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerSaslClient;
 import org.apache.kafka.common.security.scram.ScramExtensionsCallback;
@@ -37,8 +32,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerAuthenticator {
 
-  /** The maximum size of a response during authentication, excluding the size field. */
-  public static final int RESPONSE_BYTES_MAX = 64 * 1024;
+  /** Sends a request on the connection that is being authenticated, and waits for the response. */
+  public interface Requests {
+    ApiMessage call(ApiKeys api, short version, ApiMessage request) throws IOException;
+  }
 
   private static final short VERSION = 1;
 
@@ -74,125 +71,88 @@ public final class PeerAuthenticator {
     this.oauth = oauth;
   }
 
-  /** Starts authenticating one connection. */
-  public Attempt begin() throws IOException {
-    return new Attempt();
-  }
-
   /**
-   * One authentication attempt, which produces requests and consumes responses. It is not
-   * thread-safe.
+   * Authenticates one connection. Blocks.
+   *
+   * @throws IOException with the reason, if authentication fails
    */
-  public final class Attempt {
-
-    private final SaslClient client;
-    private boolean isAgreed;
-
-    private Attempt() throws IOException {
-      if (user == null || password == null) {
-        throw new IOException(
-            "the listener requires authentication, but no credentials are configured: add"
-                + " username=\"...\" and password=\"...\" to "
-                + setting);
-      }
-      this.client = client();
+  public void authenticate(Requests connection) throws IOException {
+    SaslClient client = client();
+    SaslHandshakeResponseData handshake =
+        (SaslHandshakeResponseData)
+            connection.call(
+                ApiKeys.SASL_HANDSHAKE,
+                VERSION,
+                new SaslHandshakeRequestData().setMechanism(mechanism));
+    if (handshake.errorCode() != Errors.NONE.code()) {
+      throw new IOException(
+          "the node does not support SASL mechanism %s, only %s: change sasl.mechanism.inter.broker.protocol"
+              .formatted(mechanism, String.join(" or ", handshake.mechanisms())));
     }
-
-    private SaslClient client() throws IOException {
-      if (oauth != null) {
-        oauth.refresh();
-        return new OAuthBearerSaslClient(oauth);
+    try {
+      byte[] token =
+          client.hasInitialResponse() ? client.evaluateChallenge(new byte[0]) : new byte[0];
+      while (token != null) {
+        byte[] challenge = send(connection, token);
+        // SCRAM's final message proves that the other node also has the credential.
+        byte[] next = client.isComplete() ? null : client.evaluateChallenge(challenge);
+        token = client.isComplete() ? null : next;
       }
-      if (!ScramMechanism.isScram(mechanism)) {
-        return Sasl.createSaslClient(
-            new String[] {mechanism}, null, "kafka", "", Map.of(), callbackHandler());
-      }
-      try {
-        return new ScramSaslClient(ScramMechanism.forMechanismName(mechanism), callbackHandler());
-      } catch (NoSuchAlgorithmException impossible) {
-        throw new IllegalStateException(impossible);
-      }
+    } catch (RuntimeException unreadable) {
+      throw new IOException("the node sent a malformed response during authentication", unreadable);
     }
+  }
 
-    private CallbackHandler callbackHandler() {
-      return callbacks -> {
-        for (Callback callback : callbacks) {
-          switch (callback) {
-            case NameCallback name -> name.setName(user);
-            case PasswordCallback secret ->
-                secret.setPassword(String.valueOf(password).toCharArray());
-            case ScramExtensionsCallback _ -> {}
-            default -> throw new UnsupportedCallbackException(callback);
-          }
+  /** Sends a SASL token and returns the server's. */
+  private byte[] send(Requests connection, byte[] token) throws IOException {
+    SaslAuthenticateResponseData response =
+        (SaslAuthenticateResponseData)
+            connection.call(
+                ApiKeys.SASL_AUTHENTICATE,
+                VERSION,
+                new SaslAuthenticateRequestData().setAuthBytes(token));
+    if (response.errorCode() != Errors.NONE.code()) {
+      throw new IOException(
+          "authentication failed for %s from %s: %s"
+              .formatted(
+                  SaslExchange.sanitize(String.valueOf(user)), setting, response.errorMessage()));
+    }
+    return response.authBytes();
+  }
+
+  private SaslClient client() throws IOException {
+    if (user == null || password == null) {
+      throw new IOException(
+          "the listener requires authentication, but no credentials are configured: add"
+              + " username=\"...\" and password=\"...\" to "
+              + setting);
+    }
+    if (oauth != null) {
+      oauth.refresh();
+      return new OAuthBearerSaslClient(oauth);
+    }
+    if (!ScramMechanism.isScram(mechanism)) {
+      return Sasl.createSaslClient(
+          new String[] {mechanism}, null, "kafka", "", Map.of(), callbackHandler());
+    }
+    try {
+      return new ScramSaslClient(ScramMechanism.forMechanismName(mechanism), callbackHandler());
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  private CallbackHandler callbackHandler() {
+    return callbacks -> {
+      for (Callback callback : callbacks) {
+        switch (callback) {
+          case NameCallback name -> name.setName(user);
+          case PasswordCallback secret ->
+              secret.setPassword(String.valueOf(password).toCharArray());
+          case ScramExtensionsCallback _ -> {}
+          default -> throw new UnsupportedCallbackException(callback);
         }
-      };
-    }
-
-    /** Returns the first request as a size-prefixed frame. */
-    public byte[] first() {
-      return frame(ApiKeys.SASL_HANDSHAKE, new SaslHandshakeRequestData().setMechanism(mechanism));
-    }
-
-    /**
-     * Processes a response.
-     *
-     * @param response the bytes of the frame after the correlation ID
-     * @return the next request, or null once authentication is complete
-     * @throws IOException with the reason, if authentication fails
-     */
-    public byte @Nullable [] next(ByteBuffer response) throws IOException {
-      byte[] token;
-      try {
-        token = isAgreed ? onAuthenticateResponse(response) : onHandshakeResponse(response);
-      } catch (RuntimeException unreadable) {
-        throw new IOException(
-            "the node sent a malformed response during authentication", unreadable);
       }
-      return token == null
-          ? null
-          : frame(ApiKeys.SASL_AUTHENTICATE, new SaslAuthenticateRequestData().setAuthBytes(token));
-    }
-
-    private byte[] onHandshakeResponse(ByteBuffer response) throws IOException {
-      SaslHandshakeResponseData agreed =
-          new SaslHandshakeResponseData(new ByteBufferAccessor(response), VERSION);
-      if (agreed.errorCode() != Errors.NONE.code()) {
-        throw new IOException(
-            "the node does not support SASL mechanism %s, only %s: change sasl.mechanism.inter.broker.protocol"
-                .formatted(mechanism, String.join(" or ", agreed.mechanisms())));
-      }
-      isAgreed = true;
-      return client.hasInitialResponse() ? client.evaluateChallenge(new byte[0]) : new byte[0];
-    }
-
-    private byte @Nullable [] onAuthenticateResponse(ByteBuffer response) throws IOException {
-      SaslAuthenticateResponseData responded =
-          new SaslAuthenticateResponseData(new ByteBufferAccessor(response), VERSION);
-      if (responded.errorCode() != Errors.NONE.code()) {
-        throw new IOException(
-            "authentication failed for %s from %s: %s"
-                .formatted(
-                    SaslExchange.sanitize(String.valueOf(user)),
-                    setting,
-                    responded.errorMessage()));
-      }
-      // SCRAM's final message proves that the other node also has the credential.
-      byte[] next = client.isComplete() ? null : client.evaluateChallenge(responded.authBytes());
-      return client.isComplete() ? null : next;
-    }
-  }
-
-  private static byte[] frame(ApiKeys api, ApiMessage request) {
-    RequestHeader header = new RequestHeader(api, VERSION, "", 0);
-    return frame(header.data(), header.headerVersion(), request, VERSION);
-  }
-
-  /** Serializes a message as a size-prefixed frame. */
-  static byte[] frame(Message header, short headerVersion, ApiMessage body, short version) {
-    ByteBuffer bytes = RequestUtils.serialize(header, headerVersion, body, version);
-    return ByteBuffer.allocate(Integer.BYTES + bytes.remaining())
-        .putInt(bytes.remaining())
-        .put(bytes)
-        .array();
+    };
   }
 }

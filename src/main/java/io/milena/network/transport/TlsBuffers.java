@@ -22,10 +22,9 @@ public final class TlsBuffers {
   /** The ciphertext buffers for both directions. */
   record Packets(ByteBuffer received, ByteBuffer toSend) {}
 
-  /** The plaintext that is about to be encrypted. */
-  final ByteBuffer plain;
-
+  private final int plainBytes;
   private final int packetsBytes;
+  private @Nullable ByteBuffer plain;
   private @Nullable Packets onHeap;
   private @Nullable Packets direct;
 
@@ -34,14 +33,22 @@ public final class TlsBuffers {
   }
 
   /**
-   * Allocates the buffers.
+   * Creates the buffers, which are allocated on first use.
    *
    * @param records the number of records that are encrypted for one write. A connection whose peer
    *     stops reading retains this much.
    */
   public TlsBuffers(int records) {
     packetsBytes = records * PACKET_BYTES_MAX;
-    plain = ByteBuffer.allocateDirect(records * RECORD_BYTES);
+    plainBytes = records * RECORD_BYTES;
+  }
+
+  /** Returns the buffer for plaintext that is about to be encrypted. */
+  ByteBuffer plain() {
+    if (plain == null) {
+      plain = ByteBuffer.allocateDirect(plainBytes);
+    }
+    return plain;
   }
 
   /**

@@ -63,13 +63,8 @@ public final class TlsFailure {
           new Known("validity check failed", EXPIRED),
           new Known(
               "PKIX path", "its certificate was not issued by a CA in the local ssl.truststore.*"),
-          new Known("terminated the handshake", CLOSED),
           new Known("No subject alternative", OF_OTHER_NAMES),
           new Known("No name matching", OF_OTHER_NAMES),
-          new Known(
-              "Unsupported or unrecognized SSL message",
-              "it does not use TLS on that port: specify a listener with the same security"
-                  + " protocol"),
           new Known(
               "alert: ",
               "it does not accept the client certificate, or none was presented: set ssl.keystore.*"
@@ -89,7 +84,9 @@ public final class TlsFailure {
    * that node.
    */
   public static String ofNode(IOException failure) {
-    return reason(failure, OF_NODES);
+    return failure instanceof NoTlsException
+        ? "it does not use TLS on that port: specify a listener with the same security protocol"
+        : reason(failure, OF_NODES);
   }
 
   private static String reason(IOException failure, List<Known> known) {

@@ -61,17 +61,15 @@ public final class TlsHandshake implements Runnable {
       return;
     }
     try {
-      switch (transport.handshake()) {
-        case READ -> key.interestOps(SelectionKey.OP_READ);
-        case WRITE -> key.interestOps(SelectionKey.OP_WRITE);
-        case TASK -> {
-          key.interestOps(0);
-          threads.execute(this::compute);
-        }
-        case NOTHING -> {
-          key.attach(attachment);
-          end.accept(null);
-        }
+      Awaited awaited = transport.handshake();
+      if (awaited == Awaited.NOTHING) {
+        key.attach(attachment);
+        end.accept(null);
+        return;
+      }
+      key.interestOps(awaited.operation);
+      if (awaited == Awaited.TASK) {
+        threads.execute(this::compute);
       }
     } catch (IOException failure) {
       end.accept(failure);

@@ -28,18 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TlsTransport implements Transport {
 
-  /** The event that a handshake is waiting for. */
-  enum Awaited {
-    /** More bytes from the peer. */
-    READ,
-    /** Space in the socket's send buffer. */
-    WRITE,
-    /** A call to {@link #compute}. */
-    TASK,
-    /** The handshake is complete. */
-    NOTHING
-  }
-
   /** Content type, version and length. */
   private static final int RECORD_HEADER_BYTES = 5;
 
@@ -171,7 +159,7 @@ public final class TlsTransport implements Transport {
    * @throws EOFException if the peer closed the connection. It has no message if the peer sent
    *     nothing.
    */
-  Awaited handshake() throws IOException {
+  public Awaited handshake() throws IOException {
     try {
       while (true) {
         if (computeFailure != null) {
@@ -214,26 +202,18 @@ public final class TlsTransport implements Transport {
    * @throws IOException as {@link #handshake} does
    */
   public int handshakeHere() throws IOException {
-    while (true) {
-      switch (handshake()) {
-        case READ -> {
-          return SelectionKey.OP_READ;
-        }
-        case WRITE -> {
-          return SelectionKey.OP_WRITE;
-        }
-        case TASK -> compute();
-        case NOTHING -> {
-          return 0;
-        }
-      }
+    Awaited awaited = handshake();
+    while (awaited == Awaited.TASK) {
+      compute();
+      awaited = handshake();
     }
+    return awaited.operation;
   }
 
   /**
    * Runs the slow computation that {@link Awaited#TASK} requests. May be called from any thread.
    */
-  void compute() {
+  public void compute() {
     ByteBuffer record = toCompute;
     if (record != null) {
       toCompute = null;
@@ -537,7 +517,7 @@ public final class TlsTransport implements Transport {
    */
   private int wrapGathered(ByteBuffer[] sources, int offset, int length, ByteBuffer target)
       throws SSLException {
-    ByteBuffer record = buffers.get().plain.clear().limit(TlsBuffers.RECORD_BYTES);
+    ByteBuffer record = buffers.get().plain().clear().limit(TlsBuffers.RECORD_BYTES);
     for (int i = offset; i < offset + length && record.hasRemaining(); i++) {
       move(sources[i], record);
     }
@@ -570,7 +550,7 @@ public final class TlsTransport implements Transport {
       throws IOException {
     long count = 0;
     while (count < countBytes && flush()) {
-      ByteBuffer piece = buffers.get().plain.clear();
+      ByteBuffer piece = buffers.get().plain().clear();
       piece.limit((int) Math.min(piece.capacity(), countBytes - count));
       if (file.read(piece, positionBytes + count) <= 0) {
         break;

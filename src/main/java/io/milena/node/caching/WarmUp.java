@@ -1,12 +1,11 @@
 package io.milena.node.caching;
 
+import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PrivateClient;
-import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;
-import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.Pipe;
@@ -24,8 +23,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,24 +63,24 @@ public final class WarmUp {
    * @throws IOException if a request gets no response
    */
   static void send(KafkaListener listener, PrivateClient client) throws IOException {
-    HostPort reached = listener.connectAddress();
-    InetSocketAddress known = InetSocketAddress.createUnresolved(reached.host(), reached.port());
     String host = listener.bind().host();
-    try (Socket connected =
-            new Socket(host.isEmpty() ? "localhost" : host, listener.bind().port());
-        Socket socket = client.introduce(connected, known, TIMEOUT_MS)) {
-      socket.setSoTimeout(TIMEOUT_MS);
-      socket.setTcpNoDelay(true);
+    // Connects to the bound address, but verifies the certificate against the advertised name.
+    InetAddress address =
+        InetAddress.getByAddress(
+            listener.connectAddress().host(),
+            InetAddress.getByName(host.isEmpty() ? "localhost" : host).getAddress());
+    try (BlockingPeerConnection connection =
+        client.connect(new InetSocketAddress(address, listener.bind().port()), TIMEOUT_MS)) {
       send(
-          socket,
+          connection,
           ApiKeys.API_VERSIONS,
           new ApiVersionsRequestData()
               .setClientSoftwareName(CLIENT_ID)
               .setClientSoftwareVersion("1"));
-      send(socket, ApiKeys.METADATA, new MetadataRequestData().setTopics(List.of()));
-      send(socket, ApiKeys.PRODUCE, produce());
-      send(socket, ApiKeys.FETCH, fetch());
-      send(socket, ApiKeys.OFFSET_FOR_LEADER_EPOCH, epochEnd());
+      send(connection, ApiKeys.METADATA, new MetadataRequestData().setTopics(List.of()));
+      send(connection, ApiKeys.PRODUCE, produce());
+      send(connection, ApiKeys.FETCH, fetch());
+      send(connection, ApiKeys.OFFSET_FOR_LEADER_EPOCH, epochEnd());
     }
     sendFile();
   }
@@ -145,18 +142,14 @@ public final class WarmUp {
     return request;
   }
 
-  private static void send(Socket socket, ApiKeys api, ApiMessage request) throws IOException {
-    RequestHeader header = new RequestHeader(api, api.latestVersion(), CLIENT_ID, 0);
-    ByteBuffer body =
-        RequestUtils.serialize(header.data(), header.headerVersion(), request, header.apiVersion());
-    socket
-        .getOutputStream()
-        .write(
-            ByteBuffer.allocate(Integer.BYTES + body.remaining())
-                .putInt(body.remaining())
-                .put(body)
-                .array());
-    DataInputStream response = new DataInputStream(socket.getInputStream());
-    response.skipNBytes(response.readInt());
+  private static void send(BlockingPeerConnection connection, ApiKeys api, ApiMessage request)
+      throws IOException {
+    connection.call(
+        null,
+        api,
+        api.latestVersion(),
+        CLIENT_ID,
+        request,
+        BlockingPeerConnection.deadlineIn(TIMEOUT_MS));
   }
 }

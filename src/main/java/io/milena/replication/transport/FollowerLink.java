@@ -2,9 +2,10 @@ package io.milena.replication.transport;
 
 import io.milena.api.PrivateApiKeys;
 import io.milena.log.segment.CompactionState;
+import io.milena.network.AsyncPeerConnection;
 import io.milena.network.NetworkLoop;
-import io.milena.network.PeerConnection;
 import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.peer.PeerConnection;
 import io.milena.network.peer.ServedVersions;
 import io.milena.network.transport.ReceivedBytes;
 import io.milena.replication.DivergingEpoch;
@@ -73,7 +74,7 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
   private final ReconnectingConnection reconnecting;
 
   /** The connection while it is open. */
-  private @Nullable PeerConnection connection;
+  private @Nullable AsyncPeerConnection connection;
 
   /** The version that the current connection uses. */
   private short formatVersion = ReplicaFetchFormat.VERSION;
@@ -84,7 +85,6 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
   private boolean helloSent;
   private boolean polling;
   private boolean closed;
-  private int lastPoll;
 
   /** The parts of the last response, from when replicas receive them until {@link #settle}. */
   private final ArrayList<Delivery> deliveries = new ArrayList<>();
@@ -187,7 +187,7 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
   }
 
   @Override
-  public void connected(PeerConnection open) {
+  public void connected(AsyncPeerConnection open) {
     connection = open;
     // Any later connection tries the newest version again: the leader may have been upgraded.
     formatVersion = fallsBack ? ReplicaFetchFormat.OLDEST_VERSION : ReplicaFetchFormat.VERSION;
@@ -219,7 +219,7 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
 
   /** Sends a poll if none is in flight, or else an update if anything has changed. */
   private void sendRequest() {
-    PeerConnection open = connection;
+    AsyncPeerConnection open = connection;
     if (open == null || open.hasUnsent() || !deliveries.isEmpty()) {
       return;
     }
@@ -243,7 +243,6 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
     }
     if (poll) {
       polling = true;
-      lastPoll++;
     } else if (request.entries() == 0) {
       return;
     }
@@ -251,8 +250,8 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
     open.send(
         poll ? PrivateApiKeys.EXCHANGE : PrivateApiKeys.EXCHANGE_UPDATE,
         formatVersion,
-        lastPoll,
-        request.body());
+        request.body(),
+        poll);
   }
 
   /** Adds the changes to a partition since its last report to the request. */
@@ -333,20 +332,16 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
   }
 
   @Override
-  public void onResponse(int correlationId, ByteBuffer body, ReceivedBytes memory) {
-    if (ServedVersions.isRejection(lastPoll, correlationId)) {
+  public void onResponse(PeerConnection.Response response) {
+    ByteBuffer body = response.body();
+    if (response.isVersionRejected()) {
       fallsBack = formatVersion == ReplicaFetchFormat.VERSION;
       reconnecting.disconnect(ServedVersions.describe(body, "replication", formatVersion));
       return;
     }
-    if (!polling || correlationId != lastPoll) {
-      reconnecting.disconnect(
-          "the response is for poll " + correlationId + " instead of " + lastPoll);
-      return;
-    }
     polling = false;
     // The replicas append after this step of the loop, and before this task.
-    memory.retain();
+    ReceivedBytes memory = response.memory().retain();
     loop.execute(() -> settle(memory));
     try {
       Errors error =

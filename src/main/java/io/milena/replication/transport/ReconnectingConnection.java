@@ -1,15 +1,14 @@
 package io.milena.replication.transport;
 
 import io.milena.common.Clock;
+import io.milena.network.AsyncPeerConnection;
 import io.milena.network.NetworkLoop;
-import io.milena.network.PeerConnection;
 import io.milena.network.handler.ConnectionContext.TimerTask;
-import io.milena.network.transport.ReceivedBytes;
+import io.milena.network.peer.PeerConnection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
-import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * #RECONNECT_MS_MIN}, doubles up to {@link #RECONNECT_MS_MAX}, and is reset by {@link
  * #resetBackoff()}. It is confined to one network loop.
  */
-final class ReconnectingConnection implements PeerConnection.Listener {
+final class ReconnectingConnection implements AsyncPeerConnection.Listener {
   static final long RECONNECT_MS_MIN = 50;
   static final long RECONNECT_MS_MAX = 1_000;
 
@@ -34,12 +33,14 @@ final class ReconnectingConnection implements PeerConnection.Listener {
   /** The callbacks of the connection's owner. All are called on the loop's thread. */
   interface Owner {
     /** Called when requests can be sent. */
-    void connected(PeerConnection open);
+    void connected(AsyncPeerConnection open);
 
-    /** See {@link PeerConnection.Listener#onResponse}. */
-    void onResponse(int correlationId, ByteBuffer body, ReceivedBytes memory);
+    /** See {@link AsyncPeerConnection.Listener#onResponse}. */
+    void onResponse(PeerConnection.Response response);
 
-    /** Called when all queued requests have been sent; see {@link PeerConnection#hasUnsent}. */
+    /**
+     * Called when all queued requests have been sent; see {@link AsyncPeerConnection#hasUnsent}.
+     */
     void drained();
 
     /** Called when an established connection has closed. It is reopened if it is still needed. */
@@ -55,7 +56,7 @@ final class ReconnectingConnection implements PeerConnection.Listener {
   private final Owner user;
 
   private String address = "";
-  private @Nullable PeerConnection connection;
+  private @Nullable AsyncPeerConnection connection;
   private @Nullable TimerTask timer;
   private boolean wanted;
   private boolean connected;
@@ -180,9 +181,9 @@ final class ReconnectingConnection implements PeerConnection.Listener {
 
   private void connect(InetSocketAddress resolved) {
     try {
-      connection = PeerConnection.connect(loop, resolved, responseMaxBytes, this);
+      connection =
+          AsyncPeerConnection.connect(loop, resolved, responseMaxBytes, CONNECT_MS_MAX, this);
       trying = false;
-      timer = loop.schedule(CONNECT_MS_MAX, this::checkConnected);
     } catch (IOException e) {
       tryLater(String.valueOf(e.getMessage()));
     }
@@ -203,20 +204,12 @@ final class ReconnectingConnection implements PeerConnection.Listener {
     reconnectMs = Math.min(2 * reconnectMs, RECONNECT_MS_MAX);
   }
 
-  private void checkConnected() {
-    if (!connected) {
-      disconnect("it did not accept a connection within " + CONNECT_MS_MAX + " ms");
-    } else {
-      watch();
-    }
-  }
-
   private void watch() {
     timer = loop.schedule(readTimeoutMs / 2, this::checkReadTimeout);
   }
 
   private void checkReadTimeout() {
-    PeerConnection watched = connection;
+    AsyncPeerConnection watched = connection;
     if (watched == null) {
       return;
     }
@@ -231,15 +224,16 @@ final class ReconnectingConnection implements PeerConnection.Listener {
   @Override
   public void connected() {
     connected = true;
-    PeerConnection open = connection;
+    watch();
+    AsyncPeerConnection open = connection;
     if (open != null) {
       user.connected(open);
     }
   }
 
   @Override
-  public void onResponse(int correlationId, ByteBuffer body, ReceivedBytes memory) {
-    user.onResponse(correlationId, body, memory);
+  public void onResponse(PeerConnection.Response response) {
+    user.onResponse(response);
   }
 
   @Override

@@ -7,8 +7,8 @@ import io.milena.api.PrivateApiKeys;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.Schemas;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * through the listener and credentials that they already use. The {@link SchemaRequest} and {@link
  * SchemaResponse} are encoded as JSON.
  */
-public final class SchemaApi implements PrivateApi {
+public final class SchemaApi extends SingleVersionApi {
 
   private static final short VERSION = 0;
   private static final int REQUEST_BYTES_MAX = 4 << 20;
@@ -70,6 +70,7 @@ public final class SchemaApi implements PrivateApi {
   }
 
   SchemaApi(Supplier<SchemaStore> store) {
+    super(PrivateApiKeys.SCHEMA, "SCHEMA", VERSION, AccessLevel.USER);
     this.store = store;
   }
 
@@ -81,31 +82,6 @@ public final class SchemaApi implements PrivateApi {
     return Json.MAPPER.readValue(
         Utils.toArray(client.call(node, PrivateApiKeys.SCHEMA, VERSION, body, timeoutMs)),
         SchemaResponse.class);
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.SCHEMA;
-  }
-
-  @Override
-  public String name() {
-    return "SCHEMA";
-  }
-
-  @Override
-  public AccessLevel accessLevel() {
-    return AccessLevel.USER;
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
   }
 
   @Override

@@ -6,8 +6,8 @@ import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.BatchLayout;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -33,7 +33,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * Without the flush, a power failure could cause a schema ID to be assigned again while durable
  * records still refer to it.
  */
-final class SchemaAppendApi implements PrivateApi {
+final class SchemaAppendApi extends SingleVersionApi {
 
   static final short VERSION = 0;
   static final int TIMEOUT_MS = 10_000;
@@ -59,6 +59,7 @@ final class SchemaAppendApi implements PrivateApi {
   }
 
   SchemaAppendApi(ReplicaDirectory replicas) {
+    super(PrivateApiKeys.SCHEMA_APPEND, "SCHEMA_APPEND", VERSION, AccessLevel.NODE);
     this.replicas = replicas;
   }
 
@@ -68,26 +69,6 @@ final class SchemaAppendApi implements PrivateApi {
         .putLong(expectedEnd)
         .put(records.buffer().duplicate())
         .flip();
-  }
-
-  @Override
-  public short key() {
-    return PrivateApiKeys.SCHEMA_APPEND;
-  }
-
-  @Override
-  public String name() {
-    return "SCHEMA_APPEND";
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
   }
 
   @Override
