@@ -94,7 +94,7 @@ class ArchitectureTest {
           .layer("transaction")
           .definedBy("io.milena.transaction")
           .layer("share")
-          .definedBy("io.milena.share.state")
+          .definedBy("io.milena.share", "io.milena.share.state")
           .layer("journal")
           .definedBy("io.milena.journal")
           .layer("actors")
@@ -206,6 +206,7 @@ class ArchitectureTest {
               "io.milena.coordinator",
               GROUP_RULES,
               "io.milena.transaction",
+              "io.milena.share",
               "io.milena.share.state",
               "io.milena.schema")
           .should()
@@ -224,6 +225,7 @@ class ArchitectureTest {
               "io.milena.quota",
               GROUP_RULES,
               "io.milena.transaction",
+              "io.milena.share",
               "io.milena.share.state",
               "io.milena.monitor",
               SCHEMA_RULES)

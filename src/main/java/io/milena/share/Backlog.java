@@ -1,0 +1,164 @@
+package io.milena.share;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.IntPredicate;
+
+/**
+ * Moves the records that wait for delivery between the states DELAYED, BLOCKED and READY, and
+ * decides the order in which ready records are offered.
+ */
+final class Backlog {
+
+  private final RecordTable table;
+  private final DueQueue delayed = new DueQueue();
+  private final KeyQueues keys = new KeyQueues();
+
+  /** Ready records that did not wait for a time. */
+  private final OffsetQueue fresh = new OffsetQueue();
+
+  /** Ready records that were delayed or are being retried. */
+  private final OffsetQueue due = new OffsetQueue();
+
+  /** The ends of the backoffs of blocked records, which occur only after a leader change. */
+  private final Map<Long, Long> backoffByOffset = new HashMap<>();
+
+  private boolean isTurnOfDue = true;
+
+  Backlog(RecordTable table) {
+    this.table = table;
+  }
+
+  /**
+   * Adds a record that was read from the log. A delayed record queues for its key only when it is
+   * due, whereas a record that has been delivered before keeps its place during its backoff.
+   */
+  void add(int index, long dueAtMs, long nowMs) {
+    boolean isRetry = table.deliveryCount(index) > 0;
+    if (dueAtMs > nowMs && !isRetry) {
+      schedule(index, dueAtMs, nowMs);
+    } else if (!takeKey(index)) {
+      table.setState(index, RecordState.BLOCKED);
+      if (dueAtMs > nowMs) {
+        backoffByOffset.put(table.offset(index), dueAtMs);
+      }
+    } else if (isRetry) {
+      schedule(index, dueAtMs, nowMs);
+    } else {
+      makeReady(index, fresh);
+    }
+  }
+
+  /** Makes a record ready at a wall-clock time. */
+  void schedule(int index, long dueAtMs, long nowMs) {
+    if (dueAtMs > nowMs) {
+      table.setState(index, RecordState.DELAYED);
+      delayed.add(dueAtMs, table.offset(index));
+    } else {
+      makeReady(index, due);
+    }
+  }
+
+  private void makeReady(int index, OffsetQueue queue) {
+    table.setState(index, RecordState.READY);
+    queue.add(table.offset(index));
+  }
+
+  /** Returns whether a record is free to be delivered. If not, it now waits for its key. */
+  boolean takeKey(int index) {
+    long key = table.key(index);
+    if (key == 0 || table.has(index, RecordTable.HOLDS_KEY)) {
+      return true;
+    }
+    boolean isTaken = keys.takeOrWait(key, table.offset(index));
+    if (isTaken) {
+      table.mark(index, RecordTable.HOLDS_KEY);
+    }
+    return isTaken;
+  }
+
+  /** Removes a record whose completion is replicated, and unblocks the next one with its key. */
+  void remove(int index, long nowMs) {
+    long key = table.has(index, RecordTable.HOLDS_KEY) ? table.key(index) : 0;
+    table.remove(index);
+    if (key == 0) {
+      return;
+    }
+    for (long offset = keys.passOn(key); offset >= 0; offset = keys.passOn(key)) {
+      Long backoffEndMs = backoffByOffset.remove(offset);
+      int next = table.indexOf(offset);
+      if (next >= 0) {
+        table.mark(next, RecordTable.HOLDS_KEY);
+        if (table.state(next) == RecordState.BLOCKED && backoffEndMs != null) {
+          schedule(next, backoffEndMs, nowMs);
+        } else if (table.state(next) == RecordState.BLOCKED) {
+          makeReady(next, fresh);
+        }
+        return;
+      }
+    }
+  }
+
+  /** Makes the records ready that are due at a wall-clock time. */
+  void advance(long nowMs) {
+    while (delayed.nextDueAtMs() <= nowMs) {
+      int index = table.indexOf(delayed.poll());
+      if (takeKey(index)) {
+        makeReady(index, due);
+      } else {
+        table.setState(index, RecordState.BLOCKED);
+      }
+    }
+  }
+
+  /**
+   * Offers ready records until one is declined. Due records come first, but they alternate with
+   * fresh ones, so that neither kind can starve the other.
+   *
+   * @param taker returns false to decline a record, and otherwise changes its state
+   */
+  void offerReady(IntPredicate taker) {
+    while (!due.isEmpty() || !fresh.isEmpty()) {
+      OffsetQueue queue = fresh.isEmpty() || (isTurnOfDue && !due.isEmpty()) ? due : fresh;
+      int index = table.indexOf(queue.peek());
+      // An entry is stale if its record was acquired by offerOldest.
+      if (index >= 0 && table.state(index) == RecordState.READY) {
+        if (!taker.test(index)) {
+          return;
+        }
+        isTurnOfDue = queue == fresh;
+      }
+      queue.poll();
+    }
+  }
+
+  /** Like {@link #offerReady}, but considers only a number of the oldest records. */
+  void offerOldest(int count, IntPredicate taker) {
+    int index = table.first();
+    for (int i = 0; i < count && index >= 0; i++, index = table.next(index)) {
+      if (table.state(index) == RecordState.READY && !taker.test(index)) {
+        return;
+      }
+    }
+  }
+
+  /** Drops the records below an offset from the queues, after they were deleted from the log. */
+  void dropBelow(long logStartOffset) {
+    delayed.removeIf(offset -> offset < logStartOffset);
+    fresh.removeIf(offset -> offset < logStartOffset);
+    due.removeIf(offset -> offset < logStartOffset);
+  }
+
+  int freshCount() {
+    return Math.min(fresh.size(), table.count(RecordState.READY));
+  }
+
+  /** Returns the earliest due time, or {@link Long#MAX_VALUE} if no record is delayed. */
+  long nextDueAtMs() {
+    return delayed.nextDueAtMs();
+  }
+
+  long memoryBytes() {
+    return delayed.memoryBytes() + keys.memoryBytes() + fresh.memoryBytes() + due.memoryBytes();
+  }
+}

@@ -1,0 +1,31 @@
+package io.milena.share;
+
+/**
+ * The incomplete records of a share-partition, by what they are waiting for.
+ *
+ * @param unread the offsets that the cursor has not reached. This is an upper bound for the records
+ *     among them, some of which may turn out to be delayed, blocked or filtered.
+ * @param ready records that can be acquired now, not including {@code unread}
+ * @param locked records that consumers are processing
+ * @param delayed records that wait for a due time or a retry backoff
+ * @param blocked records that wait for an earlier record with the same key
+ * @param awaitingDeadLetter failed records whose dead letter is not written yet
+ * @param blockingKeys failed records that block their key until an operator intervenes
+ */
+public record RecordCounts(
+    long unread,
+    int ready,
+    int locked,
+    int delayed,
+    int blocked,
+    int awaitingDeadLetter,
+    int blockingKeys) {
+
+  /** The counts of a share-partition without incomplete records. */
+  public static final RecordCounts NONE = new RecordCounts(0, 0, 0, 0, 0, 0, 0);
+
+  /** Returns the number of incomplete records, which is the lag as Kafka defines it. */
+  public long lag() {
+    return unread + ready + locked + delayed + blocked + awaitingDeadLetter + blockingKeys;
+  }
+}

@@ -1,0 +1,249 @@
+package io.milena.share;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The incomplete records behind the cursor, in offset order. Each attribute is a primitive array,
+ * so that an entry takes 19 bytes, plus 8 each for a key and an expiry time if any record has one.
+ *
+ * <p>Entries are addressed by index. An index is valid until the next {@link #append} or {@link
+ * #trim}.
+ */
+@SuppressWarnings("EnumOrdinal") // The ordinals pack a state into three bits and are never stored.
+final class RecordTable {
+
+  /** The flag of the first record of a batch in the log. */
+  static final int STARTS_BATCH = 1 << 3;
+
+  /** The flag of a record that no other record with its key may overtake. */
+  static final int HOLDS_KEY = 1 << 4;
+
+  /** The flag of a record that has a range in the stored state. */
+  private static final int STORED = 1 << 5;
+
+  private static final int STATE_MASK = 7;
+  private static final RecordState[] STATES = RecordState.values();
+
+  private long[] offsets = new long[0];
+  private byte[] flags = new byte[0];
+  private short[] deliveryCounts = new short[0];
+  private int[] sizes = new int[0];
+  private @Nullable Lock[] locks = new Lock[0];
+  private long @Nullable [] keys;
+  private long @Nullable [] expiries;
+
+  /** The index of the first entry that is not removed, or {@link #end} if there is none. */
+  private int first;
+
+  private int end;
+  private int size;
+  private final int[] countByState = new int[STATES.length];
+
+  /** The number of maximal sequences of entries with consecutive offsets. */
+  private int runs;
+
+  private int stored;
+
+  /**
+   * Adds a record after all others, and returns its index.
+   *
+   * @param key the hash of its key, or 0 if it is unordered
+   * @param expiresAtMs its expiry time, or 0 if it has none
+   */
+  int append(long offset, RecordState state, int sizeBytes, long key, long expiresAtMs) {
+    if (end == offsets.length) {
+      compact();
+    }
+    int index = end++;
+    offsets[index] = offset;
+    flags[index] = (byte) state.ordinal();
+    deliveryCounts[index] = 0;
+    sizes[index] = sizeBytes;
+    keys = set(keys, index, key);
+    expiries = set(expiries, index, expiresAtMs);
+    size++;
+    countByState[state.ordinal()]++;
+    runs += isLive(index - 1, offset - 1) ? 0 : 1;
+    return index;
+  }
+
+  private long @Nullable [] set(long @Nullable [] column, int index, long value) {
+    long[] result = column == null && value != 0 ? new long[offsets.length] : column;
+    if (result != null) {
+      result[index] = value;
+    }
+    return result;
+  }
+
+  void remove(int index) {
+    long offset = offsets[index];
+    runs += (isLive(index - 1, offset - 1) ? 1 : 0) + (isLive(index + 1, offset + 1) ? 1 : 0) - 1;
+    stored -= has(index, STORED) ? 1 : 0;
+    countByState[flags[index] & STATE_MASK]--;
+    flags[index] = 0;
+    size--;
+    while (first < end && state(first) == RecordState.REMOVED) {
+      first++;
+    }
+  }
+
+  private boolean isLive(int index, long offset) {
+    return index >= first
+        && index < end
+        && offsets[index] == offset
+        && state(index) != RecordState.REMOVED;
+  }
+
+  /** Returns the index of an offset, or -1 if the table has no such record. */
+  int indexOf(long offset) {
+    if (first == end || offset < offsets[first]) {
+      return -1;
+    }
+    // Recent offsets are usually consecutive, so the distance from the end gives the index.
+    long guess = end - 1 - (offsets[end - 1] - offset);
+    int index =
+        guess >= first && guess < end && offsets[(int) guess] == offset
+            ? (int) guess
+            : Arrays.binarySearch(offsets, first, end, offset);
+    return isLive(index, offset) ? index : -1;
+  }
+
+  /** Returns the index of the oldest record, or -1 if the table is empty. */
+  int first() {
+    return first < end ? first : -1;
+  }
+
+  /** Returns the index of the next record, or -1 if there is none. */
+  int next(int index) {
+    for (int next = Math.max(first, index + 1); next < end; next++) {
+      if (state(next) != RecordState.REMOVED) {
+        return next;
+      }
+    }
+    return -1;
+  }
+
+  /** Returns the index of the record with the next offset in the same batch, or -1. */
+  int nextInBatch(int index) {
+    return isLive(index + 1, offsets[index] + 1) && !has(index + 1, STARTS_BATCH) ? index + 1 : -1;
+  }
+
+  long offset(int index) {
+    return offsets[index];
+  }
+
+  RecordState state(int index) {
+    return STATES[flags[index] & STATE_MASK];
+  }
+
+  void setState(int index, RecordState state) {
+    countByState[flags[index] & STATE_MASK]--;
+    countByState[state.ordinal()]++;
+    flags[index] = (byte) ((flags[index] & ~STATE_MASK) | state.ordinal());
+  }
+
+  boolean has(int index, int flag) {
+    return (flags[index] & flag) != 0;
+  }
+
+  void mark(int index, int flag) {
+    flags[index] = (byte) (flags[index] | flag);
+  }
+
+  /** Records that the stored state has a range for this record. */
+  void markStored(int index) {
+    stored += has(index, STORED) ? 0 : 1;
+    mark(index, STORED);
+  }
+
+  /** Returns the number of delivery attempts, including one that is in progress. */
+  int deliveryCount(int index) {
+    return deliveryCounts[index];
+  }
+
+  void setDeliveryCount(int index, int count) {
+    deliveryCounts[index] = (short) count;
+  }
+
+  int sizeBytes(int index) {
+    return sizes[index];
+  }
+
+  @Nullable Lock lock(int index) {
+    return locks[index];
+  }
+
+  void setLock(int index, @Nullable Lock lock) {
+    locks[index] = lock;
+  }
+
+  long key(int index) {
+    return keys == null ? 0 : keys[index];
+  }
+
+  long expiresAtMs(int index) {
+    return expiries == null ? 0 : expiries[index];
+  }
+
+  int size() {
+    return size;
+  }
+
+  int count(RecordState state) {
+    return countByState[state.ordinal()];
+  }
+
+  /** Returns an upper bound for the number of ranges that these records cause in the state. */
+  int ranges() {
+    return runs + stored;
+  }
+
+  long memoryBytes() {
+    return offsets.length * (19L + (keys == null ? 0 : 8) + (expiries == null ? 0 : 8));
+  }
+
+  /** Frees memory if most of the table is unused. */
+  void trim() {
+    if (Capacity.isExcessive(offsets.length, size)) {
+      compact();
+    }
+  }
+
+  /** Moves the entries to the front without the removed ones, and adjusts the capacity. */
+  private void compact() {
+    int target = 0;
+    for (int source = first; source < end; source++) {
+      if (state(source) != RecordState.REMOVED) {
+        move(source, target++);
+      }
+    }
+    Arrays.fill(locks, target, end, null);
+    first = 0;
+    end = target;
+    int capacity = Capacity.forSize(size);
+    if (capacity > offsets.length || Capacity.isExcessive(offsets.length, size)) {
+      offsets = Arrays.copyOf(offsets, capacity);
+      flags = Arrays.copyOf(flags, capacity);
+      deliveryCounts = Arrays.copyOf(deliveryCounts, capacity);
+      sizes = Arrays.copyOf(sizes, capacity);
+      locks = Arrays.copyOf(locks, capacity);
+      keys = keys == null ? null : Arrays.copyOf(keys, capacity);
+      expiries = expiries == null ? null : Arrays.copyOf(expiries, capacity);
+    }
+  }
+
+  private void move(int source, int target) {
+    offsets[target] = offsets[source];
+    flags[target] = flags[source];
+    deliveryCounts[target] = deliveryCounts[source];
+    sizes[target] = sizes[source];
+    locks[target] = locks[source];
+    if (keys != null) {
+      keys[target] = keys[source];
+    }
+    if (expiries != null) {
+      expiries[target] = expiries[source];
+    }
+  }
+}

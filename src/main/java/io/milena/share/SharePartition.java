@@ -1,0 +1,572 @@
+package io.milena.share;
+
+import io.milena.coordinator.Moment;
+import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.share.state.DeliveryState;
+import io.milena.share.state.ShareState;
+import io.milena.share.state.StateRange;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The delivery state of one partition for one share group, for one term of its leader.
+ *
+ * <p>A cursor reads ahead in the log. The caller feeds it with {@link #onRecord} and {@link
+ * #skipTo} while {@link #needsRecords} is true. Only locked records count against {@code
+ * share.partition.max.record.locks}, so a slow job does not hold back later ones.
+ *
+ * <p>After each call, the caller stores the result of {@link #nextWrite}, writes the {@link
+ * #deadLetters}, and arranges to call {@link #advance} after {@link #delayUntilNextEventMs}. An
+ * acknowledgement may be confirmed when the next write has been replicated. If a write fails for
+ * good, the caller discards this object.
+ */
+public final class SharePartition {
+
+  /**
+   * How long after a successful write records are delivered without another one. A write proves
+   * that no other leader has taken over. A silent node is replaced after 1.2 s, so a leader that
+   * resumes after a pause does not deliver records that were acknowledged to its successor.
+   */
+  public static final long LEASE_MS = 1_000;
+
+  /** The stored due time of a failed record whose dead letter is written. */
+  private static final long HELD_DUE_AT_MS = Long.MAX_VALUE;
+
+  /**
+   * Limits on the number of ranges in the stored state.
+   *
+   * @param readAhead the number at which the cursor stops
+   * @param delivery the number at which only the oldest records are delivered, because completing
+   *     any other could add a range
+   */
+  public record RangeLimits(int readAhead, int delivery) {
+
+    /** The limits of a node. The margin covers the records that are locked at the time. */
+    public static final RangeLimits DEFAULT =
+        new RangeLimits(40_000, ShareState.RANGES_MAX / 4 * 3);
+  }
+
+  private final RecordTable table = new RecordTable();
+  private final Backlog backlog = new Backlog(table);
+  private final Locks locks = new Locks(table);
+  private final StateChanges changes = new StateChanges();
+  private final DeliveryTotals.Counter totals = new DeliveryTotals.Counter();
+  private final ArrayDeque<FailedRecord> failures = new ArrayDeque<>();
+  private final Cursor cursor;
+  private final RangeLimits rangeLimits;
+  private ShareGroupConfig config;
+
+  /** The COMPLETING records: first those of the write in flight, then those of the next one. */
+  private final OffsetQueue completing = new OffsetQueue();
+
+  /** The number of records that the write in flight completes, or -1 if there is no such write. */
+  private int completingInFlight = -1;
+
+  private long leaseEndMs;
+  private boolean needsLease;
+  private long logStartOffset;
+  private long failureBytes;
+  private boolean isMemoryExhausted;
+
+  /** Creates the state machine from the stored state, which has just been read. */
+  public SharePartition(
+      ShareState state, ShareGroupConfig config, RangeLimits rangeLimits, Moment now) {
+    this.cursor = new Cursor(state);
+    this.config = config;
+    this.rangeLimits = rangeLimits;
+    this.leaseEndMs = now.monotonicMs() + LEASE_MS;
+  }
+
+  /** Applies new settings. Existing locks and due times do not change. */
+  public void configure(ShareGroupConfig config) {
+    this.config = config;
+    if (!config.blocksKeyOnFailure()) {
+      unblockKeys();
+    }
+  }
+
+  /** Sets whether the memory budget is used up, which stops the cursor if records are parked. */
+  public void setMemoryExhausted(boolean isExhausted) {
+    isMemoryExhausted = isExhausted;
+  }
+
+  // Reading the log
+
+  /** Returns the next offset to read. */
+  public long cursor() {
+    return cursor.offset();
+  }
+
+  /** Returns how many more records should be read for a request of this size, which may be 0. */
+  public int needsRecords(int requested) {
+    return pauseReason() == PauseReason.NONE
+        ? Math.max(0, Math.min(requested, freeLocks()) - backlog.freshCount())
+        : 0;
+  }
+
+  /**
+   * Completes the offsets from the cursor to an exclusive end, because they have no record to
+   * deliver: they are transaction markers, were aborted, or were removed by compaction.
+   */
+  public void skipTo(long endOffset) {
+    if (endOffset > cursor.offset()) {
+      changes.complete(cursor.offset(), endOffset);
+      cursor.moveTo(endOffset);
+    }
+  }
+
+  /** Completes a record that is not meant for this group. */
+  public void onFiltered(long offset) {
+    skipTo(offset);
+    if (offset == cursor.offset()) {
+      totals.filtered++;
+      skipTo(offset + 1);
+    }
+  }
+
+  /** Adds the next record of the log. A record below the cursor is ignored. */
+  public void onRecord(
+      long offset, int sizeBytes, boolean startsBatch, DeliveryTerms terms, Moment now) {
+    skipTo(offset);
+    if (offset != cursor.offset()) {
+      return;
+    }
+    StateRange stored = cursor.storedRange();
+    cursor.moveTo(offset + 1);
+    int index =
+        table.append(offset, RecordState.BLOCKED, sizeBytes, terms.key(), terms.expiresAtMs());
+    if (startsBatch) {
+      table.mark(index, RecordTable.STARTS_BATCH);
+    }
+    if (stored != null) {
+      table.markStored(index);
+      table.setDeliveryCount(index, stored.deliveryCount());
+    }
+    if (!terms.problem().isEmpty()) {
+      fail(index, FailureCause.INVALID_HEADER, terms.problem(), "");
+    } else if (stored != null && stored.state() == DeliveryState.ARCHIVING) {
+      restoreFailed(index, stored.dueAtMs() == HELD_DUE_AT_MS);
+    } else {
+      long dueAtMs = Math.max(terms.dueAtMs(), stored == null ? 0 : stored.dueAtMs());
+      backlog.add(index, dueAtMs, now.wallClockMs());
+    }
+  }
+
+  private void restoreFailed(int index, boolean hasDeadLetter) {
+    backlog.takeKey(index);
+    if (hasDeadLetter) {
+      holdOrComplete(index);
+    } else {
+      fail(index, FailureCause.UNKNOWN, "The record failed before the leader changed.", "");
+    }
+  }
+
+  /**
+   * Gives up the records that retention or DeleteRecords has removed. A locked record can still be
+   * accepted, and counts as lost only if its attempt fails.
+   */
+  public void onLogStart(long offset) {
+    if (offset <= logStartOffset) {
+      return;
+    }
+    logStartOffset = offset;
+    long firstLost = cursor.offset();
+    long lost = cursor.incompleteBefore(offset);
+    boolean hasDropped = false;
+    for (int i = table.first(); i >= 0 && table.offset(i) < offset; i = table.next(i)) {
+      switch (table.state(i)) {
+        case DELAYED, BLOCKED, READY -> {
+          firstLost = Math.min(firstLost, table.offset(i));
+          lost++;
+          hasDropped = true;
+          complete(i);
+        }
+        case HELD -> complete(i);
+        case LOCKED, COMPLETING, FAILED, REMOVED -> {}
+      }
+    }
+    if (hasDropped) {
+      backlog.dropBelow(offset);
+    }
+    skipTo(offset);
+    if (lost > 0) {
+      reportLost(firstLost, offset - 1, lost);
+    }
+  }
+
+  private void reportLost(long firstOffset, long lastOffset, long count) {
+    totals.lost += count;
+    String message =
+        "Up to %d unprocessed records at offsets %d to %d were deleted by retention or DeleteRecords."
+            .formatted(count, firstOffset, lastOffset);
+    enqueue(new FailedRecord(firstOffset, 0, FailureCause.DELETED, message, ""));
+  }
+
+  // Delivering
+
+  /** Locks ready records. It locks none while the lease has to be renewed by a write. */
+  public Acquisition acquire(LockOwner owner, AcquireLimits limits, Moment now) {
+    advance(now);
+    if (table.count(RecordState.READY) == 0) {
+      return new Acquisition(List.of(), limits);
+    }
+    if (now.monotonicMs() >= leaseEndMs) {
+      needsLease = true;
+      return new Acquisition(List.of(), limits);
+    }
+    Selection selection = new Selection(table, config, limits, freeLocks());
+    Lock lock = locks.create(owner, now.monotonicMs(), now, config.recordLockDurationMs());
+    IntPredicate taker = index -> take(index, selection, lock, now);
+    if (table.ranges() < rangeLimits.delivery()) {
+      backlog.offerReady(taker);
+    } else {
+      backlog.offerOldest(config.partitionMaxRecordLocks(), taker);
+    }
+    return selection.toAcquisition();
+  }
+
+  private boolean take(int index, Selection selection, Lock lock, Moment now) {
+    long expiresAtMs = table.expiresAtMs(index);
+    if (expiresAtMs != 0 && expiresAtMs <= now.wallClockMs()) {
+      totals.expired++;
+      fail(index, FailureCause.EXPIRED, "The record expired before it was processed.", "");
+      return true;
+    }
+    if (!selection.offer(index)) {
+      return false;
+    }
+    totals.delivered++;
+    table.setDeliveryCount(index, table.deliveryCount(index) + 1);
+    locks.lock(index, lock);
+    return true;
+  }
+
+  /** Completes a record that was just acquired, but that compaction has removed from the log. */
+  public void onCompacted(long offset) {
+    int index = table.indexOf(offset);
+    locks.unlock(index);
+    totals.delivered--;
+    complete(index);
+  }
+
+  /** Undoes the acquisition of records that could not be sent. */
+  public void cancel(List<AcquiredRange> ranges, Moment now) {
+    for (AcquiredRange range : ranges) {
+      for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
+        int index = table.indexOf(offset);
+        if (index >= 0 && table.state(index) == RecordState.LOCKED) {
+          giveBack(index, now);
+        }
+      }
+    }
+  }
+
+  /**
+   * Applies all acknowledgements, or none of them.
+   *
+   * @param acknowledgements ranges in ascending order that do not overlap
+   * @return why the acknowledgements were rejected, or empty if they were applied
+   */
+  public Optional<String> acknowledge(
+      String ownerId, List<Acknowledgement> acknowledgements, Moment now) {
+    advance(now);
+    Optional<String> rejection = check(ownerId, acknowledgements);
+    if (rejection.isPresent()) {
+      return rejection;
+    }
+    Lock renewed = null;
+    for (Acknowledgement each : acknowledgements) {
+      for (long offset = each.firstOffset(); offset <= each.lastOffset(); offset++) {
+        int index = table.indexOf(offset);
+        switch (each.type()) {
+          case ACCEPT -> {
+            locks.unlock(index);
+            totals.accepted++;
+            complete(index);
+          }
+          case RELEASE -> retry(index, FailureCause.RELEASED, each.delayMs(), each.reason(), now);
+          case REJECT -> {
+            String message = each.reason().isEmpty() ? "The record was rejected." : each.reason();
+            fail(index, FailureCause.REJECTED, message, locks.unlock(index).owner.clientId());
+          }
+          case RENEW -> {
+            Lock old = locks.unlock(index);
+            if (renewed == null || renewed.acquiredAtMs != old.acquiredAtMs) {
+              renewed =
+                  locks.create(old.owner, old.acquiredAtMs, now, config.recordLockDurationMs());
+            }
+            locks.lock(index, renewed);
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> check(String ownerId, List<Acknowledgement> acknowledgements) {
+    long previous = -1;
+    for (Acknowledgement each : acknowledgements) {
+      if (each.firstOffset() <= previous || each.lastOffset() < each.firstOffset()) {
+        return Optional.of("The acknowledged offsets must ascend and must not overlap.");
+      }
+      previous = each.lastOffset();
+      if (each.type() == Acknowledgement.Type.RENEW && !config.isRenewEnabled()) {
+        return Optional.of("Locks cannot be renewed. Set share.renew.acknowledge.enable=true.");
+      }
+      for (long offset = each.firstOffset(); offset <= each.lastOffset(); offset++) {
+        if (!locks.isHeldBy(ownerId, offset)) {
+          return Optional.of(
+              ("The record at offset %d is not locked by this consumer: it was already"
+                      + " acknowledged, its lock has expired, or the leader has changed. For long"
+                      + " jobs, renew the lock or raise share.record.lock.duration.ms.")
+                  .formatted(offset));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Releases all locks of a consumer.
+   *
+   * @param cause why the attempts failed, or null if the consumer closed cleanly. In that case they
+   *     do not count, because the application may never have seen the records.
+   */
+  public void releaseAll(String ownerId, @Nullable FailureCause cause, Moment now) {
+    for (Lock lock : locks.of(ownerId)) {
+      locks.forEachRecord(
+          lock,
+          index -> {
+            if (cause == null) {
+              giveBack(index, now);
+            } else {
+              retry(index, cause, Acknowledgement.BACKOFF, "", now);
+            }
+          });
+    }
+  }
+
+  /** Expires locks, and makes the records ready that are due. */
+  public void advance(Moment now) {
+    for (Lock lock = locks.first();
+        lock != null && lock.deadlineMs <= now.monotonicMs();
+        lock = locks.first()) {
+      locks.forEachRecord(
+          lock, index -> retry(index, FailureCause.TIMED_OUT, Acknowledgement.BACKOFF, "", now));
+    }
+    backlog.advance(now.wallClockMs());
+  }
+
+  /** Returns the time until {@link #advance} has work to do, or {@link Long#MAX_VALUE}. */
+  public long delayUntilNextEventMs(Moment now) {
+    Lock lock = locks.first();
+    long dueAtMs = backlog.nextDueAtMs();
+    return Math.min(
+        lock == null ? Long.MAX_VALUE : lock.deadlineMs - now.monotonicMs(),
+        dueAtMs == Long.MAX_VALUE ? Long.MAX_VALUE : dueAtMs - now.wallClockMs());
+  }
+
+  private void giveBack(int index, Moment now) {
+    locks.unlock(index);
+    table.setDeliveryCount(index, table.deliveryCount(index) - 1);
+    reschedule(index, 0, now);
+  }
+
+  /** Ends a failed attempt. */
+  private void retry(int index, FailureCause cause, long delayMs, String reason, Moment now) {
+    LockOwner owner = locks.unlock(index).owner;
+    int attempts = table.deliveryCount(index);
+    if (attempts >= config.deliveryCountLimit()) {
+      String message = reason.isEmpty() ? "The record reached the delivery count limit." : reason;
+      fail(index, cause, message, owner.clientId());
+      return;
+    }
+    long offset = table.offset(index);
+    long waitMs =
+        delayMs >= 0
+            ? Math.min(delayMs, config.delayMaxMs())
+            : RetryRules.backoffMs(config, cause, offset, attempts);
+    long dueAtMs = waitMs == 0 ? 0 : now.wallClockMs() + waitMs;
+    totals.retried++;
+    store(index, DeliveryState.AVAILABLE, dueAtMs);
+    reschedule(index, dueAtMs, now);
+  }
+
+  private void reschedule(int index, long dueAtMs, Moment now) {
+    long offset = table.offset(index);
+    if (offset < logStartOffset) {
+      complete(index);
+      reportLost(offset, offset, 1);
+    } else {
+      backlog.schedule(index, dueAtMs, now.wallClockMs());
+    }
+  }
+
+  // Dead letters
+
+  private void fail(int index, FailureCause cause, String message, String clientId) {
+    table.setState(index, RecordState.FAILED);
+    store(index, DeliveryState.ARCHIVING, 0);
+    enqueue(
+        new FailedRecord(
+            table.offset(index), table.deliveryCount(index), cause, message, clientId));
+  }
+
+  private void enqueue(FailedRecord failure) {
+    failures.add(failure);
+    failureBytes += failure.memoryBytes();
+  }
+
+  /** Returns up to a number of the oldest failures. They remain until {@link #onDeadLettered}. */
+  public List<FailedRecord> deadLetters(int count) {
+    return failures.isEmpty() ? List.of() : failures.stream().limit(count).toList();
+  }
+
+  /** Completes a number of the oldest failures, because their dead letters are replicated. */
+  public void onDeadLettered(int count) {
+    for (int i = 0; i < count; i++) {
+      FailedRecord failure = failures.remove();
+      failureBytes -= failure.memoryBytes();
+      if (failure.cause() != FailureCause.DELETED) {
+        totals.deadLettered++;
+        holdOrComplete(table.indexOf(failure.offset()));
+      }
+    }
+  }
+
+  private void holdOrComplete(int index) {
+    if (config.blocksKeyOnFailure()
+        && table.key(index) != 0
+        && table.offset(index) >= logStartOffset) {
+      table.setState(index, RecordState.HELD);
+      store(index, DeliveryState.ARCHIVING, HELD_DUE_AT_MS);
+    } else {
+      complete(index);
+    }
+  }
+
+  /** Completes the failed records that block their keys, and returns their number. */
+  public int unblockKeys() {
+    int held = table.count(RecordState.HELD);
+    for (int i = table.first(); table.count(RecordState.HELD) > 0; i = table.next(i)) {
+      if (table.state(i) == RecordState.HELD) {
+        complete(i);
+      }
+    }
+    return held;
+  }
+
+  // Storing
+
+  private void store(int index, DeliveryState state, long dueAtMs) {
+    table.markStored(index);
+    changes.update(table.offset(index), state, table.deliveryCount(index), dueAtMs);
+  }
+
+  private void complete(int index) {
+    long offset = table.offset(index);
+    table.setState(index, RecordState.COMPLETING);
+    completing.add(offset);
+    changes.complete(offset, offset + 1);
+  }
+
+  /** Ends the lease and requests a write, which fails if the stored state has been reset. */
+  public void verify(Moment now) {
+    leaseEndMs = now.monotonicMs();
+    needsLease = true;
+  }
+
+  /**
+   * Returns all changes since the previous write, or null if there are none or that write is still
+   * in flight. The acknowledgements that arrive during one write therefore share the next one.
+   */
+  public @Nullable StateWrite nextWrite() {
+    if (completingInFlight >= 0 || (changes.isEmpty() && !needsLease)) {
+      return null;
+    }
+    completingInFlight = completing.size();
+    return changes.drain(startOffset());
+  }
+
+  /** Reports that the write in flight has been replicated. */
+  public void onWritten(Moment now) {
+    for (int i = 0; i < completingInFlight; i++) {
+      backlog.remove(table.indexOf(completing.poll()), now.wallClockMs());
+    }
+    completingInFlight = -1;
+    leaseEndMs = now.monotonicMs() + LEASE_MS;
+    needsLease = false;
+    table.trim();
+  }
+
+  // Status
+
+  /** Returns the offset of the oldest incomplete record, or the cursor if there is none. */
+  public long startOffset() {
+    int index = table.first();
+    while (index >= 0 && table.state(index) == RecordState.COMPLETING) {
+      index = table.next(index);
+    }
+    return index < 0 ? cursor.offset() : table.offset(index);
+  }
+
+  private int freeLocks() {
+    return config.partitionMaxRecordLocks() - table.count(RecordState.LOCKED);
+  }
+
+  /** Returns which limit, if any, keeps the cursor from advancing. */
+  public PauseReason pauseReason() {
+    if (freeLocks() <= 0) {
+      return PauseReason.LOCK_LIMIT;
+    }
+    // A partition without many parked records continues, whatever other groups have used.
+    if (isMemoryExhausted && table.size() >= 2 * config.partitionMaxRecordLocks()) {
+      return PauseReason.MEMORY_LIMIT;
+    }
+    return table.ranges() >= rangeLimits.readAhead() && !cursor.isRestoring()
+        ? PauseReason.RANGE_LIMIT
+        : PauseReason.NONE;
+  }
+
+  /** Returns whether a record is locked that was acquired before a monotonic time. */
+  public boolean hasLockFromBefore(long monotonicMs) {
+    return locks.hasAcquiredBefore(monotonicMs);
+  }
+
+  /** Returns whether discarding this object would lose no lock, change or dead letter. */
+  public boolean isIdle() {
+    return locks.first() == null
+        && completingInFlight < 0
+        && changes.isEmpty()
+        && failures.isEmpty();
+  }
+
+  /** Counts the incomplete records below the exclusive end of the readable log. */
+  public RecordCounts counts(long endOffset) {
+    return new RecordCounts(
+        cursor.incompleteBefore(endOffset),
+        table.count(RecordState.READY),
+        table.count(RecordState.LOCKED),
+        table.count(RecordState.DELAYED),
+        table.count(RecordState.BLOCKED),
+        table.count(RecordState.FAILED),
+        table.count(RecordState.HELD));
+  }
+
+  /** Returns the totals since this object was created. */
+  public DeliveryTotals totals() {
+    return totals.snapshot();
+  }
+
+  /** Returns the estimated heap size. */
+  public long memoryBytes() {
+    return table.memoryBytes()
+        + backlog.memoryBytes()
+        + cursor.memoryBytes()
+        + completing.memoryBytes()
+        + failureBytes;
+  }
+}

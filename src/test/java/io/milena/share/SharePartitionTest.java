@@ -1,0 +1,165 @@
+package io.milena.share;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.coordinator.Moment;
+import io.milena.metadata.config.group.EffectiveGroupConfig;
+import io.milena.share.Acknowledgement.Type;
+import io.milena.share.state.ShareState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+class SharePartitionTest {
+
+  private static final LockOwner WORKER = new LockOwner("worker", "client");
+
+  private Moment now = new Moment(0, 0);
+  private SharePartition partition = create(Map.of());
+
+  @Test
+  void slowJobDoesNotBlockLaterOnes() {
+    read(1, DeliveryTerms.NONE);
+    acquire(1);
+    for (int round = 0; round < 20; round++) {
+      read(500, DeliveryTerms.NONE);
+      assertThat(finish(acquire(500), Type.ACCEPT)).isEqualTo(500);
+      assertThat(write().startOffset()).isZero();
+    }
+  }
+
+  @Test
+  void limitsTheNumberOfLocks() {
+    read(3_000, DeliveryTerms.NONE);
+    assertThat(acquire(3_000)).containsExactly(new AcquiredRange(0, 1_999, 1));
+    assertThat(partition.pauseReason()).isEqualTo(PauseReason.LOCK_LIMIT);
+  }
+
+  @Test
+  void completesTheBatchUnlessTheGroupSetsALimit() {
+    AcquireLimits limits = AcquireLimits.of(1, 1 << 20, false);
+    read(30, DeliveryTerms.NONE);
+    assertThat(partition.acquire(WORKER, limits, now).ranges())
+        .containsExactly(new AcquiredRange(0, 9, 1));
+    partition.configure(
+        EffectiveGroupConfig.of(Map.of("share.max.records.per.fetch", "3")).share());
+    assertThat(partition.acquire(WORKER, limits, now).ranges())
+        .containsExactly(new AcquiredRange(10, 12, 1));
+  }
+
+  @Test
+  void shrinksRedeliveries() {
+    read(100, DeliveryTerms.NONE);
+    List<Integer> sizes = new ArrayList<>();
+    while (partition.deadLetters(1).isEmpty()) {
+      sizes.add(finish(acquire(100), Type.RELEASE));
+    }
+    assertThat(sizes).containsExactly(100, 100, 100, 50, 50, 1);
+  }
+
+  @Test
+  void cleanCloseCountsNoAttempt() {
+    read(1, DeliveryTerms.NONE);
+    acquire(1);
+    partition.releaseAll(WORKER.id(), null, now);
+    assertThat(acquire(1)).containsExactly(new AcquiredRange(0, 0, 1));
+    partition.releaseAll(WORKER.id(), FailureCause.DISCONNECTED, now);
+    assertThat(acquire(1)).containsExactly(new AcquiredRange(0, 0, 2));
+  }
+
+  @Test
+  void backoffDoubles() {
+    partition = create(Map.of("share.retry.backoff.ms", "100"));
+    read(1, DeliveryTerms.NONE);
+    for (long backoffMs : new long[] {100, 200, 400}) {
+      finish(acquire(1), Type.RELEASE);
+      long delayMs = partition.delayUntilNextEventMs(now);
+      assertThat(delayMs).isBetween(backoffMs, backoffMs * 6 / 5);
+      now = new Moment(now.monotonicMs() + delayMs, now.wallClockMs() + delayMs);
+    }
+  }
+
+  @Test
+  void deliversOnlyAfterAWriteOnceTheLeaseHasEnded() {
+    read(1, DeliveryTerms.NONE);
+    now = new Moment(SharePartition.LEASE_MS, 0);
+    assertThat(acquire(1)).isEmpty();
+    write();
+    assertThat(acquire(1)).hasSize(1);
+  }
+
+  @Test
+  void failedRecordBlocksItsKeyAcrossALeaderChangeUntilUnblocked() {
+    Map<String, String> settings = Map.of("share.order", "key", "share.order.on.failure", "block");
+    DeliveryTerms keyed = new DeliveryTerms(7, 0, 0, "");
+    partition = create(settings);
+    read(2, keyed);
+    finish(acquire(2), Type.REJECT);
+    partition.onDeadLettered(1);
+    partition = create(settings, new ShareState(0, 0, List.of(write().ranges().getLast())));
+    read(2, keyed);
+    assertThat(acquire(2)).isEmpty();
+    assertThat(partition.deadLetters(1)).isEmpty();
+    assertThat(partition.unblockKeys()).isEqualTo(1);
+    write();
+    assertThat(acquire(2)).containsExactly(new AcquiredRange(1, 1, 1));
+  }
+
+  @Test
+  void countsDeletedRecordsButAcceptsLockedOnes() {
+    read(5, DeliveryTerms.NONE);
+    List<AcquiredRange> locked = acquire(2);
+    partition.onLogStart(8);
+    finish(locked, Type.ACCEPT);
+    assertThat(partition.totals().lost()).isEqualTo(6);
+    assertThat(write().startOffset()).isEqualTo(8);
+  }
+
+  @Test
+  void millionDelayedJobsTakeAtMost64BytesEach() {
+    read(1_000_000, new DeliveryTerms(7, 60_000, 120_000, ""));
+    assertThat(partition.memoryBytes()).isLessThanOrEqualTo(64_000_000);
+    assertThat(partition.pauseReason()).isEqualTo(PauseReason.NONE);
+    partition.setMemoryExhausted(true);
+    assertThat(partition.pauseReason()).isEqualTo(PauseReason.MEMORY_LIMIT);
+    assertThat(partition.needsRecords(1)).isZero();
+  }
+
+  private SharePartition create(Map<String, String> settings) {
+    return create(settings, new ShareState(0, 0, List.of()));
+  }
+
+  private SharePartition create(Map<String, String> settings, ShareState state) {
+    return new SharePartition(
+        state, EffectiveGroupConfig.of(settings).share(), SharePartition.RangeLimits.DEFAULT, now);
+  }
+
+  /** Reads records from a log with batches of 10. */
+  private void read(int count, DeliveryTerms terms) {
+    for (int i = 0; i < count; i++) {
+      partition.onRecord(partition.cursor(), 100, partition.cursor() % 10 == 0, terms, now);
+    }
+  }
+
+  private List<AcquiredRange> acquire(int count) {
+    return partition.acquire(WORKER, AcquireLimits.of(count, 1 << 20, true), now).ranges();
+  }
+
+  private int finish(List<AcquiredRange> ranges, Type type) {
+    assertThat(ranges).isNotEmpty();
+    List<Acknowledgement> acknowledgements =
+        ranges.stream()
+            .map(range -> new Acknowledgement(range.firstOffset(), range.lastOffset(), type))
+            .toList();
+    assertThat(partition.acknowledge(WORKER.id(), acknowledgements, now)).isEmpty();
+    return ranges.stream().mapToInt(AcquiredRange::size).sum();
+  }
+
+  private StateWrite write() {
+    StateWrite write = Objects.requireNonNull(partition.nextWrite());
+    partition.onWritten(now);
+    return write;
+  }
+}

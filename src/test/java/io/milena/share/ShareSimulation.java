@@ -1,0 +1,302 @@
+package io.milena.share;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.coordinator.Moment;
+import io.milena.metadata.config.group.EffectiveGroupConfig;
+import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.share.Acknowledgement.Type;
+import io.milena.share.state.ShareState;
+import io.milena.share.state.StateRange;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a share-partition in virtual time, with dying consumers, leader changes, late and lost
+ * writes, a failing dead-letter topic and retention, and checks it against a model of each record.
+ */
+final class ShareSimulation {
+
+  /** A defect in the surroundings of the state machine, which the checks must detect. */
+  enum Bug {
+    NONE,
+    CONFIRMS_BEFORE_REPLICATION,
+    STORE_DROPS_DUE_TIMES,
+    STORE_SKIPS_A_RECORD,
+    IGNORES_KEYS,
+    IGNORES_DELAYS,
+    EXPIRES_LOCKS_EARLY,
+    DROPS_DEAD_LETTERS
+  }
+
+  private static final int LOCK_MS = 15_000;
+
+  /** The model of one offset. */
+  private static final class Job {
+    final DeliveryTerms terms;
+    final boolean isGap;
+    @Nullable String owner;
+    long lockEndMs;
+    long notBeforeMs;
+    boolean isAccepted;
+    boolean isConfirmed;
+    boolean isDeadLettered;
+
+    Job(DeliveryTerms terms, boolean isGap) {
+      this.terms = terms;
+      this.isGap = isGap;
+      this.notBeforeMs = terms.dueAtMs();
+    }
+  }
+
+  private final Random random;
+  private final Bug bug;
+  private final ShareGroupConfig config;
+  private final SharePartition.RangeLimits rangeLimits;
+  private final List<Job> log = new ArrayList<>();
+  private final TreeMap<Long, StateRange> stored = new TreeMap<>();
+  private long storedStart;
+  private int logStart;
+  private long nowMs = 1_000_000;
+  private SharePartition leader;
+  private @Nullable StateWrite inFlight;
+
+  /** The confirmations that wait for the next write, and for the one in flight. */
+  private final List<Runnable> unwritten = new ArrayList<>();
+
+  private final List<Runnable> writing = new ArrayList<>();
+
+  ShareSimulation(long seed, Bug bug) {
+    this.random = new Random(seed);
+    this.bug = bug;
+    Map<String, String> settings = new HashMap<>();
+    settings.put("share.record.lock.duration.ms", Integer.toString(LOCK_MS));
+    settings.put("share.partition.max.record.locks", "100");
+    settings.put("share.delivery.count.limit", Integer.toString(2 + random.nextInt(5)));
+    settings.put("share.retry.backoff.ms", Integer.toString(random.nextInt(2) * 500));
+    this.config = EffectiveGroupConfig.of(settings).share();
+    this.rangeLimits =
+        random.nextBoolean()
+            ? SharePartition.RangeLimits.DEFAULT
+            : new SharePartition.RangeLimits(10, 15);
+    this.leader = load();
+  }
+
+  void run() {
+    for (int step = 0; step < 1_500; step++) {
+      String owner = "member-" + random.nextInt(4);
+      int action = random.nextInt(200);
+      if (action < 25) {
+        produce();
+      } else if (action < 70) {
+        fetch(owner);
+      } else if (action < 120) {
+        acknowledge(owner, Type.values()[Math.max(0, random.nextInt(8) - 4)]);
+      } else if (action < 160) {
+        replicate();
+      } else if (action < 170) {
+        writeDeadLetters();
+      } else if (action < 193) {
+        nowMs += random.nextInt(random.nextInt(10) == 0 ? LOCK_MS : 300);
+      } else if (action < 197) {
+        leader.releaseAll(owner, random.nextBoolean() ? null : FailureCause.DISCONNECTED, now());
+        log.stream().filter(job -> owner.equals(job.owner)).forEach(job -> job.owner = null);
+      } else if (action < 199) {
+        failOver();
+      } else {
+        logStart = Math.min(log.size(), logStart + random.nextInt(10));
+      }
+      beginWrite();
+    }
+    drain();
+  }
+
+  private void drain() {
+    for (int round = 0; round < 5_000 && storedStart < log.size(); round++) {
+      fetch("last");
+      acknowledge("last", Type.ACCEPT);
+      writeDeadLetters();
+      beginWrite();
+      replicate();
+      nowMs += 300;
+    }
+    assertThat(storedStart).as("the start offset after draining").isEqualTo(log.size());
+    assertThat(leader.counts(log.size())).isEqualTo(RecordCounts.NONE);
+    for (int offset = logStart; offset < log.size(); offset++) {
+      Job job = log.get(offset);
+      check(job.isGap || job.isAccepted || job.isDeadLettered, "was lost", offset);
+    }
+  }
+
+  private void produce() {
+    for (int count = random.nextInt(4); count > 0; count--) {
+      long dueAtMs = random.nextInt(5) == 0 ? nowMs + random.nextInt(20_000) : 0;
+      long expiresAtMs = random.nextInt(20) == 0 ? nowMs + random.nextInt(5_000) : 0;
+      String problem = random.nextInt(50) == 0 ? "invalid" : "";
+      DeliveryTerms terms = new DeliveryTerms(random.nextInt(8), dueAtMs, expiresAtMs, problem);
+      log.add(new Job(terms, random.nextInt(12) == 0));
+    }
+  }
+
+  private void fetch(String owner) {
+    int requested = 1 + random.nextInt(8);
+    leader.onLogStart(logStart);
+    while (leader.needsRecords(requested) > 0 && leader.cursor() < log.size()) {
+      int offset = (int) leader.cursor();
+      Job job = log.get(offset);
+      if (job.isGap) {
+        leader.skipTo(offset + 1);
+      } else {
+        leader.onRecord(offset, 100, offset % 3 == 0, termsOf(job), now());
+      }
+    }
+    if (bug == Bug.EXPIRES_LOCKS_EARLY) {
+      leader.advance(new Moment(nowMs + LOCK_MS / 2, nowMs));
+    }
+    AcquireLimits limits = AcquireLimits.of(requested, 10_000, random.nextBoolean());
+    for (AcquiredRange range : leader.acquire(new LockOwner(owner, ""), limits, now()).ranges()) {
+      assertThat(range.deliveryCount()).isBetween(1, config.deliveryCountLimit());
+      for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
+        onDelivered((int) offset, owner);
+      }
+    }
+  }
+
+  private DeliveryTerms termsOf(Job job) {
+    return new DeliveryTerms(
+        bug == Bug.IGNORES_KEYS ? 0 : job.terms.key(),
+        bug == Bug.IGNORES_DELAYS ? 0 : job.terms.dueAtMs(),
+        job.terms.expiresAtMs(),
+        job.terms.problem());
+  }
+
+  private void onDelivered(int offset, String owner) {
+    Job job = log.get(offset);
+    check(!job.isGap && job.terms.problem().isEmpty(), "is not deliverable", offset);
+    check(!isLocked(job), "has two locks", offset);
+    check(!job.isConfirmed, "was delivered after its acknowledgement", offset);
+    check(nowMs >= job.notBeforeMs, "was delivered early", offset);
+    check(job.terms.expiresAtMs() == 0 || nowMs < job.terms.expiresAtMs(), "has expired", offset);
+    for (int other = logStart; other < log.size() && job.terms.key() != 0; other++) {
+      Job sibling = log.get(other);
+      if (sibling.terms.key() == job.terms.key() && !sibling.isGap) {
+        boolean mustPrecede =
+            other < offset && sibling.terms.dueAtMs() == 0 && sibling.terms.problem().isEmpty();
+        check(!isLocked(sibling) && (!mustPrecede || isStoredComplete(other)), "overtook", offset);
+      }
+    }
+    job.owner = owner;
+    job.lockEndMs = nowMs + LOCK_MS;
+  }
+
+  private boolean isLocked(Job job) {
+    return job.owner != null && nowMs < job.lockEndMs;
+  }
+
+  private boolean isStoredComplete(long offset) {
+    StateRange range = stored.get(offset);
+    return offset < storedStart || (range != null && range.state().isComplete());
+  }
+
+  private void acknowledge(String owner, Type type) {
+    for (int offset = 0; offset < log.size(); offset++) {
+      Job job = log.get(offset);
+      if (!owner.equals(job.owner) || random.nextInt(4) == 0) {
+        continue;
+      }
+      long delayMs = random.nextBoolean() ? Acknowledgement.BACKOFF : random.nextInt(10_000);
+      List<Acknowledgement> one = List.of(new Acknowledgement(offset, offset, type, delayMs, ""));
+      check(leader.acknowledge("stranger", one, now()).isPresent(), "obeyed a stranger", offset);
+      boolean isApplied = leader.acknowledge(owner, one, now()).isEmpty();
+      check(isApplied == isLocked(job) || bug != Bug.NONE, "has the wrong lock", offset);
+      job.owner = isApplied && type == Type.RENEW ? owner : null;
+      job.lockEndMs = nowMs + LOCK_MS;
+      long dueAtMs = nowMs + delayMs;
+      if (isApplied && type == Type.RELEASE) {
+        unwritten.add(() -> job.notBeforeMs = Math.max(job.notBeforeMs, dueAtMs));
+      } else if (isApplied && type != Type.RENEW) {
+        job.isAccepted |= type == Type.ACCEPT;
+        job.isConfirmed = bug == Bug.CONFIRMS_BEFORE_REPLICATION;
+        unwritten.add(() -> job.isConfirmed = true);
+      }
+    }
+  }
+
+  private void writeDeadLetters() {
+    List<FailedRecord> failures = leader.deadLetters(5);
+    for (FailedRecord failure : failures) {
+      log.get((int) failure.offset()).isDeadLettered |=
+          failure.cause() != FailureCause.DELETED && bug != Bug.DROPS_DEAD_LETTERS;
+    }
+    if (random.nextInt(4) > 0) {
+      leader.onDeadLettered(failures.size());
+    }
+  }
+
+  private void beginWrite() {
+    StateWrite write = leader.nextWrite();
+    if (write != null) {
+      inFlight = write;
+      writing.addAll(unwritten);
+      unwritten.clear();
+    }
+  }
+
+  private void replicate() {
+    if (inFlight != null) {
+      apply(inFlight);
+      inFlight = null;
+      leader.onWritten(now());
+      writing.forEach(Runnable::run);
+      writing.clear();
+    }
+  }
+
+  private void apply(StateWrite write) {
+    assertThat(write.startOffset()).isGreaterThanOrEqualTo(storedStart);
+    storedStart = write.startOffset();
+    for (StateRange range : write.ranges()) {
+      long dueAtMs = bug == Bug.STORE_DROPS_DUE_TIMES ? 0 : range.dueAtMs();
+      for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
+        stored.put(
+            offset, new StateRange(offset, offset, range.state(), range.deliveryCount(), dueAtMs));
+      }
+    }
+    stored.headMap(storedStart).clear();
+  }
+
+  /** The write in flight may or may not have been stored, and is never confirmed. */
+  private void failOver() {
+    if (inFlight != null && random.nextBoolean()) {
+      apply(inFlight);
+    }
+    if (bug == Bug.STORE_SKIPS_A_RECORD) {
+      storedStart = Math.min(log.size(), storedStart + 1);
+    }
+    inFlight = null;
+    unwritten.clear();
+    writing.clear();
+    log.forEach(job -> job.owner = null);
+    leader = load();
+  }
+
+  private SharePartition load() {
+    ShareState state = new ShareState(0, storedStart, List.copyOf(stored.values()));
+    return new SharePartition(state, config, rangeLimits, now());
+  }
+
+  private Moment now() {
+    return new Moment(nowMs, nowMs);
+  }
+
+  private static void check(boolean condition, String violation, int offset) {
+    if (!condition) {
+      throw new AssertionError("Record " + offset + " " + violation);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+package io.milena.share;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.Seeds;
+import io.milena.share.ShareSimulation.Bug;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class ShareSimulationTest {
+
+  static List<Long> seeds() {
+    return Seeds.range(100);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void keepsItsInvariants(long seed) {
+    new ShareSimulation(seed, Bug.NONE).run();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CONFIRMS_BEFORE_REPLICATION, after its acknowledgement",
+    "STORE_DROPS_DUE_TIMES, delivered early",
+    "STORE_SKIPS_A_RECORD, was lost",
+    "IGNORES_KEYS, overtook",
+    "IGNORES_DELAYS, delivered early",
+    "EXPIRES_LOCKS_EARLY, two locks",
+    "DROPS_DEAD_LETTERS, was lost"
+  })
+  void detectsPlantedBugs(Bug bug, String violation) {
+    assertThatThrownBy(
+            () -> {
+              for (long seed = 0; seed < 50; seed++) {
+                new ShareSimulation(seed, bug).run();
+              }
+            })
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining(violation);
+  }
+}
