@@ -1,0 +1,77 @@
+package io.milena.share;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.metadata.config.group.EffectiveGroupConfig;
+import io.milena.metadata.config.group.ShareGroupConfig;
+import java.util.Arrays;
+import java.util.Map;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DeliveryHeadersTest {
+
+  private static final ShareGroupConfig ENABLED =
+      EffectiveGroupConfig.of(
+              Map.of(
+                  "share.delay.enable", "true",
+                  "share.expiry.enable", "true",
+                  "share.order", "key"))
+          .share();
+
+  @ParameterizedTest
+  @CsvSource({
+    "other=1, 0, 0",
+    "deliver-at=5000, 5000, 0",
+    "deliver-at=1970-01-01T01:00:07+01:00, 7000, 0",
+    "deliver-after-ms=500, 1500, 0",
+    "deliver-at=5000 deliver-after-ms=500, 5000, 0",
+    "deliver-at=1200 deliver-after-ms=500, 1500, 0",
+    "expires-at=1 expires-at=9000, 0, 9000",
+    "expires-at=0, 0, 1"
+  })
+  void readsTimes(String headers, long dueAtMs, long expiresAtMs) {
+    DeliveryTerms terms = terms(ENABLED, "k", headers);
+    assertThat(terms).isEqualTo(new DeliveryTerms(terms.key(), dueAtMs, expiresAtMs, ""));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "deliver-at=tomorrow, deliver-at is invalid",
+    "deliver-after-ms=-1, deliver-after-ms is invalid",
+    "expires-at=99999999999999999999, expires-at is invalid",
+    "deliver-after-ms=999999999999, share.delay.max.ms",
+    "deliver-after-ms=60001, retention.ms"
+  })
+  void explainsInvalidHeaders(String headers, String problem) {
+    assertThat(terms(ENABLED, "k", headers).problem()).contains(problem);
+  }
+
+  @Test
+  void ignoresKeysAndHeadersByDefault() {
+    assertThat(terms(EffectiveGroupConfig.DEFAULT.share(), "k", "deliver-at=x expires-at=1"))
+        .isEqualTo(DeliveryTerms.NONE);
+  }
+
+  @Test
+  void ordersOnlyRecordsWithTheSameKey() {
+    assertThat(terms(ENABLED, "a", "h=1").key())
+        .isNotZero()
+        .isEqualTo(terms(ENABLED, "a", "h=2").key())
+        .isNotEqualTo(terms(ENABLED, "b", "h=1").key());
+    assertThat(DeliveryHeaders.termsOf(ENABLED, null, new Header[0], 0, -1).key()).isZero();
+  }
+
+  private static DeliveryTerms terms(ShareGroupConfig config, String key, String headers) {
+    Header[] parsed =
+        Arrays.stream(headers.split(" "))
+            .map(each -> each.split("=", 2))
+            .map(each -> new RecordHeader(each[0], each[1].getBytes(UTF_8)))
+            .toArray(Header[]::new);
+    return DeliveryHeaders.termsOf(config, UTF_8.encode(key), parsed, 1_000, 60_000);
+  }
+}
