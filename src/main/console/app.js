@@ -32,7 +32,7 @@ const menu = () => [
   ['schemas', 'Schemas', 'M7 3C3 3 7 10 3 10c4 0 0 7 4 7m6-14c4 0 0 7 4 7-4 0 0 7-4 7', true],
   ['pipelines', 'Pipelines', 'M3 6h13m-3-3 3 3-3 3m4 5H4m3-3-3 3 3 3', true],
   ['cluster', 'Cluster', 'M3 3h14v6H3zm0 8h14v6H3zm3-5h1m-1 8h1', session.may_describe_cluster],
-  ['access', 'Users and ACLs', 'M4 9h12v8H4zm3 0V6a3 3 0 0 1 6 0v3', session.may_describe_cluster && session.has_logins],
+  ['access', 'Users and ACLs', 'M4 9h12v8H4zm3 0V6a3 3 0 0 1 6 0v3', session.may_describe_cluster && session.authentication_enabled],
   ['why', 'Diagnostics', 'M6.5 7a3.5 3.5 0 1 1 5 3.2c-1 .5-1.5 1-1.5 2.3m0 4v.1', session.may_describe_cluster],
 ].filter(([, , , isUseful]) => isUseful);
 
@@ -75,7 +75,7 @@ function Frame() {
         <span>${session.user ? `${session.user} at node` : 'Node'} ${session.node}${session.read_only && ', read-only'}</span>
         <span>Times in ${ZONE}</span>
         ${isLoggedIn() && html`<button class="plain" onClick=${logOut}>Log out</button>`}
-        ${session.has_logins && !session.user && html`<button class="plain" onClick=${askForLogin}>Log in</button>`}
+        ${session.authentication_enabled && !session.user && html`<button class="plain" onClick=${askForLogin}>Log in</button>`}
       </p>
     </header>
     <main ref=${main} tabindex="-1">

@@ -54,7 +54,7 @@ export class Search {
         if (this.stretches.at(-1)?.next === null) return;
         const stretch = await this.#read(this.from ? 'forward' : 'backward', this.stretches.at(-1)?.next, PAGE - found);
         this.#end ??= stretch.end;
-        this.leftOut = [...new Set([...this.leftOut, ...stretch.left_out])];
+        this.leftOut = [...new Set([...this.leftOut, ...stretch.unavailable_partitions])];
         this.stretches.push(stretch);
         found += stretch.records.length;
         while (this.records.length > SHOWN_MAX) this.#searchedAbove += this.stretches.shift().searched;
@@ -71,9 +71,9 @@ export class Search {
       // Reload if a partition has a leader again, because its records belong between those already shown.
       // Also reload if a record's transaction was open, to show whether it committed or aborted.
       const hasPending = this.records.some(record => record.transaction === 'pending');
-      if (!newer || hasPending || this.hasJumped || String(newer.left_out) !== String(this.leftOut)) {
+      if (!newer || hasPending || this.hasJumped || String(newer.unavailable_partitions) !== String(this.leftOut)) {
         const newest = await this.#read('backward', null, PAGE);
-        [this.stretches, this.#end, this.#searchedAbove, this.behind, this.leftOut] = [[newest], newest.end, 0, 0, newest.left_out];
+        [this.stretches, this.#end, this.#searchedAbove, this.behind, this.leftOut] = [[newest], newest.end, 0, 0, newest.unavailable_partitions];
         return;
       }
       if (newer.records.length) {
@@ -93,7 +93,7 @@ export class Search {
 
   #read(direction, position, limit) {
     const options = {
-      query: { ...this.query, direction, limit, cut: SHOWN_BYTES, from: position ? null : this.from },
+      query: { ...this.query, direction, limit, truncate: SHOWN_BYTES, from: position ? null : this.from },
       signal: this.#leaving.signal,
     };
     return position?.length > HEADER_MAX
@@ -115,8 +115,8 @@ export class Search {
 
 /** Fetches one record without truncation, either raw or decoded as the parameters in `decoding` specify. */
 export async function whole({ topic, partition, offset }, decoding) {
-  const { records, left_out } = await ask('GET', '/records', { query: { topic, partition, from: offset, direction: 'forward', limit: 1, ...decoding } });
-  if (left_out.length) throw new Error(`Partition ${partition} currently has no leader`);
+  const { records, unavailable_partitions } = await ask('GET', '/records', { query: { topic, partition, from: offset, direction: 'forward', limit: 1, ...decoding } });
+  if (unavailable_partitions.length) throw new Error(`Partition ${partition} currently has no leader`);
   if (records[0]?.offset !== offset) throw new Error('This record is no longer in the log');
   return records[0];
 }

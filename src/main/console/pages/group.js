@@ -51,7 +51,7 @@ const partitionColumns = nowMs => [
 ];
 
 const MEMBERS = [
-  { label: 'Client', cell: row => html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaited && html`<${Badge} tone="warning">waiting for this member<//>`}` },
+  { label: 'Client', cell: row => html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaiting_rejoin && html`<${Badge} tone="warning">waiting for this member<//>`}` },
   { label: 'Host', cell: row => row.host },
   { label: 'Assignment', cell: ({ reads }) => html`<span class="wraps">${reads.map(each => `${each.topic} ${each.partitions}`).join('; ') || 'none'}</span>` },
 ];

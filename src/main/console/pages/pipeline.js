@@ -63,7 +63,7 @@ export default function Pipeline({ name, query: { group } }) {
     ${live.view && !pipeline && html`<div class="card empty">No worker is running a pipeline with this name.</div>`}
     ${pipeline && html`
       <${Figures} of=${[['State', words(pipeline.state)], ['Rate', rate(pipeline.rate)], ['Records', number(pipeline.records), 'since its tasks started'], ['Skipped', number(pipeline.skipped), 'since it was created']]} />
-      ${pipeline.remark && html`<p class="muted"><${Sentence} of=${pipeline.remark} /></p>`}
+      ${pipeline.note && html`<p class="muted"><${Sentence} of=${pipeline.note} /></p>`}
       <${Section} title="Tasks"><${Table} label="Tasks" columns=${PARTS} rows=${pipeline.parts} id=${row => row.name}>No task has started yet.<//><//>
       ${pipeline.topics.length > 0 && html`
         <${Section} title="Topics"><p class="links">${pipeline.topics.map(topic => html`<a href=${path`#/topics/${topic}`}>${topic}</a>`)}</p><//>`}

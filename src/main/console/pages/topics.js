@@ -12,7 +12,7 @@ import { Filter, Switch, Table, figure, paging, sorted } from '../parts/table.js
 const trouble = what => what && html`<${Badge} tone=${what === 'under replicated' ? 'warning' : 'critical'}>${what}<//>`;
 
 const COLUMNS = [
-  { label: 'Topic', sort: 'name', cell: row => html`${topicLink(row.name)} ${trouble(row.trouble)}` },
+  { label: 'Topic', sort: 'name', cell: row => html`${topicLink(row.name)} ${trouble(row.issue)}` },
   sorted(figure('Partitions', 'partitions')),
   figure('Replicas', 'replication_factor'),
   { ...sorted(figure('Records', 'records')), cell: row => html`<a href=${path`#/topics/${row.name}/records`}>${number(row.records)}</a>` },

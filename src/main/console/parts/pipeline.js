@@ -9,8 +9,8 @@ import { Action, Field } from './form.js';
 import { Badge, Failure, Prose } from './layout.js';
 import { figure } from './table.js';
 
-const TONES = { RUNNING: 'good', WAITING: 'warning', RETRYING: 'warning', REFUSED: 'critical', FAILED: 'critical', GOOD: 'good', WARNING: 'warning', FAULT: 'critical' };
-const STEPS = { SETTINGS: 'Settings', VALUES: 'Values', TOPICS: 'Topics and permissions', LOGIN: 'Authentication', RECORDS: 'Records' };
+const TONES = { RUNNING: 'good', WAITING: 'warning', RETRYING: 'warning', REJECTED: 'critical', FAILED: 'critical', GOOD: 'good', WARNING: 'warning', ERROR: 'critical' };
+const STEPS = { SETTINGS: 'Settings', VALUES: 'Values', TOPICS: 'Topics and permissions', CONNECTION: 'Connection', RECORDS: 'Records' };
 
 export const State = ({ of }) => html`<${Badge} tone=${TONES[of]}>${words(of)}<//>`;
 
@@ -24,7 +24,7 @@ export const CAUSE = { label: 'Last error', cell: row => html`<${Sentence} of=${
 export const addressOf = (name, group) => path`#/pipelines/${name}` + search({ group });
 
 function Step({ title, findings }) {
-  const worst = ['FAULT', 'WARNING', 'SKIPPED'].find(severity => findings.some(each => each.severity === severity));
+  const worst = ['ERROR', 'WARNING', 'SKIPPED'].find(severity => findings.some(each => each.severity === severity));
   return html`
     <li>
       <${State} of=${worst ?? 'GOOD'} />
@@ -58,7 +58,7 @@ function Settings({ group }) {
 
 export function NewPipeline({ group }) {
   const put = ({ name, text }, dry_run) => ask('PUT', path`/pipelines/${name}`, { query: { group, dry_run }, body: { text } });
-  const preview = { label: 'Dry run', ask: fields => put(fields, true), show: dryRun, isRefusal: ({ change }) => change === 'REFUSED' };
+  const preview = { label: 'Dry run', ask: fields => put(fields, true), show: dryRun, isRefusal: ({ change }) => change === 'REJECTED' };
   const submit = async fields => {
     await put(fields);
     go(addressOf(fields.name, group));

@@ -17,8 +17,8 @@ import picocli.CommandLine.Spec;
 
 /**
  * The {@code --output} option and the methods that commands print with. In JSON mode, standard
- * output contains one document with the result. Standard error contains one {@code
- * {"remark":"..."}} line per notice, and {@code {"error":"...","exitCode":N}} if the command fails.
+ * output contains one document with the result. Standard error contains one {@code {"note":"..."}}
+ * line per notice, and {@code {"error":"...","exitCode":N}} if the command fails.
  */
 public final class Output {
 
@@ -69,7 +69,7 @@ public final class Output {
   /** Prints a notice to standard error, which keeps it out of piped output. */
   public void note(String text) {
     PrintWriter err = spec().commandLine().getErr();
-    err.println(isJson() ? object().put("remark", text) : text);
+    err.println(isJson() ? object().put("note", text) : text);
     err.flush();
   }
 

@@ -26,7 +26,7 @@ import java.util.Optional;
 public record StreamingResponse(Source<ByteString, NotUsed> body) {
 
   private static final AttributeKey<StreamingResponse> KEY =
-      AttributeKey.create("endless", StreamingResponse.class);
+      AttributeKey.create("streaming-response", StreamingResponse.class);
 
   /** Returns a response that carries a stream. The caller may add headers. */
   public static HttpResponse response(ContentType type, Source<ByteString, NotUsed> body) {

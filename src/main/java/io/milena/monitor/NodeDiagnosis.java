@@ -66,7 +66,7 @@ public final class NodeDiagnosis {
           finding(
               Severity.CRITICAL,
               node,
-              "has lost a disk",
+              "has an offline log directory",
               "It cannot use %s, and the replicas there are offline.".formatted(disk.path()),
               "Repair or replace the disk, then restart the node.",
               null));

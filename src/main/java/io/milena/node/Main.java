@@ -75,8 +75,8 @@ public final class Main {
     System.out.flush();
     var _ =
         node.failed()
-            .thenAccept(
-                reason -> Thread.ofPlatform().name("milena-fail").start(() -> exit(node, reason)));
+            .thenAccept(reason ->
+                Thread.ofPlatform().name("milena-fatal-exit").start(() -> exit(node, reason)));
     first.ifPresent(FirstStart::save);
     try {
       files.writeReady(node);

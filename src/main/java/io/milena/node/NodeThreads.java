@@ -27,7 +27,7 @@ record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService 
   static NodeThreads of(int openers) {
     ElasticExecutor opening =
         new ElasticExecutor(
-            openers, Thread.ofPlatform().daemon().name("milena-open-", 0).factory());
+            openers, Thread.ofPlatform().daemon().name("milena-log-loader-", 0).factory());
     opening.setElastic(false);
     DiskThreads flushing = new DiskThreads(DISK_THREADS, carriers("milena-flush"));
     flushing.setElastic(true);

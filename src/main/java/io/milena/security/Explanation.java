@@ -38,13 +38,13 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
               "the authorizer %s %s it".formatted(className, isAllowed ? "allows" : "denies"),
               Optional.empty());
       case Decision.SuperUser _ ->
-          new Explanation(true, principal + " is one of super.users", Optional.empty());
+          new Explanation(true, principal + " is listed in super.users", Optional.empty());
       case Decision.ByRule(Acl rule) when decision.isAllowed() ->
-          new Explanation(true, "this rule allows it: " + describe(rule), Optional.empty());
+          new Explanation(true, "this ACL allows it: " + describe(rule), Optional.empty());
       case Decision.ByRule(Acl rule) ->
           new Explanation(
               false,
-              "this rule denies it, whatever others allow: " + describe(rule),
+              "this ACL denies it, which overrides all allow ACLs: " + describe(rule),
               Optional.of(command("remove", rule)));
       case Decision.WithoutRule(boolean isAllowed) when isAllowed ->
           new Explanation(
@@ -54,7 +54,7 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
       case Decision.WithoutRule _ ->
           new Explanation(
               false,
-              "no rule allows it",
+              "no ACL allows it",
               Optional.of(
                   command(
                       "add",
@@ -72,7 +72,7 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
   /**
    * Qualifies an explanation that was requested without a client address.
    *
-   * @param acls those that apply to the resource
+   * @param acls the ACLs that apply to the resource
    * @return this explanation, with a note if some of them depend on the principal's address
    */
   public Explanation forUnknownHost(KafkaPrincipal principal, Collection<AclBinding> acls) {
@@ -89,20 +89,24 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
         ? this
         : new Explanation(
             isAllowed,
-            "%s (other rules may apply to clients at %s: specify the host)"
-                .formatted(reason, hosts),
+            "%s (other ACLs may apply to clients at %s: specify the host)".formatted(reason, hosts),
             remedy);
   }
 
-  /** Returns a human-readable description of an ACL. */
+  /** Describes an ACL, for example "Allow User:ana Read on topic orders". */
   public static String describe(Acl acl) {
-    return "%s %s %s on %s%s%s"
+    return (acl.permission() == AclPermissionType.ALLOW ? "Allow " : "Deny ")
+        + describeRequest(acl);
+  }
+
+  /** Describes the access that an ACL applies to, without stating whether it is allowed. */
+  public static String describeRequest(Acl acl) {
+    return "%s %s on %s%s%s"
         .formatted(
             acl.principal(),
-            acl.permission() == AclPermissionType.ALLOW ? "may" : "may not",
             title(acl.operation()),
             acl.type().name().toLowerCase(Locale.ROOT).replace('_', ' '),
-            acl.pattern() == PatternType.PREFIXED ? "s that begin with " : " ",
+            acl.pattern() == PatternType.PREFIXED ? "s with prefix " : " ",
             acl.name() + (acl.host().equals("*") ? "" : " from " + acl.host()));
   }
 

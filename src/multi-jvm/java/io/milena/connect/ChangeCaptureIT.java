@@ -173,12 +173,11 @@ class ChangeCaptureIT {
     assertThat(chain.milena(0, "connect apply " + files)).contains(warning);
     assertThat(chain.milena(0, "connect apply " + files)).contains("added: unchanged");
     chain.await(
-        () -> chain.status("added").path("remark").asText().contains(warning),
+        () -> chain.status("added").path("note").asText().contains(warning),
         "status reports the table");
     chain.milena(0, "connect reset added");
     awaitDocument("added/_doc/2", row -> row.has("id"));
-    chain.await(
-        () -> chain.status("added").path("remark").asText().isEmpty(), "the remark is cleared");
+    chain.await(() -> chain.status("added").path("note").asText().isEmpty(), "the note is cleared");
 
     postgres.sql("INSERT INTO one VALUES (11)");
     awaitDocument("added/_doc/11", row -> row.has("id"));

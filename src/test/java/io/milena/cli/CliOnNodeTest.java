@@ -100,7 +100,7 @@ class CliOnNodeTest {
     assertThat(report.get(1).get("error").asText()).contains("neither", "does not exist");
     String[] lines = err.toString().lines().toArray(String[]::new);
     assertThat(lines).hasSize(2);
-    assertThat(json.readTree(lines[0]).get("remark").asText()).contains("neither");
+    assertThat(json.readTree(lines[0]).get("note").asText()).contains("neither");
     assertThat(json.readTree(lines[1]).get("error").asText()).contains("nowhere");
     assertThat(json.readTree(lines[1]).get("exitCode").asInt()).isEqualTo(ExitCode.NOT_FOUND);
   }
@@ -164,7 +164,7 @@ class CliOnNodeTest {
         .isEqualTo(ExitCode.OK);
     JsonNode row = JsonMapper.builder().build().readTree(out.toString()).get("partitions").get(0);
     assertThat(row.get("after").asLong()).isZero();
-    assertThat(row.get("asked").asLong()).isEqualTo(-4);
+    assertThat(row.get("requested").asLong()).isEqualTo(-4);
   }
 
   @Test
@@ -231,7 +231,7 @@ class CliOnNodeTest {
     assertThat(out.toString()).contains("0 without a leader, 0 under-replicated", "live");
     assertThat(run("cluster --output json")).isEqualTo(ExitCode.OK);
     assertThat(out.toString())
-        .contains("\"partitionsWithoutLeader\" : 0", "\"troubles\" : [ ]", "\"fenced\" : false");
+        .contains("\"partitionsWithoutLeader\" : 0", "\"issues\" : [ ]", "\"fenced\" : false");
   }
 
   private int run(String arguments) {

@@ -82,7 +82,7 @@ class LogCommandTest {
   @Test
   void listsValidLogsAndExitsWithZero() {
     assertThat(run("log", "check", "--data", data.toString())).isEqualTo(ExitCode.OK);
-    assertThat(out.toString()).contains("bad-0", "good-0", "sound").doesNotContain("damaged");
+    assertThat(out.toString()).contains("bad-0", "good-0", "valid").doesNotContain("corrupt");
     assertThat(run("log", "check", "--data", data.toString(), "good-0")).isEqualTo(ExitCode.OK);
     assertThat(out.toString()).contains("good-0").doesNotContain("bad-0");
   }
@@ -93,12 +93,13 @@ class LogCommandTest {
     String directory = data.resolve("partitions/bad-0").toString();
     assertThat(run("log", "check", "--data", data.toString())).isEqualTo(ExitCode.FAILURE);
     assertThat(out.toString())
-        .contains("damaged", "bad-0/00000000000000000000.log", "is truncated");
+        .contains("corrupt", "bad-0/00000000000000000000.log", "is truncated");
     assertThat(err.toString()).contains("bin/milena log repair");
 
     assertThat(run("log", "repair", directory)).isEqualTo(ExitCode.FAILURE);
-    assertThat(out.toString()).contains("--cut would lose offsets 6 to 9");
-    assertThat(run("log", "repair", directory, "--cut", "--output", "json")).isEqualTo(ExitCode.OK);
+    assertThat(out.toString()).contains("--truncate would lose offsets 6 to 9");
+    assertThat(run("log", "repair", directory, "--truncate", "--output", "json"))
+        .isEqualTo(ExitCode.OK);
     JsonNode report = JsonMapper.builder().build().readTree(out.toString()).get(0);
     assertThat(report.get("lostFrom").asLong()).isEqualTo(6);
     assertThat(report.get("lostTo").asLong()).isEqualTo(10);
@@ -109,10 +110,10 @@ class LogCommandTest {
   @Test
   void repairReportsTruncation() throws Exception {
     tear();
-    assertThat(run("log", "repair", "--data", data.toString(), "bad-0", "--cut"))
+    assertThat(run("log", "repair", "--data", data.toString(), "bad-0", "--truncate"))
         .isEqualTo(ExitCode.OK);
     assertThat(out.toString())
-        .contains("truncated 00000000000000000000.log", "lost offsets 6 to 9", "sound");
+        .contains("truncated 00000000000000000000.log", "lost offsets 6 to 9", "valid");
   }
 
   @Test
@@ -122,7 +123,7 @@ class LogCommandTest {
       assertThat(err.toString())
           .contains("bin/milena stop --data " + data)
           .doesNotContain("Exception");
-      assertThat(run("log", "repair", "bad-0", "--cut", "--data", data.toString()))
+      assertThat(run("log", "repair", "bad-0", "--truncate", "--data", data.toString()))
           .isEqualTo(ExitCode.CONFLICT);
     }
   }

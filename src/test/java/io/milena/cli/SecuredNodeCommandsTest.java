@@ -143,6 +143,30 @@ class SecuredNodeCommandsTest {
   }
 
   @Test
+  void produceWithoutWritePermissionNamesThePermission() throws Exception {
+    Path password = Files.writeString(directory.resolve("password"), "secret");
+    Path line = Files.writeString(directory.resolve("line"), "hello\n");
+    Path config = directory.resolve("reader.properties");
+    Files.writeString(
+        config,
+        Files.readString(data.resolve(ClientProperties.NAME))
+            + "\nsasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required"
+            + " username=reader password=secret;\n");
+    run(ExitCode.OK, "topics create guarded" + ofNode());
+    run(ExitCode.OK, "users create reader --password-file " + password + ofNode());
+    run(ExitCode.OK, "acls add --user reader --operation Read --topic guarded" + ofNode());
+    String produce =
+        "produce guarded %s --bootstrap %s --command-config %s"
+            .formatted(line, node.bootstrap(), config);
+
+    // With acks=all, InitProducerId is denied. With acks=1, the Produce request is.
+    for (String acks : List.of("all", "1")) {
+      assertThat(run(ExitCode.FAILURE, produce + " --acks " + acks))
+          .contains("needs the Write permission on the topic");
+    }
+  }
+
+  @Test
   void listsRenewsAndReplacesCertificates() throws Exception {
     NodeCertificates copy = new NodeCertificates(directory.resolve("copy"));
     Path security = SecuredDefaults.directory(directory.resolve("copy"));
@@ -165,16 +189,16 @@ class SecuredNodeCommandsTest {
     Path key = Files.writeString(directory.resolve("own.key"), Pem.of(own.key()));
     Path certificate = Files.writeString(directory.resolve("own.pem"), Pem.of(own.chain()));
     String use = "certs use --key %s --certificate %s".formatted(key, certificate) + ofCopy;
-    assertThat(run(ExitCode.USAGE, use)).contains("--authority");
+    assertThat(run(ExitCode.USAGE, use)).contains("--ca");
     Path wrong = Files.writeString(directory.resolve("other.pem"), Pem.of(other.chain()));
     assertThat(run(ExitCode.USAGE, use.replace(certificate.toString(), wrong.toString())))
         .contains("is not valid for 127.0.0.1");
-    run(ExitCode.OK, "certs use --authority " + authority + ofCopy);
+    run(ExitCode.OK, "certs use --ca " + authority + ofCopy);
     Files.setLastModifiedTime(
         copy.file(SecuredDefaults.TRUSTED), FileTime.from(now.minusSeconds(60)));
     run(ExitCode.OK, use);
 
     assertThat(copy.certificates(SecuredDefaults.LISTENER)).isEqualTo(own.chain());
-    assertThat(run(ExitCode.OK, "certs" + ofCopy)).contains("CN=broker", "by you");
+    assertThat(run(ExitCode.OK, "certs" + ofCopy)).contains("CN=broker", "manual");
   }
 }

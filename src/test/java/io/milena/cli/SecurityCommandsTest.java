@@ -102,24 +102,25 @@ class SecurityCommandsTest {
             "--operation Describe --transactional-id it's")) {
       String query = "acls explain --user cem " + description;
       String response = run(ExitCode.OK, query);
-      assertThat(response).contains(": no, as no rule allows it");
+      assertThat(response).contains(": denied because no ACL allows it");
       run(ExitCode.OK, remedy(response));
-      assertThat(run(ExitCode.OK, query)).contains(": yes, as this rule allows it");
+      assertThat(run(ExitCode.OK, query)).contains(": allowed because this ACL allows it");
     }
   }
 
   @Test
-  void aRuleThatDeniesIsNamedWithTheCommandThatRemovesIt() {
+  void explainNamesDenyAclAndCommandThatRemovesIt() {
     run(ExitCode.OK, "acls add --user dan --operation All --topic pay --prefix --host 10.0.0.1");
     run(ExitCode.OK, "acls add --user * --operation Write --topic payments --deny");
     String query = "acls explain --user dan --operation Write --topic payments --host 10.0.0.1";
     String response = run(ExitCode.OK, query);
-    assertThat(response).contains("denies it", "User:* may not Write on topic payments");
+    assertThat(response).contains("denies it", "Deny User:* Write on topic payments");
     run(ExitCode.OK, remedy(response));
     assertThat(run(ExitCode.OK, query))
-        .contains("User:dan may All on topics that begin with pay from 10.0.0.1");
-    assertThat(run(ExitCode.OK, query.replace("0.1", "0.2"))).contains(": no");
-    assertThat(run(ExitCode.OK, "acls list --topic payments")).contains("User:dan", "pay...");
+        .contains("Allow User:dan All on topics with prefix pay from 10.0.0.1");
+    assertThat(run(ExitCode.OK, query.replace("0.1", "0.2"))).contains(": denied");
+    assertThat(run(ExitCode.OK, "acls list --topic payments"))
+        .containsPattern("User:dan +Allow +All +topic +pay +prefixed +10.0.0.1");
     run(ExitCode.NOT_FOUND, "acls remove --user dan --operation All --topic pay");
   }
 
@@ -131,9 +132,8 @@ class SecurityCommandsTest {
     run(ExitCode.OK, add + "10.0.0.0/8");
     String explain = "acls explain --user eve --operation Read --topic t";
     assertThat(run(ExitCode.OK, explain + " --host 10.1.2.3"))
-        .contains("this rule denies it", "from 10.0.0.0/8");
-    assertThat(run(ExitCode.OK, explain))
-        .contains("other rules may apply to clients at 10.0.0.0/8");
+        .contains("this ACL denies it", "from 10.0.0.0/8");
+    assertThat(run(ExitCode.OK, explain)).contains("other ACLs may apply to clients at 10.0.0.0/8");
     run(ExitCode.OK, add.replace("add", "remove") + "10.0.0.0/8");
     run(ExitCode.OK, add.replace("eve", "User:eve") + "::1");
     assertThat(run(ExitCode.OK, "acls list --user eve")).contains("User:eve", "::1");

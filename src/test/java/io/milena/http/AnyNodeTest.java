@@ -386,7 +386,7 @@ class AnyNodeTest {
         () -> third.get("/topics/single/partitions/0").body().contains("\"leader\":-1"),
         "the node of partition 0 has gone");
     JsonNode page = json(third.get("/records?topic=single&position=single:0=2,1=2,2=2&limit=3"));
-    assertThat(page.get("left_out")).hasToString("[0]");
+    assertThat(page.get("unavailable_partitions")).hasToString("[0]");
     assertThat(page.get("records")).hasSize(3);
     assertThat(page.get("next").asText()).as("it keeps its place").contains(":0=2,");
     String v2 = "application/vnd.kafka.v2+json";

@@ -184,7 +184,7 @@ class BrowsingTest {
       boolean committedOnly = (way & 2) == 0;
       String text = (way & 4) == 0 ? "" : "7";
       String query =
-          "mixed&limit=23&cut=9&direction=%s&isolation=read_%scommitted&text=%s"
+          "mixed&limit=23&truncate=9&direction=%s&isolation=read_%scommitted&text=%s"
               .formatted(isBackward ? "backward" : "forward", committedOnly ? "" : "un", text);
       List<JsonNode> found = isBackward ? all(query).reversed() : all(query);
       assertThat(
@@ -241,11 +241,11 @@ class BrowsingTest {
   void truncatesTextAtCharacterBoundaryAndPreservesBytes() throws Exception {
     send("long", 0, 1, Utils.utf8("😀😀 end"));
     send("long", 0, 2, new byte[] {'a', 'a', 'a', 'a', 'a', 'a', -1});
-    List<JsonNode> records = all("long&cut=6");
+    List<JsonNode> records = all("long&truncate=6");
     assertThat(records.get(0).toString())
         .endsWith("\"key\":\"k\",\"valueBase64\":\"YWFhYWFh\",\"valueSize\":7}");
     assertThat(records.get(1).toString()).endsWith("\"value\":\"😀\",\"valueSize\":12}");
-    assertThat(json(http.get("/stream?topics=long&from=earliest&follow=false&cut=6&text=END")))
+    assertThat(json(http.get("/stream?topics=long&from=earliest&follow=false&truncate=6&text=END")))
         .isEqualTo(records.get(1));
   }
 

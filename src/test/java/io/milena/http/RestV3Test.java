@@ -612,8 +612,8 @@ class RestV3Test {
     JsonNode state = json(http.get("/cluster"));
     assertThat(state.path("metadata").path("leader").asInt()).isEqualTo(1);
     assertThat(state.path("nodes").get(0).path("leads").asInt()).isPositive();
-    assertThat(state.path("nodes").get(0).path("silent").asBoolean(true)).isFalse();
+    assertThat(state.path("nodes").get(0).path("unresponsive").asBoolean(true)).isFalse();
     assertThat(state.path("partitions_without_leader").asInt()).isZero();
-    assertThat(state.path("troubles")).isEmpty();
+    assertThat(state.path("issues")).isEmpty();
   }
 }

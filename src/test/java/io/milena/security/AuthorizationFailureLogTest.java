@@ -78,7 +78,7 @@ class AuthorizationFailureLogTest {
     deny("ana", "orders");
     assertThat(logged()).hasSize(3);
     assertThat(logged().getFirst())
-        .isEqualTo("User:ana at 127.0.0.1 was denied READ on TOPIC orders: no rule allows it");
+        .isEqualTo("User:ana at 127.0.0.1 was denied READ on TOPIC orders: no ACL allows it");
     nowSeconds = 60;
     deny("ana", "orders");
     assertThat(logged()).hasSize(4);

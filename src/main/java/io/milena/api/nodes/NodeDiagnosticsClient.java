@@ -92,7 +92,7 @@ public final class NodeDiagnosticsClient {
     }
     return CompletableFuture.supplyAsync(
         () -> query(client, serving),
-        task -> Thread.ofVirtual().name("milena-hindrances").start(task));
+        task -> Thread.ofVirtual().name("milena-node-diagnostics").start(task));
   }
 
   /** Returns the transactional producer reports of the nodes that respond. */

@@ -77,17 +77,20 @@ final class ExplainCommand implements Callable<Integer> {
               explanation.forUnknownHost(
                   principal, acls.stream().filter(acl -> resource.matches(acl.pattern())).toList());
         }
-        String query = Explanation.describe(requested);
+        String request = Explanation.describeRequest(requested);
         report
             .addObject()
-            .put("question", query)
+            .put("request", request)
             .put("allowed", explanation.isAllowed())
             .put("reason", explanation.reason())
             .put("remedy", explanation.remedy().orElse(null));
         if (!output.isJson()) {
           output.line(
-              "%s: %s, as %s"
-                  .formatted(query, explanation.isAllowed() ? "yes" : "no", explanation.reason()));
+              "%s: %s because %s"
+                  .formatted(
+                      request,
+                      explanation.isAllowed() ? "allowed" : "denied",
+                      explanation.reason()));
           explanation.remedy().ifPresent(remedy -> output.line("  to allow it: " + remedy));
         }
       }

@@ -74,16 +74,18 @@ final class ListCommand implements Callable<Integer> {
                       .thenComparing(Acl::name)
                       .thenComparing(Acl::operation))
               .toList();
-      Table table = new Table("PRINCIPAL", "", "OPERATION", "RESOURCE", "NAME", "HOST");
+      Table table =
+          new Table("PRINCIPAL", "PERMISSION", "OPERATION", "RESOURCE", "NAME", "PATTERN", "HOST");
       var report = Output.array();
       for (Acl rule : rules) {
         boolean isPrefix = rule.pattern() == PatternType.PREFIXED;
         table.row(
             rule.principal(),
-            rule.permission() == AclPermissionType.ALLOW ? "may" : "may not",
+            rule.permission() == AclPermissionType.ALLOW ? "Allow" : "Deny",
             Explanation.title(rule.operation()),
             rule.type().toString().toLowerCase(Locale.ROOT),
-            rule.name() + (isPrefix ? "..." : ""),
+            rule.name(),
+            rule.pattern().toString().toLowerCase(Locale.ROOT),
             rule.host());
         report
             .addObject()

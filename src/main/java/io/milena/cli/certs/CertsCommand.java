@@ -35,7 +35,7 @@ import picocli.CommandLine.Mixin;
     footer = {
       "  bin/milena certs",
       "  bin/milena certs renew",
-      "  bin/milena certs use --key broker.key --certificate broker.pem --authority company.pem"
+      "  bin/milena certs use --key broker.key --certificate broker.pem --ca company.pem"
     })
 public final class CertsCommand implements Callable<Integer> {
 
@@ -44,7 +44,7 @@ public final class CertsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Table table = new Table("FILE", "OF", "EXPIRES", "DAYS", "RENEWED");
+    Table table = new Table("FILE", "SUBJECT", "EXPIRES", "DAYS", "RENEWAL");
     ArrayNode report = Output.array();
     Instant now = Instant.now();
     try {
@@ -62,7 +62,7 @@ public final class CertsCommand implements Callable<Integer> {
               subject,
               expires.atOffset(ZoneOffset.UTC).toLocalDate(),
               days,
-              isRenewed ? "by the node" : "by you");
+              isRenewed ? "automatic" : "manual");
           report
               .addObject()
               .put("file", each.file(name).toString())

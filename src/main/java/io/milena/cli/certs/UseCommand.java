@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     description = {
       "Present your own certificate to clients, and trust the CA that issued it.",
-      "Commands connect to every node, so first trust the CA on all machines (--authority"
+      "Commands connect to every node, so first trust the CA on all machines (--ca"
           + " only), then install each node's certificate. Use this command to renew it, too. To"
           + " revert, remove DIR/security/"
           + SecuredDefaults.LISTENER
@@ -39,13 +39,13 @@ import picocli.CommandLine.Option;
     },
     footerHeading = "%nExamples:%n",
     footer = {
-      "  bin/milena certs use --authority company.pem",
+      "  bin/milena certs use --ca company.pem",
       "  bin/milena certs use --key broker.key --certificate broker.pem"
     })
 final class UseCommand implements Callable<Integer> {
 
   @Option(
-      names = "--authority",
+      names = "--ca",
       paramLabel = "FILE",
       description = "Additional CA certificates to trust (PEM).")
   private @Nullable Path authority;
@@ -65,7 +65,7 @@ final class UseCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if ((key == null) != (certificate == null) || (key == null && authority == null)) {
-      throw CliException.usage("specify --key and --certificate, or --authority, or all three");
+      throw CliException.usage("specify --key and --certificate, or --ca, or all three");
     }
     List<NodeCertificates> all = nodes.certificates();
     if (key != null && all.size() > 1) {
@@ -146,7 +146,7 @@ final class UseCommand implements Callable<Integer> {
               true);
     } catch (ConfigException e) {
       throw new CliException(
-          ExitCode.USAGE, "%s. Use --authority to trust another CA".formatted(e.getMessage()), e);
+          ExitCode.USAGE, "%s. Use --ca to trust another CA".formatted(e.getMessage()), e);
     }
   }
 }

@@ -259,7 +259,7 @@ public final class ClusterCommand implements Callable<Integer> {
           .put("address", node.host() + ":" + node.port())
           .put("rack", node.rack())
           .put("fenced", node.isFenced())
-          .put("silent", view.isUnresponsive(node))
+          .put("unresponsive", view.isUnresponsive(node))
           .put("loadMicros", load.map(LoadInfo::byNode).map(all -> all.get(node.id())).orElse(null))
           .put("metadata", role(view, node.id()))
           .put("leads", counts.leads())
@@ -272,7 +272,7 @@ public final class ClusterCommand implements Callable<Integer> {
         .put("partitions", view.partitions().size())
         .put("partitionsWithoutLeader", view.withoutLeader())
         .put("partitionsUnderReplicated", view.underReplicated());
-    ArrayNode found = report.putArray("troubles");
+    ArrayNode found = report.putArray("issues");
     for (PartitionHealthIssue issue : issues) {
       ObjectNode node =
           found.addObject().put("kind", issue.kind().toString()).put("topic", issue.topic());

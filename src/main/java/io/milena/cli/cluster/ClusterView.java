@@ -205,7 +205,7 @@ public record ClusterView(
     Map<Integer, NodeState> states = new HashMap<>(states(nodes));
     nodes.stream()
         .filter(this::isUnresponsive)
-        .forEach(node -> states.put(node.id(), NodeState.SILENT));
+        .forEach(node -> states.put(node.id(), NodeState.UNRESPONSIVE));
     return states;
   }
 

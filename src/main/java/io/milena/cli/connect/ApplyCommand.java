@@ -105,7 +105,7 @@ final class ApplyCommand implements Callable<Integer> {
               .max(Comparator.naturalOrder())
               .orElse(Severity.NOTE);
       output.line(
-          "  %d %-9s %s"
+          "  %d %-10s %s"
               .formatted(++number, word(step), worst == Severity.NOTE ? "ok" : word(worst)));
       findings.forEach(finding -> output.line("      " + text(verdict, finding)));
     }

@@ -91,9 +91,9 @@ final class Workers {
       WorkerResponse response = await(consumer, request, worker);
       return switch (response.status()) {
         case 200 -> response.pipelines();
-        case 404 -> throw new CliException(ExitCode.NOT_FOUND, response.refusal());
-        case 409 -> throw new CliException(ExitCode.CONFLICT, response.refusal());
-        default -> throw new CliException(ExitCode.FAILURE, response.refusal());
+        case 404 -> throw new CliException(ExitCode.NOT_FOUND, response.errorMessage());
+        case 409 -> throw new CliException(ExitCode.CONFLICT, response.errorMessage());
+        default -> throw new CliException(ExitCode.FAILURE, response.errorMessage());
       };
     }
   }

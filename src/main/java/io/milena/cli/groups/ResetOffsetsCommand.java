@@ -208,7 +208,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
               .put("before", before == null ? null : before.offset())
               .put("after", offset);
       if (outOfRange.containsKey(partition)) {
-        row.put("asked", outOfRange.get(partition));
+        row.put("requested", outOfRange.get(partition));
       }
     });
     var report = Output.object().put("group", group).put("executed", isExecuted);

@@ -17,12 +17,12 @@ final class Findings {
   /** Returns the overall state of a log, as shown in the table and the JSON report. */
   static String state(LogCondition log) {
     if (log.has(Kind.CORRUPT)) {
-      return "damaged";
+      return "corrupt";
     }
     if (log.has(Kind.LOST)) {
       return "incomplete";
     }
-    return log.has(Kind.SIDE_FILE) ? "repairable" : "sound";
+    return log.has(Kind.SIDE_FILE) ? "repairable" : "valid";
   }
 
   static String name(LogCondition log) {
@@ -32,7 +32,7 @@ final class Findings {
   /** Returns a table with one row per log. */
   static Table table(List<LogCondition> logs) {
     Table table =
-        new Table("PARTITION", "STATE", "FROM", "TO", "SEGMENTS", "BATCHES", "RECORDS", "BYTES");
+        new Table("PARTITION", "STATE", "START", "END", "SEGMENTS", "BATCHES", "RECORDS", "BYTES");
     for (LogCondition log : logs) {
       table.row(
           name(log),
@@ -54,7 +54,7 @@ final class Findings {
             name(log)
                 + (finding.file().isEmpty() ? "" : "/" + finding.file())
                 + ": "
-                + finding.what())
+                + finding.description())
         .toList();
   }
 
@@ -84,7 +84,7 @@ final class Findings {
           .addObject()
           .put("kind", finding.kind().name().toLowerCase(Locale.ROOT))
           .put("file", finding.file())
-          .put("what", finding.what());
+          .put("description", finding.description());
     }
     return node;
   }

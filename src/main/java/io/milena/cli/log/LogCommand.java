@@ -13,6 +13,6 @@ import picocli.CommandLine.Command;
     footer = {
       "  bin/milena log check",
       "  bin/milena log check orders-0 --data /var/lib/milena",
-      "  bin/milena log repair orders-0 --cut"
+      "  bin/milena log repair orders-0 --truncate"
     })
 public final class LogCommand {}

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Repairs logs. Repairs that lose records are performed only with {@code --cut}. */
+/** Repairs logs. Repairs that lose records are performed only with {@code --truncate}. */
 @Command(
     name = "repair",
     mixinStandardHelpOptions = true,
@@ -23,14 +23,14 @@ import picocli.CommandLine.Option;
     description = {
       "Repair the log files of partitions. The node must be stopped.",
       "Corrupt indexes, leader epochs and producer snapshots are rebuilt without data loss. Corrupt"
-          + " records are left in place unless you specify --cut. If the partition has another"
+          + " records are left in place unless you specify --truncate. If the partition has another"
           + " replica, prefer deleting its directory so that it is replicated again. Back up"
           + " important data before a repair."
     },
     footerHeading = "%nExamples:%n",
     footer = {
-      "  bin/milena log repair orders-0           # shows what --cut would lose",
-      "  bin/milena log repair orders-0 --cut",
+      "  bin/milena log repair orders-0      # shows what --truncate would lose",
+      "  bin/milena log repair orders-0 --truncate",
       "",
       "Exit codes: 0 no problems remain, 1 problems remain, 2 the logs are not Milena's,",
       "5 a node is running."
@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
 final class RepairCommand implements Callable<Integer> {
 
   @Option(
-      names = "--cut",
+      names = "--truncate",
       description =
           "Truncate a corrupt log after the last valid batch before the corruption. All later"
               + " records are lost, and their offsets are printed.")
@@ -96,9 +96,9 @@ final class RepairCommand implements Callable<Integer> {
       Findings.lines(after).forEach(output::line);
     }
     if (after.has(Kind.CORRUPT)) {
-      output.line(name + ": --cut would lose " + Findings.losses(after));
+      output.line(name + ": --truncate would lose " + Findings.losses(after));
     } else if (after.isValid()) {
-      output.line(name + ": sound, offsets " + after.startOffset() + " to " + after.endOffset());
+      output.line(name + ": valid, offsets " + after.startOffset() + " to " + after.endOffset());
     }
   }
 }

@@ -15,7 +15,9 @@ import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,12 +76,35 @@ public final class WritablePartitions {
             .formatted(topic, partition, count - 1, hint));
   }
 
-  /** Throws a more specific exception if the failure is a timeout caused by a missing leader. */
+  /** Throws a more specific exception if a missing permission or leader caused the failure. */
   public static void explain(Connection connection, String topic, Throwable failure) {
+    throwIfDenied(topic, failure);
     if (Failures.unwrap(failure) instanceof TimeoutException) {
       LeaderlessPartitions.await(connection, topic, List.of())
           .throwIfAny("produce to '" + topic + "'", false);
     }
+  }
+
+  /**
+   * Names the missing permission if the failure is an authorization error. An idempotent producer
+   * that cannot write to any topic fails earlier, in InitProducerId, with a cluster authorization
+   * error.
+   */
+  private static void throwIfDenied(String topic, Throwable failure) {
+    Throwable cause = Failures.unwrap(failure);
+    String required;
+    if (cause instanceof ClusterAuthorizationException) {
+      required = "the Write permission on the topic";
+    } else if (cause instanceof TopicAuthorizationException) {
+      required = "the Write permission on the topic, and Create if the topic does not exist";
+    } else {
+      return;
+    }
+    throw new CliException(
+        ExitCode.FAILURE,
+        "cannot produce to '%s': not authorized: the user needs %s: see 'bin/milena acls add --help'"
+            .formatted(topic, required),
+        cause);
   }
 
   /**
@@ -105,6 +130,7 @@ public final class WritablePartitions {
         return response.join();
       }
     } catch (ExecutionException | CompletionException failure) {
+      throwIfDenied(topic, failure);
       throw Failures.failed("produce to '" + topic + "'", failure);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

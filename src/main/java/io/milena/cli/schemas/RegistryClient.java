@@ -37,8 +37,8 @@ record RegistryClient(Connection connection, String topic) {
                 each,
                 new SchemaApi.SchemaRequest(topic, choice, guid),
                 (int) connection.timeout().toMillis());
-        if (response.refusal() != null) {
-          throw new CliException(ExitCode.FAILURE, response.refusal());
+        if (response.errorMessage() != null) {
+          throw new CliException(ExitCode.FAILURE, response.errorMessage());
         }
         return response;
       } catch (IOException failure) {

@@ -97,7 +97,7 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
       if (node != null) {
         Watched started = new Watched(node);
         watched.put(nodeId, started);
-        Thread.ofVirtual().name("milena-watch-" + nodeId).start(started::run);
+        Thread.ofVirtual().name("milena-crash-detector-" + nodeId).start(started::run);
       }
     }
   }

@@ -49,7 +49,7 @@ final class AddedTablesCheck {
     if (!added.isEmpty()) {
       trial.uncopiedTables.addAll(added);
       trial.add(
-          Finding.Step.LOGIN,
+          Finding.Step.CONNECTION,
           Finding.Severity.WARNING,
           "table.include.list",
           ConnectorSettings.uncopiedNote(trial.pipeline.name(), String.join(", ", added)));
@@ -80,7 +80,7 @@ final class AddedTablesCheck {
           "the stored offsets cannot be read. An earlier source with this name may have left some";
     }
     trial.add(
-        Finding.Step.LOGIN,
+        Finding.Step.CONNECTION,
         Finding.Severity.WARNING,
         "topic.prefix",
         "%s, so the existing rows of tables that were added since then are not copied: after the file is applied, 'bin/milena connect reset %s' copies all tables again"

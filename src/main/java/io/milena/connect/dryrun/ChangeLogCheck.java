@@ -1,6 +1,6 @@
 package io.milena.connect.dryrun;
 
-import static io.milena.connect.pipeline.Finding.Step.LOGIN;
+import static io.milena.connect.pipeline.Finding.Step.CONNECTION;
 
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.Finding.Severity;
@@ -28,7 +28,7 @@ final class ChangeLogCheck {
       List.of(
           new Condition(
               "current_setting('wal_level') = 'logical'",
-              Severity.FAULT,
+              Severity.ERROR,
               "PostgreSQL does not log row changes: run ALTER SYSTEM SET wal_level = logical, and"
                   + " restart it"),
           // Hosted databases grant this privilege through their own roles.
@@ -48,7 +48,7 @@ final class ChangeLogCheck {
       List.of(
           new Condition(
               "@@log_bin AND @@global.binlog_format = 'ROW' AND @@global.binlog_row_image = 'FULL'",
-              Severity.FAULT,
+              Severity.ERROR,
               "the server does not log row changes: start it with log_bin, binlog_format = ROW and"
                   + " binlog_row_image = FULL"),
           new Condition(
@@ -74,18 +74,18 @@ final class ChangeLogCheck {
     try {
       trial
           .inConnector(() -> problems(trial, conditions, isPostgres))
-          .forEach(each -> trial.add(LOGIN, each.severity(), each.setting(), each.text()));
+          .forEach(each -> trial.add(CONNECTION, each.severity(), each.setting(), each.text()));
     } catch (ExecutionException failure) {
       if (isPostgres
           && !trial.setting("publication.autocreate.mode").equalsIgnoreCase("disabled")) {
         trial.fault(
-            LOGIN,
+            CONNECTION,
             "database.hostname",
             "cannot check whether the tables can be published safely (%s): create the publication yourself and set publication.autocreate.mode = disabled"
                 .formatted(Causes.summary(failure)));
       } else {
         trial.add(
-            LOGIN,
+            CONNECTION,
             Severity.NOTE,
             "",
             "cannot determine whether the database logs its changes: " + Causes.summary(failure));

@@ -1,7 +1,7 @@
 package io.milena.connect.dryrun;
 
 import static io.milena.connect.pipeline.Finding.Severity.SKIPPED;
-import static io.milena.connect.pipeline.Finding.Step.LOGIN;
+import static io.milena.connect.pipeline.Finding.Step.CONNECTION;
 
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.Finding;
@@ -57,20 +57,20 @@ final class ConnectionStep {
               .findFirst()
               .orElse(culprit);
       trial.fault(
-          LOGIN,
+          CONNECTION,
           secret,
           "%s: check the user and %s"
               .formatted(message, secret.equals(culprit) ? "the password" : secret));
     } else if (problem.matches("(?s).*MySQL version \\S*MariaDB.*")) {
       trial.fault(
-          LOGIN,
+          CONNECTION,
           Pipeline.CONNECTOR,
           "the server is MariaDB, which has its own connector since Debezium 2.7: set"
               + " connector.class = io.debezium.connector.mariadb.MariaDbConnector and run"
               + " 'bin/milena connect install debezium-mariadb'");
     } else if (problem.contains("PKIX path building failed")) {
       trial.fault(
-          LOGIN,
+          CONNECTION,
           culprit,
           "the worker does not trust the certificate of the external system: specify its CA"
               + " certificate in "
@@ -79,23 +79,23 @@ final class ConnectionStep {
                   : "the connector's trust store"));
     } else {
       trial.fault(
-          LOGIN,
+          CONNECTION,
           culprit,
           message + ": check the address and the database, and that the worker can reach them");
     }
   }
 
   void run() throws InterruptedException {
-    if (trial.hasFault(LOGIN)) {
+    if (trial.hasFault(CONNECTION)) {
       return;
     }
     if (trial.isFaulty(ConnectionStep::isConnectionSetting)) {
-      trial.add(LOGIN, SKIPPED, "", "a setting that this step needs is invalid");
+      trial.add(CONNECTION, SKIPPED, "", "a setting that this step needs is invalid");
     } else if (trial.setting(URL).startsWith("jdbc:")) {
       try {
         if (!trial.inConnector(this::connectByJdbc)) {
           trial.fault(
-              LOGIN,
+              CONNECTION,
               URL,
               "no driver accepts this connection.url: add one with 'bin/milena connect install jdbc"
                   + " --with GROUP:ARTIFACT:VERSION'");
@@ -105,12 +105,12 @@ final class ConnectionStep {
       }
     } else if (!trial.isDebeziumSource() && !(trial.connector() instanceof SearchSinkConnector)) {
       trial.add(
-          LOGIN,
+          CONNECTION,
           SKIPPED,
           "",
           "checked only to the extent that this connector's own validation does");
     } else if (trial.hasFault(Finding.Step.VALUES)) {
-      trial.add(LOGIN, SKIPPED, "", "not fully checked, because some values are invalid");
+      trial.add(CONNECTION, SKIPPED, "", "not fully checked, because some values are invalid");
     } else if (trial.isDebeziumSource()) {
       ChangeLogCheck.run(trial);
       AddedTablesCheck.run(trial);

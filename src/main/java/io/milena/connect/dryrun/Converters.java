@@ -73,7 +73,7 @@ final class Converters {
       } catch (RegistryUnavailableError failure) {
         String url = setting + ".schema.registry.url";
         trial.fault(
-            Step.LOGIN,
+            Step.CONNECTION,
             trial.settings.containsKey(url) ? url : setting,
             failure.getMessage()
                 + (trial.settings.containsKey(url)

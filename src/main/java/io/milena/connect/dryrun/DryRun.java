@@ -72,12 +72,12 @@ public final class DryRun {
     PipelineDryRun trial = new PipelineDryRun(worker, pipeline, running);
     TopicsStep topics =
         new TopicsStep(
-            trial, needsOfSources, wouldBeWritten, withRecords ? Severity.FAULT : Severity.WARNING);
+            trial, needsOfSources, wouldBeWritten, withRecords ? Severity.ERROR : Severity.WARNING);
     run(trial, Step.SETTINGS, new SettingsStep(trial)::run);
     run(trial, Step.VALUES, new ValuesStep(trial)::run);
-    run(trial, Step.LOGIN, new ConnectionStep(trial)::run);
+    run(trial, Step.CONNECTION, new ConnectionStep(trial)::run);
     if (trial.hasConnector()) {
-      run(trial, Step.LOGIN, () -> Converters.checkRegistry(trial));
+      run(trial, Step.CONNECTION, () -> Converters.checkRegistry(trial));
     }
     if (withRecords) {
       run(trial, Step.RECORDS, new RecordsStep(trial, wouldBeWritten)::run);

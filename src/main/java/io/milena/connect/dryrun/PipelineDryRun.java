@@ -126,7 +126,7 @@ final class PipelineDryRun {
    */
   void fault(Step step, String setting, String text) {
     if (setting.isEmpty() || faulty.add(setting)) {
-      add(step, Severity.FAULT, setting, text);
+      add(step, Severity.ERROR, setting, text);
     }
   }
 
@@ -140,7 +140,7 @@ final class PipelineDryRun {
 
   boolean hasFault(Step step) {
     return findings.stream()
-        .anyMatch(each -> each.step() == step && each.severity() == Severity.FAULT);
+        .anyMatch(each -> each.step() == step && each.severity() == Severity.ERROR);
   }
 
   List<Finding> findings() {

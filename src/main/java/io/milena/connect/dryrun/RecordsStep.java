@@ -63,7 +63,7 @@ final class RecordsStep {
     } else if (trial.isSink()) {
       trySink();
     } else if (trial.isFaulty(trial.connector().config().names()::contains)
-        || trial.hasFault(Finding.Step.LOGIN)) {
+        || trial.hasFault(Finding.Step.CONNECTION)) {
       skip("the source cannot be started with these settings");
     } else if (!SourceSamples.isHarmless(trial)) {
       skip(

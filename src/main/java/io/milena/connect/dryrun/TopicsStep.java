@@ -165,7 +165,7 @@ final class TopicsStep {
   private void denied(RequiredAcl need) {
     trial.add(
         TOPICS,
-        Severity.FAULT,
+        Severity.ERROR,
         need.setting(),
         "the worker lacks permissions on %s %s (%s): 'bin/milena connect grant %s' grants those that the file implies; use 'bin/milena acls add' for any others"
             .formatted(

@@ -63,7 +63,7 @@ final class ValuesStep {
           }
         });
     if (wrong.isEmpty()
-        || trial.hasFault(Finding.Step.LOGIN)
+        || trial.hasFault(Finding.Step.CONNECTION)
         || trial.isFaulty(ConnectionStep::isConnectionSetting)) {
       return;
     }

@@ -1,6 +1,6 @@
 package io.milena.connect.pipeline;
 
-import static io.milena.connect.pipeline.Finding.Severity.FAULT;
+import static io.milena.connect.pipeline.Finding.Severity.ERROR;
 import static io.milena.connect.pipeline.Finding.Severity.NOTE;
 import static io.milena.connect.pipeline.Finding.Severity.WARNING;
 
@@ -151,7 +151,7 @@ final class ElasticsearchSettings {
           .findFirst()
           .ifPresent(each ->
               file.report(
-                  FAULT,
+                  ERROR,
                   setting,
                   "the search sink does not support %s: %s".formatted(setting, each.remedy)));
     }

@@ -1,5 +1,7 @@
 package io.milena.connect.pipeline;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
+
 /**
  * An error, warning or note from a dry run.
  *
@@ -17,23 +19,25 @@ public record Finding(Step step, Severity severity, int line, String text) {
     /** Checks topics, permissions and replication. */
     TOPICS,
     /** Connects and authenticates to the external system. */
-    LOGIN,
+    @JsonAlias("LOGIN")
+    CONNECTION,
     /** Passes real records through the converters and transforms. */
     RECORDS
   }
 
-  /** The severity of a finding. Only {@link #FAULT} prevents a pipeline from being applied. */
+  /** The severity of a finding. Only {@link #ERROR} prevents a pipeline from being applied. */
   public enum Severity {
     NOTE,
     /** The step could not be run. */
     SKIPPED,
     WARNING,
-    FAULT
+    @JsonAlias("FAULT")
+    ERROR
   }
 
   /** Returns whether this is a warning or an error. */
   public boolean isWarningOrError() {
-    return severity == Severity.WARNING || severity == Severity.FAULT;
+    return severity == Severity.WARNING || severity == Severity.ERROR;
   }
 
   /** Formats this finding like a compiler message, prefixed with the file name and line. */

@@ -128,7 +128,7 @@ public final class Pipeline {
 
   /** Returns the errors found in the file. */
   public List<Finding> faults() {
-    return findings.stream().filter(each -> each.severity() == Finding.Severity.FAULT).toList();
+    return findings.stream().filter(each -> each.severity() == Finding.Severity.ERROR).toList();
   }
 
   /** Returns whether the pipeline specifies topics to consume, as every sink must. */
@@ -225,6 +225,6 @@ public final class Pipeline {
   }
 
   private void fault(int line, String text) {
-    findings.add(new Finding(Finding.Step.SETTINGS, Finding.Severity.FAULT, line, text));
+    findings.add(new Finding(Finding.Step.SETTINGS, Finding.Severity.ERROR, line, text));
   }
 }

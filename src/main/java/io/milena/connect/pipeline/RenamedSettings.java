@@ -1,6 +1,6 @@
 package io.milena.connect.pipeline;
 
-import static io.milena.connect.pipeline.Finding.Severity.FAULT;
+import static io.milena.connect.pipeline.Finding.Severity.ERROR;
 import static io.milena.connect.pipeline.Finding.Severity.WARNING;
 
 import java.util.List;
@@ -129,7 +129,7 @@ final class RenamedSettings {
     if (!file.get(oldMode).matches("(?i)|drop|none|rewrite")
         || !file.get(oldDrop).matches("(?i)|true|false")) {
       file.report(
-          FAULT,
+          ERROR,
           given.getFirst(),
           "delete.handling.mode must be drop, none or rewrite, and drop.tombstones must be true or"
               + " false");

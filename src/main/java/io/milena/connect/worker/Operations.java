@@ -118,8 +118,8 @@ final class Operations {
     DryRun.Result result = isSame && !isDryRun ? DryRun.Result.NONE : dryRun.of(pipeline, running);
     addUncopied(wanted, result.uncopiedTables());
     Change change = running.isEmpty() ? Change.CREATED : Change.CHANGED;
-    if (result.findings().stream().anyMatch(each -> each.severity() == Finding.Severity.FAULT)) {
-      change = Change.REFUSED;
+    if (result.findings().stream().anyMatch(each -> each.severity() == Finding.Severity.ERROR)) {
+      change = Change.REJECTED;
     } else if (isSame) {
       change = Change.UNCHANGED;
     } else if (!isDryRun) {
@@ -191,7 +191,7 @@ final class Operations {
 
   private static List<Finding> leftovers(Map<String, String> before, Map<String, String> after) {
     return PostgresRules.leftovers(before, after).stream()
-        .map(text -> new Finding(Finding.Step.LOGIN, Finding.Severity.WARNING, 0, text))
+        .map(text -> new Finding(Finding.Step.CONNECTION, Finding.Severity.WARNING, 0, text))
         .toList();
   }
 
@@ -199,9 +199,9 @@ final class Operations {
     return new Verdict(
         pipeline.name(),
         pipeline.file().fileName(),
-        Change.REFUSED,
+        Change.REJECTED,
         List.of(),
-        List.of(new Finding(Finding.Step.SETTINGS, Finding.Severity.FAULT, 0, fault)),
+        List.of(new Finding(Finding.Step.SETTINGS, Finding.Severity.ERROR, 0, fault)),
         List.of());
   }
 

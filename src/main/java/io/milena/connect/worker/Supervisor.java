@@ -80,7 +80,7 @@ final class Supervisor {
           new Part(
               "file",
               worker.id(),
-              PipelineStatus.State.REFUSED,
+              PipelineStatus.State.REJECTED,
               0,
               0,
               fault
@@ -119,7 +119,7 @@ final class Supervisor {
         parts);
   }
 
-  /** Prefixes a remark with a warning if skipped records are not in a dead-letter topic. */
+  /** Prefixes a note with a warning if skipped records are not in a dead-letter topic. */
   private String withLoss(ConnectorInfo connector, String note) {
     if (skipped.of(connector.name()).isEmpty()) {
       return note;

@@ -71,7 +71,7 @@ final class WorkerBackgroundTasks {
    * @return the first report
    */
   List<PipelineStatus> begin() throws InterruptedException {
-    Runtime.getRuntime().addShutdownHook(new Thread(this::leave, "milena-leave"));
+    Runtime.getRuntime().addShutdownHook(new Thread(this::leave, "milena-worker-shutdown"));
     repeat("reports", WorkerReport.INTERVAL, this::report);
     repeat(
         "requests",

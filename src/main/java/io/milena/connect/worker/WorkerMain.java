@@ -150,7 +150,7 @@ public final class WorkerMain {
     String names = pipelines.stream().map(PipelineStatus::name).collect(Collectors.joining(", "));
     String rejections =
         pipelines.stream()
-            .filter(each -> each.state() == PipelineStatus.State.REFUSED)
+            .filter(each -> each.state() == PipelineStatus.State.REJECTED)
             .map(each -> "Not applied: " + each.cause() + "\n")
             .collect(Collectors.joining());
     return """

@@ -81,7 +81,7 @@ public final class ConsoleEndpoints {
                         ? null
                         : client.principal().getName())
                 .put("read_only", isReadOnly)
-                .put("has_logins", node.authenticator() != null)
+                .put("authentication_enabled", node.authenticator() != null)
                 .put("has_acls", !node.authorizer().equals(Authorizer.NONE))
                 .put("may_describe_cluster", client.allowsOnCluster(AclOperation.DESCRIBE))));
   }

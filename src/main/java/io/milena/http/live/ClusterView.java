@@ -73,7 +73,7 @@ record ClusterView(Client client) implements View {
     Load load = snapshot.load(id);
     NodeImage.Endpoint endpoint = node.endpoint(observation.listener());
     NodeState state =
-        node.fenced() ? NodeState.FENCED : report == null ? NodeState.SILENT : NodeState.LIVE;
+        node.fenced() ? NodeState.FENCED : report == null ? NodeState.UNRESPONSIVE : NodeState.LIVE;
     ObjectNode json =
         Responses.object()
             .put("node", id)

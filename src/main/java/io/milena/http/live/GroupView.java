@@ -147,7 +147,7 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
                   .put("member_id", member.memberId())
                   .put("client_id", member.clientId())
                   .put("host", member.clientHost().replace("/", ""))
-                  .put("awaited", member.isAwaited());
+                  .put("awaiting_rejoin", member.isAwaited());
           ArrayNode reads = json.putArray("reads");
           byMember.getOrDefault(member.memberId(), Map.of()).entrySet().stream()
               .limit(LISTED_MAX)

@@ -58,7 +58,7 @@ record TopicsView(Client client, boolean withInternal, Paging<TopicRow> paging) 
     return Responses.object()
         .set(
             "topics",
-            page.json(row -> row.json(snapshot.image()).put("trouble", worst.get(row.name()))));
+            page.json(row -> row.json(snapshot.image()).put("issue", worst.get(row.name()))));
   }
 
   private boolean isWanted(String topic) {

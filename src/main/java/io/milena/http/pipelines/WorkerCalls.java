@@ -171,8 +171,8 @@ final class WorkerCalls {
     return switch (response.status()) {
       case 200 -> response.pipelines();
       case 400, 404, 409, 503 ->
-          throw new HttpFailure(response.status(), response.status(), response.refusal());
-      default -> throw new HttpFailure(502, 502, response.refusal());
+          throw new HttpFailure(response.status(), response.status(), response.errorMessage());
+      default -> throw new HttpFailure(502, 502, response.errorMessage());
     };
   }
 }

@@ -55,7 +55,7 @@ final class ClusterEndpoint {
             NodeDiagnosticsClient.queryAll(node.nodes(), node.metadata().image()), this::report)
         .thenCompose(report -> {
           // Like the CLI, query the log directories only if there are problems.
-          return (report.path("troubles").isEmpty()
+          return (report.path("issues").isEmpty()
                   ? CompletableFuture.completedFuture(Map.<Integer, List<String>>of())
                   : DeadLogDirectories.find(apis))
               .thenApply(dead -> {
@@ -89,13 +89,13 @@ final class ClusterEndpoint {
         .forEach(each ->
             nodes.add(
                 node(each, node.listener(), partitions, load)
-                    .put("silent", diagnostics.unresponsive().contains(each.id()))));
+                    .put("unresponsive", diagnostics.unresponsive().contains(each.id()))));
     report
         .put("topics", image.topicsById().size())
         .put("partitions", partitions.size())
         .put("partitions_without_leader", count(partitions, each -> !each.hasLeader()))
         .put("partitions_under_replicated", count(partitions, PartitionState::isUnderReplicated));
-    ArrayNode issues = report.putArray("troubles");
+    ArrayNode issues = report.putArray("issues");
     new PartitionDiagnosis(image, node.identity().staticConfig(), diagnostics.stallReasons())
         .issues(image.topicsByName().values())
         .forEach(issue -> issues.add(issue(issue)));

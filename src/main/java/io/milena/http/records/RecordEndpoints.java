@@ -227,7 +227,7 @@ public final class RecordEndpoints {
           .put("end", end.toString())
           .put("searched", all - remaining)
           .put("remaining", remaining);
-      ArrayNode leftOut = response.putArray("left_out");
+      ArrayNode leftOut = response.putArray("unavailable_partitions");
       requested.stream()
           .filter(each -> !ends.containsKey(each))
           .forEach(each -> leftOut.add(each.partition()));

@@ -99,9 +99,9 @@ public final class StreamEndpoints {
     ContentType type;
     Supplier<Encoder<ByteString>> encoder;
     if (exchange.query("as").orElse("").equals("csv")) {
-      if (plan.follow() || positions || exchange.query("cut").isPresent()) {
+      if (plan.follow() || positions || exchange.query("truncate").isPresent()) {
         throw HttpFailure.badRequest(
-            "as=csv requires follow=false, and supports neither positions nor cut");
+            "as=csv requires follow=false, and supports neither positions nor truncate");
       }
       type = ContentTypes.parse(CsvEncoder.MEDIA_TYPE);
       encoder = CsvEncoder::new;

@@ -42,7 +42,7 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
   }
 
   /**
-   * Creates a writer from the query parameters {@code value} and {@code cut}.
+   * Creates a writer from the query parameters {@code value} and {@code truncate}.
    *
    * @throws HttpFailure 400 if a parameter is invalid
    */
@@ -54,7 +54,9 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
           default -> throw HttpFailure.badRequest("value must be text or json");
         };
     return new RecordJson(
-        style, positions, (int) exchange.queryLong("cut", Integer.MAX_VALUE, 0, Integer.MAX_VALUE));
+        style,
+        positions,
+        (int) exchange.queryLong("truncate", Integer.MAX_VALUE, 0, Integer.MAX_VALUE));
   }
 
   /** Returns a line that contains only the reader's start position. */

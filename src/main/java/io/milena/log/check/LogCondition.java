@@ -52,9 +52,9 @@ public record LogCondition(
    *
    * @param kind the severity
    * @param file the name of the affected file, or empty if the finding concerns the whole log
-   * @param what a one-sentence description
+   * @param description a one-sentence description
    */
-  public record Finding(Kind kind, String file, String what) {}
+  public record Finding(Kind kind, String file, String description) {}
 
   /** Returns whether there is a finding of the given kind. */
   public boolean has(Kind kind) {

@@ -166,9 +166,13 @@ final class SegmentCheck {
         return null;
       }
     } catch (NoSuchFileException e) {
-      findings.add(
-          new Finding(
-              Kind.NOTE, index.getFileName().toString(), "missing: the next startup rebuilds it"));
+      if (sizeBytes > 0) { // An empty segment has nothing to index.
+        findings.add(
+            new Finding(
+                Kind.NOTE,
+                index.getFileName().toString(),
+                "missing: the next startup rebuilds it"));
+      }
       return null;
     }
     SegmentIndex entries = SegmentIndex.read(kind, index);

@@ -14,7 +14,7 @@ public enum NodeState {
   FENCED("is fenced: stopped, unreachable or starting"),
 
   /** The node is registered, but did not respond to a request. */
-  SILENT("does not respond"),
+  UNRESPONSIVE("does not respond"),
 
   /** The node is not registered. */
   UNKNOWN("is not registered");

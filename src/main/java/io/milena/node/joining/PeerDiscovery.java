@@ -75,7 +75,7 @@ public final class PeerDiscovery implements AutoCloseable {
   /** Starts sending requests, until this object is closed. */
   public void begin() {
     Thread.ofVirtual()
-        .name("milena-roll-call")
+        .name("milena-peer-discovery")
         .start(() -> {
           while (!closed) {
             addresses().forEach(address -> once(address, () -> query(address)));
@@ -163,7 +163,7 @@ public final class PeerDiscovery implements AutoCloseable {
   private void once(Object detail, Runnable task) {
     if (inFlight.add(detail)) {
       Thread.ofVirtual()
-          .name("milena-roll-call-" + detail)
+          .name("milena-peer-discovery-" + detail)
           .start(() -> {
             try {
               task.run();

@@ -102,7 +102,7 @@ public final class QuorumContactProbe {
     wasLost = isLost;
     if (isLost && !removed.isDone() && isQuerying.compareAndSet(false, true)) {
       Thread.ofVirtual()
-          .name("milena-lost-contact")
+          .name("milena-quorum-probe")
           .start(() -> {
             try {
               queryPeers();

@@ -108,7 +108,7 @@ final class LogMoves {
         handle.partition(),
         new Move(handle, target, new ByteRateCompactionThrottle(clock, (double) bytesPerSecond)));
     if (thread == null) {
-      thread = Thread.ofPlatform().daemon().name("milena-move").start(this::work);
+      thread = Thread.ofPlatform().daemon().name("milena-log-mover").start(this::work);
     }
   }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves the references of a JSON Schema within the schema itself, the schemas that it was
- * registered with, and the meta-schemas. Nothing is fetched. Not thread-safe.
+ * registered with, and the meta-schemas. Remote schemas are never downloaded. Not thread-safe.
  */
 public final class SchemaResources {
 

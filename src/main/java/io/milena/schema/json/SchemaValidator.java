@@ -80,7 +80,9 @@ public final class SchemaValidator {
                       URLDecoder.decode(
                           address.toString().replace(UNRESOLVED, ""), StandardCharsets.UTF_8);
                   throw new UndecidedException(
-                      reference + " is not among its references; nothing is fetched");
+                      reference
+                          + " is not one of the schema's references, and remote schemas are not"
+                          + " downloaded");
                 }))
             .build();
     SchemaValidatorsConfig config =
@@ -202,7 +204,7 @@ public final class SchemaValidator {
     @Override
     public ExecutionConfig getExecutionConfig() {
       if (notes > NOTES_MAX || isLate.getAsBoolean()) {
-        throw new UndecidedException("that takes too long");
+        throw new UndecidedException("the validation exceeds its work limit");
       }
       return super.getExecutionConfig();
     }

@@ -77,7 +77,7 @@ final class TermGraph {
   void spend(long cost) {
     steps += cost;
     if (steps > STEPS_MAX) {
-      throw new UndecidedException("they are too intricate");
+      throw new UndecidedException("they are too complex to compare");
     }
   }
 

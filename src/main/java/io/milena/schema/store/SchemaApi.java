@@ -47,7 +47,7 @@ public final class SchemaApi extends SingleVersionApi {
    * A schema with all the schemas that it references.
    *
    * @param version the subject version, or -1 if the schema was requested by GUID
-   * @param refusal the error message, or null on success
+   * @param errorMessage the error message, or null on success
    */
   public record SchemaResponse(
       int id,
@@ -55,7 +55,7 @@ public final class SchemaApi extends SingleVersionApi {
       String type,
       String text,
       List<ReferencedSchema> referred,
-      @Nullable String refusal) {}
+      @Nullable String errorMessage) {}
 
   /** Holds the mapper, so that it is created on first use rather than at startup. */
   private static final class Json {

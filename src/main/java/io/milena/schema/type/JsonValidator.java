@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Validates values against a JSON Schema. Nothing is fetched, and {@code format} is only an
- * annotation. Thread-safe.
+ * Validates values against a JSON Schema. Remote schemas are never downloaded, and {@code format}
+ * is only an annotation. Thread-safe.
  */
 public final class JsonValidator {
 

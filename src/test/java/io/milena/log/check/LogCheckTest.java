@@ -61,6 +61,14 @@ class LogCheckTest {
     }
   }
 
+  @Test
+  void emptyLogNeedsNoIndexes() throws Exception {
+    Path empty = Files.createDirectory(root.resolve("empty-0"));
+    Files.createFile(empty.resolve("00000000000000000000.log"));
+
+    assertThat(LogCheck.check(empty).findings()).noneMatch(each -> each.file().endsWith("index"));
+  }
+
   private void checkpoint(long recoveryPoint) {
     try (LogDirectory logs = LogDirectory.open(root)) {
       logs.writeRecoveryPoints(Map.of(PARTITION, recoveryPoint));
@@ -118,7 +126,7 @@ class LogCheckTest {
         .anySatisfy(finding -> {
           assertThat(finding.kind()).isEqualTo(kind);
           assertThat(finding.file()).isEqualTo(file);
-          assertThat(finding.what()).contains(description);
+          assertThat(finding.description()).contains(description);
         });
   }
 

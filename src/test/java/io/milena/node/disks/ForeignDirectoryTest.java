@@ -114,8 +114,8 @@ class ForeignDirectoryTest {
     Map<Path, String> before = KafkaDirectory.fingerprint(root);
     for (List<String> command :
         List.of(
-            List.of("log", "repair", "--cut", "--data", kafka.toString()),
-            List.of("log", "repair", "--cut", root.resolve("link/orders-0").toString()),
+            List.of("log", "repair", "--truncate", "--data", kafka.toString()),
+            List.of("log", "repair", "--truncate", root.resolve("link/orders-0").toString()),
             List.of("certs", "init", "--data", kafka.toString()))) {
       assertThat(Commands.run(2, command.toArray(String[]::new))).contains("Apache Kafka");
     }

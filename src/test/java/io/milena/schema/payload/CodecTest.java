@@ -221,7 +221,7 @@ class CodecTest {
     assertThat(codec.toJson(codec.fromJson("{\"id\":\n9007199254740992}")))
         .isEqualTo("{\"id\": 9007199254740992}");
     rejected(() -> codec.fromJson("{\"id\":9007199254740993}"), "$.id: must have a maximum");
-    rejected(() -> codec.fromJson("{\"file\":1}"), "nothing is fetched");
+    rejected(() -> codec.fromJson("{\"file\":1}"), "remote schemas are not downloaded");
     rejected(() -> codec.fromJson("[".repeat(100_000)), "nesting depth");
   }
 
@@ -244,6 +244,6 @@ class CodecTest {
                     () -> lookups.incrementAndGet() > 10_000))
         .get()
         .asString()
-        .contains("too long");
+        .contains("work limit");
   }
 }

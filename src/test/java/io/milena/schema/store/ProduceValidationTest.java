@@ -109,7 +109,7 @@ class ProduceValidationTest {
             new InetSocketAddress("127.0.0.1", port),
             new SchemaApi.SchemaRequest("", choice, null),
             60_000);
-    assertThat(response.refusal()).isNull();
+    assertThat(response.errorMessage()).isNull();
     return response.id();
   }
 

@@ -168,7 +168,7 @@ class JsonSchemaTest {
     assertThat(reader.incompatibilities(writer))
         .singleElement()
         .asString()
-        .contains("too intricate");
+        .contains("too complex to compare");
   }
 
   @Test

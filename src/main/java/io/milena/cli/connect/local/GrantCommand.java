@@ -166,7 +166,7 @@ public final class GrantCommand implements Callable<Integer> {
   }
 
   private void print(Set<RequiredAcl> needs) {
-    Table table = new Table("RESOURCE", "NAME", "MAY");
+    Table table = new Table("RESOURCE", "NAME", "OPERATIONS");
     ArrayNode all = Output.array();
     for (RequiredAcl need : needs) {
       String type = SecurityUtils.resourceTypeName(need.resource().resourceType());

@@ -69,7 +69,7 @@ public final class InstallCommand implements Callable<Integer> {
       if (plugin.coordinates().isEmpty()
           || (coordinates.stream().noneMatch(InstallCommand::isJar)
               && String.join(" ", coordinates).equals(plugins.installed().get(plugin.name())))) {
-        several.done(plugin.name(), "there already");
+        several.done(plugin.name(), "already installed");
       } else {
         install(plugin, coordinates);
         several.done(plugin.name(), "installed");

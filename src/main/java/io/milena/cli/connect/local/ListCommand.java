@@ -29,7 +29,7 @@ public final class ListCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     Map<String, String> installed = plugins.installed();
-    Table table = new Table("NAME", "INSTALLED", "FOR", "COORDINATES");
+    Table table = new Table("NAME", "INSTALLED", "PURPOSE", "COORDINATES");
     ArrayNode all = Output.array();
     for (String name :
         Stream.concat(

@@ -1,6 +1,6 @@
 package io.milena.connect.pipeline.cdc;
 
-import static io.milena.connect.pipeline.Finding.Severity.FAULT;
+import static io.milena.connect.pipeline.Finding.Severity.ERROR;
 import static io.milena.connect.pipeline.Finding.Severity.NOTE;
 import static io.milena.connect.pipeline.Finding.Severity.WARNING;
 
@@ -121,7 +121,7 @@ public final class PostgresRules {
             table.isLogged()
                 && (isForAll || (isFiltered ? isSelected(filter, table) : table.isPublished()));
     reportEach(
-        FAULT,
+        ERROR,
         isForAll ? MODE : TABLES,
         willBePublished
             .and(table -> identity(table) == Identity.NONE)
@@ -154,7 +154,7 @@ public final class PostgresRules {
       TableFilter earlier =
           name.equals(running.get("publication.name")) ? new TableFilter(running) : filter;
       reportEach(
-          FAULT,
+          ERROR,
           "publication.name",
           table -> table.isPublished() && !isSelected(filter, table) && !isSelected(earlier, table),
           "the connector would remove tables from publication %s that others may need. Choose another name, or set %s = disabled. The tables are:"
@@ -162,7 +162,7 @@ public final class PostgresRules {
           "%s");
     } else if (!isFiltered) {
       reportEach(
-          FAULT,
+          ERROR,
           "publication.name",
           willBePublished.negate().and(table -> table.isLogged() && isCaptured(table)),
           "changes would not be delivered for tables that publication %s lacks. %s:"
@@ -173,14 +173,14 @@ public final class PostgresRules {
 
   private void checkTables() {
     reportEach(
-        FAULT,
+        ERROR,
         TABLES,
         table -> isCaptured(table) && !table.isLogged(),
         "PostgreSQL does not log changes of unlogged tables. Exclude them, or run:",
         "ALTER TABLE %s SET LOGGED;");
     if (!isViaRoot()) {
       reportEach(
-          FAULT,
+          ERROR,
           TABLES,
           table -> table.isPartition() && isSelected(filter, table) && !isCaptured(table),
           "changes of a partitioned table are logged under the names of its partitions, which the"
@@ -235,7 +235,7 @@ public final class PostgresRules {
       return;
     }
     reportEach(
-        FAULT,
+        ERROR,
         TABLES,
         table ->
             isCaptured(table)
@@ -296,7 +296,7 @@ public final class PostgresRules {
     if (setting("plugin.name").equals("pgoutput") && !columns.isEmpty()) {
       problems.add(
           new Problem(
-              FAULT,
+              ERROR,
               TABLES,
               "PostgreSQL does not publish generated columns, so a row would lose them at its first change. %s: %s"
                   .formatted(
@@ -318,7 +318,7 @@ public final class PostgresRules {
     Predicate<PostgresTable> isRepaired = table -> reselects && table.isReselectable();
     // A file that chooses its own placeholder is written for consumers that handle it.
     reportEach(
-        settings.containsKey("unavailable.value.placeholder") ? WARNING : FAULT,
+        settings.containsKey("unavailable.value.placeholder") ? WARNING : ERROR,
         TABLES,
         isAtRisk.and(isRepaired.negate()),
         cause + ", so records would contain a placeholder instead. Run:",

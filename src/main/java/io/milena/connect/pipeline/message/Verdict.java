@@ -1,5 +1,6 @@
 package io.milena.connect.pipeline.message;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import io.milena.connect.pipeline.Finding;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -24,7 +25,8 @@ public record Verdict(
     CHANGED,
     UNCHANGED,
     REMOVED,
-    REFUSED
+    @JsonAlias("REFUSED")
+    REJECTED
   }
 
   /**
@@ -49,6 +51,6 @@ public record Verdict(
 
   /** Returns the findings that cause the file to be rejected. */
   public List<Finding> faults() {
-    return findings.stream().filter(each -> each.severity() == Finding.Severity.FAULT).toList();
+    return findings.stream().filter(each -> each.severity() == Finding.Severity.ERROR).toList();
   }
 }

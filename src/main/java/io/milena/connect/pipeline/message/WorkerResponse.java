@@ -1,5 +1,6 @@
 package io.milena.connect.pipeline.message;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import java.util.List;
 
 /**
@@ -7,9 +8,10 @@ import java.util.List;
  *
  * @param status an HTTP status code: 200 even if files have errors, or 404, 409, 500 or another
  *     error code if the request failed
- * @param refusal the error message, or empty on success
+ * @param errorMessage the error message, or empty on success
  */
-public record WorkerResponse(int status, String refusal, List<Verdict> pipelines) {
+public record WorkerResponse(
+    int status, @JsonAlias("refusal") String errorMessage, List<Verdict> pipelines) {
 
   /** Returns a successful response. */
   public static WorkerResponse success(List<Verdict> pipelines) {
@@ -17,7 +19,7 @@ public record WorkerResponse(int status, String refusal, List<Verdict> pipelines
   }
 
   /** Returns an error response. */
-  public static WorkerResponse error(int status, String refusal) {
-    return new WorkerResponse(status, refusal, List.of());
+  public static WorkerResponse error(int status, String errorMessage) {
+    return new WorkerResponse(status, errorMessage, List.of());
   }
 }

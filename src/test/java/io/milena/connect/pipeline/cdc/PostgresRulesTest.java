@@ -1,6 +1,6 @@
 package io.milena.connect.pipeline.cdc;
 
-import static io.milena.connect.pipeline.Finding.Severity.FAULT;
+import static io.milena.connect.pipeline.Finding.Severity.ERROR;
 import static io.milena.connect.pipeline.Finding.Severity.NOTE;
 import static io.milena.connect.pipeline.Finding.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -44,7 +44,7 @@ class PostgresRulesTest {
           table.include.list=public.keyless~replica.identity.autoset.values=.*ss:FULL | false
           """)
   void aTableWithoutAReplicaIdentityIsNeverPublished(String file, boolean isRejected) {
-    String faults = check(FAULT, file, Publication.ABSENT, KEYED, KEYLESS);
+    String faults = check(ERROR, file, Publication.ABSENT, KEYED, KEYLESS);
     assertThat(faults)
         .matches(isRejected ? ".*: ALTER TABLE public.keyless REPLICA IDENTITY FULL;" : "");
   }
@@ -63,9 +63,9 @@ class PostgresRulesTest {
       textBlock =
           """
           a=b                                        | NOTE
-          post.processors=                           | FAULT
-          column.truncate.to.99.chars=public.a.b     | FAULT
-          column.mask.hash.SHA-256.with.salt.s=a.b.c | FAULT
+          post.processors=                           | ERROR
+          column.truncate.to.99.chars=public.a.b     | ERROR
+          column.mask.hash.SHA-256.with.salt.s=a.b.c | ERROR
           unavailable.value.placeholder=?            | WARNING
           """)
   void unloggedLargeValuesAreAFaultUnlessTheyAreQueried(String file, Severity severity) {
@@ -99,18 +99,18 @@ class PostgresRulesTest {
   void theReplicaIdentityMustContainTheKeyOfTheRecords(
       String index, String file, boolean isRejected) {
     PostgresTable table = table(index == null ? List.of() : List.of(index), List.of());
-    assertThat(check(FAULT, file, Publication.ABSENT, table))
+    assertThat(check(ERROR, file, Publication.ABSENT, table))
         .matches(isRejected ? ".*wrong key.*public.t REPLICA IDENTITY FULL;" : "");
   }
 
   @Test
   void aGeneratedColumnMustBeExcluded() {
     PostgresTable table = table(List.of(), List.of("name"));
-    assertThat(check(FAULT, "", Publication.ABSENT, table))
+    assertThat(check(ERROR, "", Publication.ABSENT, table))
         .endsWith("column.exclude.list: public.t.name");
-    assertThat(check(FAULT, "column.exclude.list=public.t.name", Publication.ABSENT, table))
+    assertThat(check(ERROR, "column.exclude.list=public.t.name", Publication.ABSENT, table))
         .isEmpty();
-    assertThat(check(FAULT, "snapshot.mode=initial_only", Publication.ABSENT, table)).isEmpty();
+    assertThat(check(ERROR, "snapshot.mode=initial_only", Publication.ABSENT, table)).isEmpty();
   }
 
   @Test
@@ -127,7 +127,7 @@ class PostgresRulesTest {
   @Test
   void aFullIdentityLogsLargeValues() {
     PostgresTable full = table("full", Identity.FULL, true, false);
-    assertThat(check(FAULT, "post.processors=", Publication.ABSENT, full)).isEmpty();
+    assertThat(check(ERROR, "post.processors=", Publication.ABSENT, full)).isEmpty();
     assertThat(check(NOTE, "", Publication.ABSENT, full)).isEmpty();
   }
 
@@ -135,7 +135,7 @@ class PostgresRulesTest {
   void aPublicationThatTheUserManagesMustContainTheCapturedTablesAndAllChanges() {
     String file = "publication.name=mine~publication.autocreate.mode=disabled";
     PostgresTable published = table("published", Identity.KEY, false, true);
-    assertThat(check(FAULT, file, Publication.COMPLETE, published, KEYED))
+    assertThat(check(ERROR, file, Publication.COMPLETE, published, KEYED))
         .endsWith("Run: ALTER PUBLICATION mine ADD TABLE public.keyed;");
     assertThat(check(WARNING, file, Publication.PARTIAL, published))
         .contains("omits inserts, updates or deletes");
@@ -145,7 +145,7 @@ class PostgresRulesTest {
   void tablesOfOthersAreNotRemovedFromASharedPublication() {
     PostgresTable theirs = table("theirs", Identity.KEY, false, true);
     String file = "table.include.list=public.keyed~publication.name=shared";
-    assertThat(check(FAULT, file, Publication.COMPLETE, KEYED, theirs))
+    assertThat(check(ERROR, file, Publication.COMPLETE, KEYED, theirs))
         .contains("would remove")
         .endsWith("public.theirs");
     assertThat(
@@ -172,9 +172,9 @@ class PostgresRulesTest {
             true,
             false);
     String file = "table.include.list=public.whole";
-    assertThat(check(FAULT, file, Publication.ABSENT, part)).endsWith("include: public.part");
-    assertThat(check(FAULT, file + ",public.part", Publication.ABSENT, part)).isEmpty();
-    assertThat(check(FAULT, file + "~publish.via.partition.root=true", Publication.ABSENT, part))
+    assertThat(check(ERROR, file, Publication.ABSENT, part)).endsWith("include: public.part");
+    assertThat(check(ERROR, file + ",public.part", Publication.ABSENT, part)).isEmpty();
+    assertThat(check(ERROR, file + "~publish.via.partition.root=true", Publication.ABSENT, part))
         .isEmpty();
   }
 
