@@ -1,9 +1,10 @@
 // All HTTP requests go through this module. The console uses only the public API, which docs/reference/http.md describes.
-import { search } from './address.js';
+
 import { toBase64 } from './format.js';
+import { search } from './route.js';
 
 /** The sessionStorage key of the credentials. They are private to the tab and, unlike a cookie, are never sent with cross-site requests. */
-const LOGIN = 'milena.login';
+const CREDENTIALS_KEY = 'milena.login';
 
 /** The response of GET /session. */
 export const session = {};
@@ -22,7 +23,7 @@ const failure = (status, message) => Object.assign(new Error(message), { status 
  */
 export async function request(method, path, { query, body, headers, signal } = {}) {
   if (/\/\.\.?(\/|$)/.test(path)) throw failure(400, 'Browsers cannot request a resource named "." or "..". Use bin/milena instead.');
-  const login = sessionStorage.getItem(LOGIN);
+  const credentials = sessionStorage.getItem(CREDENTIALS_KEY);
   const response = await fetch(url(path, query), {
     method,
     signal,
@@ -31,14 +32,14 @@ export async function request(method, path, { query, body, headers, signal } = {
     headers: {
       'X-Requested-With': 'milena-console',
       ...(body && { 'Content-Type': 'application/json' }),
-      ...(login && { Authorization: login }),
+      ...(credentials && { Authorization: credentials }),
       ...headers,
     },
   }).catch(() => Promise.reject(failure(0, 'The node is not responding')));
   if (response.ok) return response;
-  if (response.status === 401 && login && session.user) logOut(); // The password has changed or the token has expired.
-  const said = await response.json().catch(() => ({}));
-  throw failure(response.status, said.message ?? `The node responded with ${response.status} ${response.statusText}`);
+  if (response.status === 401 && credentials && session.user) logOut(); // The password has changed or the token has expired.
+  const errorBody = await response.json().catch(() => ({}));
+  throw failure(response.status, errorBody.message ?? `The node responded with ${response.status} ${response.statusText}`);
 }
 
 /** Parses JSON. An integer too large for a JavaScript number is returned as a string, which `number` formats without rounding. */
@@ -48,12 +49,12 @@ export function parse(json) {
 }
 
 /** Sends a request like {@link request} and returns the parsed JSON response, or null if the body is empty. */
-export async function ask(method, path, options) {
+export async function requestJson(method, path, options) {
   const text = await (await request(method, path, options)).text();
   return text ? parse(text) : null;
 }
 
-export const get = (path, query) => ask('GET', path, { query });
+export const get = (path, query) => requestJson('GET', path, { query });
 
 /** Saves a response as a file. A link cannot carry credentials, so for an authenticated user the browser buffers the whole response first. */
 export async function download(name, path, query) {
@@ -63,19 +64,19 @@ export async function download(name, path, query) {
 }
 
 export async function openSession(headers) {
-  Object.assign(session, await ask('GET', '/session', { headers }));
+  Object.assign(session, await requestJson('GET', '/session', { headers }));
 }
 
-export const isLoggedIn = () => sessionStorage.getItem(LOGIN) !== null;
+export const isLoggedIn = () => sessionStorage.getItem(CREDENTIALS_KEY) !== null;
 
 /** Authenticates with a user name and password. If `user` is empty, `secret` is an OAuth token. */
 export async function logIn(user, secret) {
-  const login = user ? `Basic ${toBase64(`${user}:${secret}`)}` : `Bearer ${secret}`;
-  await openSession({ Authorization: login });
-  sessionStorage.setItem(LOGIN, login);
+  const credentials = user ? `Basic ${toBase64(`${user}:${secret}`)}` : `Bearer ${secret}`;
+  await openSession({ Authorization: credentials });
+  sessionStorage.setItem(CREDENTIALS_KEY, credentials);
 }
 
 export function logOut() {
-  sessionStorage.removeItem(LOGIN);
+  sessionStorage.removeItem(CREDENTIALS_KEY);
   location.reload();
 }

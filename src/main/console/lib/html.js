@@ -9,4 +9,5 @@ export { useEffect, useErrorBoundary, useId, useLayoutEffect, useMemo, useRef, u
 export const html = htm.bind(h);
 
 /** Loads a script or style sheet that only some pages need. */
-export const load = (tag, attributes) => new Promise(onload => document.head.append(Object.assign(document.createElement(tag), attributes, { onload })));
+export const load = (tag, attributes) =>
+  new Promise(onload => document.head.append(Object.assign(document.createElement(tag), attributes, { onload })));

@@ -1,7 +1,8 @@
 // Hooks that load the data of a page. The node streams updates for as long as the page is visible.
-import { useEffect, useRef, useState } from './html.js';
-import { search } from './address.js';
+
 import { get, parse, request } from './api.js';
+import { useEffect, useRef, useState } from './html.js';
+import { search } from './route.js';
 
 const RETRY_MS = [500, 1000, 2000, 5000];
 const POLL_MS = 2000;
@@ -11,30 +12,32 @@ const SAMPLES_MAX = 900;
  * Runs an effect while the page is visible. The cleanup runs inside the event handler, because the browser freezes a page that the user
  * leaves before it renders again. The page would otherwise hold one of the six connections that a browser opens to a node.
  */
-function useWhileVisible(begin, causes) {
+function useWhileVisible(effect, dependencies) {
   useEffect(() => {
-    let end;
-    const changed = () => {
-      end?.();
-      end = document.hidden ? undefined : begin();
+    let cleanup;
+    const onVisibilityChange = () => {
+      cleanup?.();
+      cleanup = document.hidden ? undefined : effect();
     };
-    changed();
-    document.addEventListener('visibilitychange', changed);
+    onVisibilityChange();
+    document.addEventListener('visibilitychange', onVisibilityChange);
     return () => {
-      document.removeEventListener('visibilitychange', changed);
-      end?.();
+      document.removeEventListener('visibilitychange', onVisibilityChange);
+      cleanup?.();
     };
-  }, causes);
+  }, dependencies);
 }
 
 /** Reads a stream of JSON lines. It uses fetch because EventSource can neither send credentials nor report why a request was rejected. */
-async function readLines(path, signal, take) {
+async function readLines(path, signal, onLine) {
   const reader = (await request('GET', path, { signal })).body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
-  for (let chunk; !(chunk = await reader.read().catch(() => ({ done: true }))).done; ) {
+  while (true) {
+    const chunk = await reader.read().catch(() => ({ done: true }));
+    if (chunk.done) return;
     const lines = (rest + chunk.value).split('\n');
     rest = lines.pop();
-    lines.forEach(line => take(parse(line)));
+    for (const line of lines) onLine(parse(line));
   }
 }
 
@@ -45,26 +48,26 @@ async function readLines(path, signal, take) {
  */
 export function useLive(path, query) {
   const [state, setState] = useState({});
-  const address = path + search(query);
+  const url = path + search(query);
   useWhileVisible(() => {
-    const leaving = new AbortController();
-    let tries = 0;
+    const abortController = new AbortController();
+    let attempts = 0;
     let timer;
     const follow = async () => {
-      const failure = await readLines(address, leaving.signal, changes => {
-        tries = 0;
+      const failure = await readLines(url, abortController.signal, changes => {
+        attempts = 0;
         setState(({ view }) => ({ view: { ...view, ...changes } }));
-      }).catch(thrown => thrown);
-      if (leaving.signal.aborted) return;
+      }).catch(error => error);
+      if (abortController.signal.aborted) return;
       if (failure) setState(({ view }) => ({ failure, view: failure.status >= 400 && failure.status < 500 ? undefined : view }));
-      timer = setTimeout(follow, RETRY_MS[Math.min(tries++, RETRY_MS.length - 1)]);
+      timer = setTimeout(follow, RETRY_MS[Math.min(attempts++, RETRY_MS.length - 1)]);
     };
     follow();
     return () => {
-      leaving.abort();
+      abortController.abort();
       clearTimeout(timer);
     };
-  }, [address]);
+  }, [url]);
   return state;
 }
 
@@ -72,31 +75,39 @@ export function useLive(path, query) {
 export function usePolled(path, query) {
   const [state, setState] = useState({});
   useWhileVisible(() => {
-    let isWanted = true;
+    let isActive = true;
     const poll = async () => {
-      if (!isWanted) return;
-      const next = await get(path, query).then(answer => ({ view: { ...answer, at_ms: Date.now(), complete: true } }), failure => ({ failure }));
-      if (isWanted) setState(({ view }) => ({ view, ...next }));
+      if (!isActive) return;
+      const next = await get(path, query).then(
+        result => ({ view: { ...result, at_ms: Date.now(), complete: true } }),
+        failure => ({ failure }),
+      );
+      if (isActive) setState(({ view }) => ({ view, ...next }));
       setTimeout(poll, POLL_MS);
     };
     poll();
-    return () => (isWanted = false);
+    return () => (isActive = false);
   }, [path + search(query)]);
   return state;
 }
 
 /**
- * Calls `ask` once, and again whenever one of `causes` changes, such as a view's metadata_index.
+ * Calls `load` once, and again whenever one of `dependencies` changes, such as a view's metadata_index.
  *
- * @returns {{answer?: any, failure?: Error}}
+ * @returns {{result?: any, failure?: Error}}
  */
-export function useAnswer(ask, causes) {
+export function useAsync(load, dependencies) {
   const [state, setState] = useState({});
   useEffect(() => {
-    let isWanted = true;
-    ask().then(answer => ({ answer }), failure => ({ failure })).then(next => isWanted && setState(next));
-    return () => (isWanted = false);
-  }, causes);
+    let isActive = true;
+    load()
+      .then(
+        result => ({ result }),
+        failure => ({ failure }),
+      )
+      .then(next => isActive && setState(next));
+    return () => (isActive = false);
+  }, dependencies);
   return state;
 }
 

@@ -1,5 +1,5 @@
 // Searches the records of a topic and tracks how much of the topic has been scanned.
-import { ask } from './api.js';
+import { requestJson } from './api.js';
 
 const PAGE = 50;
 const SHOWN_MAX = 500;
@@ -13,52 +13,52 @@ const HEADER_MAX = 4000;
 
 /**
  * A search reads forward from `from`. Without `from`, it reads backward from the end of the topic and also follows new records. The
- * results are contiguous ranges of the log (`stretches`), each with the position at which the next range starts.
+ * results are contiguous `ranges` of the log, each with the position at which the next range starts.
  */
 export class Search {
-  stretches = [];
+  ranges = [];
   isBusy = false;
   /** Whether records arrived too fast to display, so that the search skipped to the newest ones. */
-  hasJumped = false;
+  hasSkipped = false;
   /** The number of newly appended offsets that have not been searched yet. */
-  behind = 0;
+  unsearched = 0;
   /** The partitions that were not searched because they had no leader. */
-  leftOut = [];
+  unavailablePartitions = [];
   failure = null;
   #end = null;
   #last = Promise.resolve();
-  #searchedAbove = 0;
-  #leaving = new AbortController();
+  #searchedInEvicted = 0;
+  #abortController = new AbortController();
 
   /** @param {object} query the parameters of GET /records @param {() => void} changed called after each step */
-  constructor({ from, ...query }, changed) {
-    Object.assign(this, { from, query, changed });
+  constructor({ from, ...query }, onChange) {
+    Object.assign(this, { from, query, onChange });
   }
 
   get records() {
-    return this.stretches.flatMap(stretch => stretch.records);
+    return this.ranges.flatMap(range => range.records);
   }
 
   get searched() {
-    return this.stretches.reduce((sum, stretch) => sum + stretch.searched, this.#searchedAbove);
+    return this.ranges.reduce((sum, range) => sum + range.searched, this.#searchedInEvicted);
   }
 
   get remaining() {
-    return this.stretches.at(-1)?.remaining ?? 0;
+    return this.ranges.at(-1)?.remaining ?? 0;
   }
 
   /** Fetches the next page of matching records. */
   more() {
     this.#run(async () => {
       for (let found = 0, requests = 0; found < PAGE && requests < REQUESTS_MAX; requests++) {
-        if (this.stretches.at(-1)?.next === null) return;
-        const stretch = await this.#read(this.from ? 'forward' : 'backward', this.stretches.at(-1)?.next, PAGE - found);
-        this.#end ??= stretch.end;
-        this.leftOut = [...new Set([...this.leftOut, ...stretch.unavailable_partitions])];
-        this.stretches.push(stretch);
-        found += stretch.records.length;
-        while (this.records.length > SHOWN_MAX) this.#searchedAbove += this.stretches.shift().searched;
-        this.changed();
+        if (this.ranges.at(-1)?.next === null) return;
+        const range = await this.#read(this.from ? 'forward' : 'backward', this.ranges.at(-1)?.next, PAGE - found);
+        this.#end ??= range.end;
+        this.unavailablePartitions = [...new Set([...this.unavailablePartitions, ...range.unavailable_partitions])];
+        this.ranges.push(range);
+        found += range.records.length;
+        while (this.records.length > SHOWN_MAX) this.#searchedInEvicted += this.ranges.shift().searched;
+        this.onChange();
       }
     });
   }
@@ -66,56 +66,64 @@ export class Search {
   /** Fetches the records that were appended since the last request. */
   follow() {
     this.#run(async () => {
-      const newer = this.#end && !this.#searchedAbove && (await this.#read('forward', this.#end, 2 * PAGE));
-      this.hasJumped = Boolean(newer?.next) && newer.records.length === 2 * PAGE;
+      const newer = this.#end && !this.#searchedInEvicted && (await this.#read('forward', this.#end, 2 * PAGE));
+      this.hasSkipped = Boolean(newer?.next) && newer.records.length === 2 * PAGE;
       // Reload if a partition has a leader again, because its records belong between those already shown.
       // Also reload if a record's transaction was open, to show whether it committed or aborted.
       const hasPending = this.records.some(record => record.transaction === 'pending');
-      if (!newer || hasPending || this.hasJumped || String(newer.unavailable_partitions) !== String(this.leftOut)) {
+      if (!newer || hasPending || this.hasSkipped || String(newer.unavailable_partitions) !== String(this.unavailablePartitions)) {
         const newest = await this.#read('backward', null, PAGE);
-        [this.stretches, this.#end, this.#searchedAbove, this.behind, this.leftOut] = [[newest], newest.end, 0, 0, newest.unavailable_partitions];
+        [this.ranges, this.#end, this.#searchedInEvicted, this.unsearched, this.unavailablePartitions] = [
+          [newest],
+          newest.end,
+          0,
+          0,
+          newest.unavailable_partitions,
+        ];
         return;
       }
       if (newer.records.length) {
         const remaining = this.searched + this.remaining;
-        this.stretches.unshift({ records: newer.records.reverse(), searched: newer.searched, remaining, next: this.#end });
+        this.ranges.unshift({ records: newer.records.reverse(), searched: newer.searched, remaining, next: this.#end });
       } else {
-        this.stretches[0].searched += newer.searched;
+        this.ranges[0].searched += newer.searched;
       }
-      [this.#end, this.behind] = [newer.next ?? newer.end, newer.remaining];
-      while (this.records.length > SHOWN_MAX) this.stretches.pop();
+      [this.#end, this.unsearched] = [newer.next ?? newer.end, newer.remaining];
+      while (this.records.length > SHOWN_MAX) this.ranges.pop();
     });
   }
 
   close() {
-    this.#leaving.abort();
+    this.#abortController.abort();
   }
 
   #read(direction, position, limit) {
     const options = {
       query: { ...this.query, direction, limit, truncate: SHOWN_BYTES, from: position ? null : this.from },
-      signal: this.#leaving.signal,
+      signal: this.#abortController.signal,
     };
     return position?.length > HEADER_MAX
-      ? ask('POST', '/records:search', { ...options, body: { position } })
-      : ask('GET', '/records', { ...options, headers: position && { 'Last-Event-ID': position } });
+      ? requestJson('POST', '/records:search', { ...options, body: { position } })
+      : requestJson('GET', '/records', { ...options, headers: position && { 'Last-Event-ID': position } });
   }
 
   /** Runs operations one at a time, because each starts at the positions where the previous one ended. */
   #run(steps) {
     this.#last = this.#last.then(async () => {
       this.isBusy = true;
-      this.changed();
+      this.onChange();
       this.failure = await steps().catch(failure => failure);
       this.isBusy = false;
-      this.changed();
+      this.onChange();
     });
   }
 }
 
 /** Fetches one record without truncation, either raw or decoded as the parameters in `decoding` specify. */
-export async function whole({ topic, partition, offset }, decoding) {
-  const { records, unavailable_partitions } = await ask('GET', '/records', { query: { topic, partition, from: offset, direction: 'forward', limit: 1, ...decoding } });
+export async function fetchRecord({ topic, partition, offset }, decoding) {
+  const { records, unavailable_partitions } = await requestJson('GET', '/records', {
+    query: { topic, partition, from: offset, direction: 'forward', limit: 1, ...decoding },
+  });
   if (unavailable_partitions.length) throw new Error(`Partition ${partition} currently has no leader`);
   if (records[0]?.offset !== offset) throw new Error('This record is no longer in the log');
   return records[0];

@@ -1,12 +1,13 @@
 // Manages users and ACLs, and explains authorization decisions.
-import { html } from '../lib/html.js';
-import { path, setQuery } from '../lib/address.js';
-import { ask, get, session, v3 } from '../lib/api.js';
+
+import { Action, Delete, Field } from '../components/form.js';
+import { Badge, Failure, Header, Section, Status } from '../components/layout.js';
+import { actions, Filter, matches, pageOf, Table } from '../components/table.js';
+import { get, requestJson, session, v3 } from '../lib/api.js';
 import { words } from '../lib/format.js';
-import { useAnswer, useLive } from '../lib/live.js';
-import { Action, Delete, Field } from '../parts/form.js';
-import { Badge, Failure, Header, Section, Status } from '../parts/layout.js';
-import { Filter, Table, actions, matches, pageOf } from '../parts/table.js';
+import { html } from '../lib/html.js';
+import { useAsync, useLive } from '../lib/live.js';
+import { path, setQuery } from '../lib/route.js';
 
 const choices = names => names.split(' ').map(name => [name, words(name)]);
 const OPERATIONS = choices('READ WRITE DESCRIBE CREATE DELETE ALTER DESCRIBE_CONFIGS ALTER_CONFIGS IDEMPOTENT_WRITE CLUSTER_ACTION');
@@ -14,7 +15,7 @@ const RESOURCES = choices('TOPIC GROUP TRANSACTIONAL_ID CLUSTER');
 
 function Password({ name, ...action }) {
   const submit = async ({ user = name, password }) => {
-    await ask('PUT', path`/users/${user}`, { body: { password } });
+    await requestJson('PUT', path`/users/${user}`, { body: { password } });
     return `Saved the password for ${user}`;
   };
   return html`
@@ -27,32 +28,51 @@ function Password({ name, ...action }) {
 const USERS = [
   { label: 'User', cell: row => row.name },
   { label: 'SASL mechanisms', cell: row => row.mechanisms.join(', ') },
-  actions(({ name }) => html`
-    <${Password} label="Set password" look="plain" title="New password for ${name}" name=${name} />
-    <${Delete} kind="user" look="plain" name=${name} onDelete=${() => ask('DELETE', path`/users/${name}`)}>This user will no longer be able to authenticate. The user's ACLs are not deleted.<//>`),
+  actions(
+    ({ name }) => html`
+    <${Password} label="Set password" variant="plain" title="New password for ${name}" name=${name} />
+    <${Delete} kind="user" variant="plain" name=${name} onDelete=${() => requestJson('DELETE', path`/users/${name}`)}>This user will no longer be able to authenticate. The user's ACLs are not deleted.<//>`,
+  ),
 ];
 
 /** Selects the fields that identify an ACL. */
-const rule = ({ resource_type, resource_name, pattern_type, principal, host, operation, permission }) =>
-  ({ resource_type, resource_name, pattern_type, principal, host, operation, permission });
+const rule = ({ resource_type, resource_name, pattern_type, principal, host, operation, permission }) => ({
+  resource_type,
+  resource_name,
+  pattern_type,
+  principal,
+  host,
+  operation,
+  permission,
+});
 const resource = row => `${words(row.resource_type)} ${row.pattern_type === 'PREFIXED' ? 'with prefix ' : ''}${row.resource_name}`;
 
 const RULES = [
   { label: 'Principal', cell: row => row.principal },
-  { label: 'Permission', cell: ({ permission }) => html`<${Badge} tone=${permission === 'ALLOW' ? 'good' : 'critical'}>${words(permission)}<//>` },
+  {
+    label: 'Permission',
+    cell: ({ permission }) => html`<${Badge} tone=${permission === 'ALLOW' ? 'good' : 'critical'}>${words(permission)}<//>`,
+  },
   { label: 'Operation', cell: row => words(row.operation) },
   { label: 'Resource', cell: resource },
   { label: 'Host', cell: ({ host }) => (host === '*' ? 'anywhere' : host) },
-  actions(row => html`
-    <${Action} label="Remove" look="plain" title="Remove this ACL" isDangerous onSubmit=${() => ask('DELETE', v3('/acls'), { query: rule(row) })}>
+  actions(
+    row => html`
+    <${Action} label="Remove" variant="plain" title="Remove this ACL" isDangerous onSubmit=${() => requestJson('DELETE', v3('/acls'), { query: rule(row) })}>
       <p>${words(row.permission)} ${row.principal}: ${words(row.operation)}, ${resource(row)}</p>
-    <//>`),
+    <//>`,
+  ),
 ];
 
 function NewRule() {
-  const submit = ({ user, name, ...fields }) => ask('POST', v3('/acls'), {
-    body: { ...fields, principal: user.startsWith('User:') ? user : `User:${user}`, resource_name: fields.resource_type === 'CLUSTER' ? 'kafka-cluster' : name },
-  });
+  const submit = ({ user, name, ...fields }) =>
+    requestJson('POST', v3('/acls'), {
+      body: {
+        ...fields,
+        principal: user.startsWith('User:') ? user : `User:${user}`,
+        resource_name: fields.resource_type === 'CLUSTER' ? 'kafka-cluster' : name,
+      },
+    });
   return html`
     <${Action} label="New ACL" submit="Add" onSubmit=${submit}>
       <div class="fields">
@@ -70,7 +90,10 @@ function NewRule() {
 }
 
 function Explain({ query: { user, operation, resource, name }, version }) {
-  const { answer, failure } = useAnswer(async () => user && get('/acls/explain', { user, operation, resource, name }), [user, operation, resource, name, version]);
+  const { result, failure } = useAsync(
+    async () => user && get('/acls/explain', { user, operation, resource, name }),
+    [user, operation, resource, name, version],
+  );
   const submit = event => {
     event.preventDefault();
     setQuery(Object.fromEntries(new FormData(event.target)));
@@ -84,16 +107,19 @@ function Explain({ query: { user, operation, resource, name }, version }) {
       <button>Explain</button>
     </form>
     <${Failure} of=${failure} />
-    ${answer && html`
-      <p class="notice ${answer.allowed ? 'good' : 'warning'}" role="status">
-        <b>${answer.allowed ? 'Allowed' : 'Denied'}:</b> ${answer.reason}${answer.remedy && html`<br /><code>${answer.remedy}</code>`}
-      </p>`}`;
+    ${
+      result &&
+      html`
+      <p class="notice ${result.allowed ? 'good' : 'warning'}" role="status">
+        <b>${result.allowed ? 'Allowed' : 'Denied'}:</b> ${result.reason}${result.remedy && html`<br /><code>${result.remedy}</code>`}
+      </p>`
+    }`;
 }
 
 function Rules({ query, version }) {
-  const { answer, failure } = useAnswer(() => get(v3('/acls')), [version]);
+  const { result, failure } = useAsync(() => get(v3('/acls')), [version]);
   const text = row => `${row.principal} ${resource(row)} ${row.operation}`;
-  const rows = answer?.data.filter(row => matches(text(row), query)).sort((one, other) => text(one).localeCompare(text(other)));
+  const rows = result?.data.filter(row => matches(text(row), query)).sort((one, other) => text(one).localeCompare(text(other)));
   return html`
     <${Section} title="ACLs" actions=${html`<${NewRule} />`}>
       <${Failure} of=${failure} />
@@ -105,16 +131,18 @@ function Rules({ query, version }) {
 export default function Access({ query }) {
   const live = useLive('/live/changes');
   const version = live.view?.metadata_index;
-  const { answer, failure } = useAnswer(() => get('/users'), [version]);
+  const { result, failure } = useAsync(() => get('/users'), [version]);
   return html`
     <${Header} title="Users and ACLs" note="Users and ACLs apply to Kafka clients, the HTTP API and this console." />
     <div class="toolbar"><${Filter} label="Filter by user or resource" query=${query} /></div>
     <${Status} of=${live} />
     <${Section} title="Users" actions=${html`<${Password} label="New user" />`}>
       <${Failure} of=${failure} />
-      ${answer && html`<${Table} label="Users" columns=${USERS} rows=${answer.users.filter(row => matches(row.name, query))} id=${row => row.name}>No users with a password.<//>`}
+      ${result && html`<${Table} label="Users" columns=${USERS} rows=${result.users.filter(row => matches(row.name, query))} id=${row => row.name}>No users with a password.<//>`}
     <//>
-    ${session.has_acls
-      ? html`<${Rules} query=${query} version=${version} />`
-      : html`<p class="notice warning">Authorization is disabled, so every client that can connect has full access. To enable ACLs, run <code>bin/milena start --secure</code>.</p>`}`;
+    ${
+      session.has_acls
+        ? html`<${Rules} query=${query} version=${version} />`
+        : html`<p class="notice warning">Authorization is disabled, so every client that can connect has full access. To enable ACLs, run <code>bin/milena start --secure</code>.</p>`
+    }`;
 }

@@ -1,13 +1,14 @@
 // Shows the nodes, their partition leadership and the reassignments in progress.
-import { html } from '../lib/html.js';
-import { path } from '../lib/address.js';
-import { ask, get, session, v3 } from '../lib/api.js';
+
+import { NODE, REPLICAS, topicLink } from '../components/columns.js';
+import { Action } from '../components/form.js';
+import { Header, Section, Status } from '../components/layout.js';
+import { actions, figure, Table } from '../components/table.js';
+import { get, requestJson, session, v3 } from '../lib/api.js';
 import { bytes, count, duration, number } from '../lib/format.js';
-import { useAnswer, useLive } from '../lib/live.js';
-import { NODE, REPLICAS, topicLink } from '../parts/columns.js';
-import { Action } from '../parts/form.js';
-import { Header, Section, Status } from '../parts/layout.js';
-import { Table, actions, figure } from '../parts/table.js';
+import { html } from '../lib/html.js';
+import { useAsync, useLive } from '../lib/live.js';
+import { path } from '../lib/route.js';
 
 function role({ node }, metadata) {
   if (!metadata) return '–';
@@ -24,38 +25,46 @@ const nodeColumns = (metadata, nowMs) => [
   figure('Uptime', 'started_ms', ms => duration(ms && nowMs - ms)),
 ];
 
-const MOVING = [
+const REASSIGNMENT_COLUMNS = [
   { label: 'Topic', cell: row => topicLink(row.topic) },
   { label: 'Partition', cell: row => row.partition },
   REPLICAS,
-  actions(({ topic, partition }) => html`
-    <${Action} label="Stop" look="plain" title="Stop moving ${topic}-${partition}" onSubmit=${() => ask('DELETE', v3(path`/topics/${topic}/partitions/${partition}/reassignment`))}>
+  actions(
+    ({ topic, partition }) => html`
+    <${Action} label="Stop" variant="plain" title="Stop moving ${topic}-${partition}" onSubmit=${() => requestJson('DELETE', v3(path`/topics/${topic}/partitions/${partition}/reassignment`))}>
       <p>This cancels the reassignment. The partition keeps its original replicas.</p>
-    <//>`),
+    <//>`,
+  ),
 ];
 
 async function elect() {
-  const { elected, not_in_sync } = await ask('POST', v3('/leaders:elect'));
+  const { elected, not_in_sync } = await requestJson('POST', v3('/leaders:elect'));
   return `Moved ${count(elected, 'leader')}${not_in_sync ? `; skipped ${number(not_in_sync)} whose preferred replica is not in sync` : ''}`;
 }
 
 export default function Cluster() {
   const live = useLive('/live/cluster');
   const { view } = live;
-  const { answer: cluster } = useAnswer(async () => view && get('/cluster'), [view?.nodes.map(node => node.state).join()]);
+  const { result: cluster } = useAsync(async () => view && get('/cluster'), [view?.nodes.map(node => node.state).join()]);
   return html`
     <${Header} title="Cluster" note=${session.cluster_id}>
-      ${view && html`
+      ${
+        view &&
+        html`
         <${Action} label="Elect preferred leaders" submit="Elect" onSubmit=${elect}>
           <p>Not led by the preferred (first) replica: ${number(view.partitions_led_elsewhere)} of ${count(view.partitions, 'partition')}. Leadership moves back to the preferred replica if that replica is in sync.</p>
-        <//>`}
+        <//>`
+      }
     <//>
     <${Status} of=${live} />
-    ${view && html`
+    ${
+      view &&
+      html`
       <${Table} label="Nodes" columns=${nodeColumns(cluster?.metadata, view.at_ms)} rows=${view.nodes} id=${row => row.node} />
       <${Section} title="Reassignments in progress">
-        <${Table} label="Reassignments" columns=${MOVING} rows=${view.reassignments} id=${row => `${row.topic} ${row.partition}`}>
+        <${Table} label="Reassignments" columns=${REASSIGNMENT_COLUMNS} rows=${view.reassignments} id=${row => `${row.topic} ${row.partition}`}>
           None. To move a partition or its leader, choose Move on the page of its <a href="#/topics">topic</a>.
         <//>
-      <//>`}`;
+      <//>`
+    }`;
 }

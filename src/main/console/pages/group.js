@@ -1,15 +1,16 @@
 // Shows a group's lag, members and assignments, and why it rebalances or has stalled.
+
+import { lagColumns, lagMs, lagText, topicLink } from '../components/columns.js';
+import { Findings } from '../components/findings.js';
+import { Action, Delete, Field } from '../components/form.js';
+import { Badge, Figures, Header, Section, Status } from '../components/layout.js';
+import { Plot } from '../components/plot.js';
+import { figure, paging, Table } from '../components/table.js';
+import { requestJson, v3 } from '../lib/api.js';
+import { ago, count, duration, number, short, time, withZone, words, ZONE } from '../lib/format.js';
 import { html } from '../lib/html.js';
-import { go, path } from '../lib/address.js';
-import { ask, v3 } from '../lib/api.js';
-import { ZONE, ago, count, duration, number, short, time, withZone, words } from '../lib/format.js';
 import { useLive, useSamples } from '../lib/live.js';
-import { lagColumns, lagMs, lagText, topicLink } from '../parts/columns.js';
-import { Findings } from '../parts/findings.js';
-import { Action, Delete, Field } from '../parts/form.js';
-import { Badge, Figures, Header, Section, Status } from '../parts/layout.js';
-import { Plot } from '../parts/plot.js';
-import { Table, figure, paging } from '../parts/table.js';
+import { navigate, path } from '../lib/route.js';
 
 function effect({ offset_before: before, offset }) {
   if (before === null) return 'starts here';
@@ -18,15 +19,23 @@ function effect({ offset_before: before, offset }) {
 }
 
 const partitionName = row => `${row.topic_name}-${row.partition_id}`;
-const RESET = [{ label: 'Partition', cell: partitionName }, figure('Current offset', 'offset_before'), figure('New offset', 'offset'), { label: 'Effect', cell: effect }];
+const RESET = [
+  { label: 'Partition', cell: partitionName },
+  figure('Current offset', 'offset_before'),
+  figure('New offset', 'offset'),
+  { label: 'Effect', cell: effect },
+];
 
 function Reset({ resource }) {
   const reset = async ({ to, topic, partition }, dry_run) => {
     if (partition && !topic) throw new Error('Specify the topic of this partition');
-    const which = partition ? { partitions: [{ topic_name: topic, partition_id: Number(partition) }] } : topic && { topics: [topic] };
-    return (await ask('POST', `${resource}/offsets:reset`, { body: { to: withZone(to), dry_run, ...which } })).offsets;
+    const selection = partition ? { partitions: [{ topic_name: topic, partition_id: Number(partition) }] } : topic && { topics: [topic] };
+    return (await requestJson('POST', `${resource}/offsets:reset`, { body: { to: withZone(to), dry_run, ...selection } })).offsets;
   };
-  const preview = { ask: fields => reset(fields, true), show: rows => html`<${Table} label="New offsets" columns=${RESET} rows=${rows} id=${partitionName} />` };
+  const preview = {
+    run: fields => reset(fields, true),
+    show: rows => html`<${Table} label="New offsets" columns=${RESET} rows=${rows} id=${partitionName} />`,
+  };
   return html`
     <${Action} label="Reset offsets" isDangerous preview=${preview} onSubmit=${async fields => `Reset ${count((await reset(fields, false)).length, 'offset')}`}>
       <${Field} label="To" name="to" value="earliest" required hint="earliest, latest, an offset, or a time: -15m, -3d, 2026-01-31 12:00. The default time zone is ${ZONE}." />
@@ -51,12 +60,22 @@ const partitionColumns = nowMs => [
 ];
 
 const MEMBERS = [
-  { label: 'Client', cell: row => html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaiting_rejoin && html`<${Badge} tone="warning">waiting for this member<//>`}` },
+  {
+    label: 'Client',
+    cell: row =>
+      html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaiting_rejoin && html`<${Badge} tone="warning">waiting for this member<//>`}`,
+  },
   { label: 'Host', cell: row => row.host },
-  { label: 'Assignment', cell: ({ reads }) => html`<span class="wraps">${reads.map(each => `${each.topic} ${each.partitions}`).join('; ') || 'none'}</span>` },
+  {
+    label: 'Assignment',
+    cell: ({ reads }) => html`<span class="wrap-text">${reads.map(each => `${each.topic} ${each.partitions}`).join('; ') || 'none'}</span>`,
+  },
 ];
 
-const REBALANCES = [{ label: 'When', cell: row => time(row.at_ms) }, { label: 'Reason', cell: row => html`<span class="wraps">${row.cause}</span>` }];
+const REBALANCES = [
+  { label: 'When', cell: row => time(row.at_ms) },
+  { label: 'Reason', cell: row => html`<span class="wrap-text">${row.cause}</span>` },
+];
 
 function Details({ view, query }) {
   const { group, partitions, members, rebalances, at_ms } = view;
@@ -66,7 +85,11 @@ function Details({ view, query }) {
     <${Figures} of=${[
       ['State', words(group.state), group.protocol_type],
       ['Members', number(group.members)],
-      ['Lag', lagText(group), group.lag === null ? `${count(group.unknown_lag_partitions, 'partition')} without a valid commit or a leader` : 'records'],
+      [
+        'Lag',
+        lagText(group),
+        group.lag === null ? `${count(group.unknown_lag_partitions, 'partition')} without a valid commit or a leader` : 'records',
+      ],
       ['Time lag', duration(ms.at(-1))],
     ]} />
     <div class="plots">
@@ -81,18 +104,24 @@ function Details({ view, query }) {
     <${Section} title=${members.length < group.members ? `The first ${members.length} members` : 'Members'}>
       <${Table} label="Members" columns=${MEMBERS} rows=${members} id=${row => row.member_id}>No active members.<//>
     <//>
-    ${rebalances.length > 0 && html`
-      <${Section} title="Recent rebalances"><${Table} label="Rebalances" columns=${REBALANCES} rows=${rebalances} id=${row => row.at_ms + row.cause} /><//>`}`;
+    ${
+      rebalances.length > 0 &&
+      html`
+      <${Section} title="Recent rebalances"><${Table} label="Rebalances" columns=${REBALANCES} rows=${rebalances} id=${row => row.at_ms + row.cause} /><//>`
+    }`;
 }
 
 export default function Group({ name, query }) {
   const live = useLive(path`/live/groups/${name}`, paging(query));
   const resource = v3(path`/consumer-groups/${name}`);
   return html`
-    <${Header} title=${name} within=${['#/groups', 'Groups']}>
-      ${live.view && html`
+    <${Header} title=${name} parent=${['#/groups', 'Groups']}>
+      ${
+        live.view &&
+        html`
         <${Reset} resource=${resource} />
-        <${Delete} kind="group" name=${name} onDelete=${() => ask('DELETE', resource).then(() => go('#/groups'))}>The group's committed offsets will be deleted.<//>`}
+        <${Delete} kind="group" name=${name} onDelete=${() => requestJson('DELETE', resource).then(() => navigate('#/groups'))}>The group's committed offsets will be deleted.<//>`
+      }
     <//>
     <${Status} of=${live} />
     ${live.view && html`<${Details} view=${live.view} query=${query} />`}`;

@@ -1,14 +1,18 @@
 // Lists all groups with their lag, one page at a time.
-import { html } from '../lib/html.js';
+
+import { GROUP, lagColumns } from '../components/columns.js';
+import { Header, Status } from '../components/layout.js';
+import { Filter, figure, paging, sorted, Table } from '../components/table.js';
 import { count } from '../lib/format.js';
+import { html } from '../lib/html.js';
 import { useLive } from '../lib/live.js';
-import { GROUP, lagColumns } from '../parts/columns.js';
-import { Header, Status } from '../parts/layout.js';
-import { Filter, Table, figure, paging, sorted } from '../parts/table.js';
 
 const columns = nowMs => [
   ...GROUP,
-  { label: 'Topics', cell: ({ topics, topics_count: all }) => topics.join(', ') + (all > topics.length ? ` and ${all - topics.length} more` : '') },
+  {
+    label: 'Topics',
+    cell: ({ topics, topics_count: all }) => topics.join(', ') + (all > topics.length ? ` and ${all - topics.length} more` : ''),
+  },
   sorted(figure('Members', 'members')),
   ...lagColumns(nowMs),
 ];
@@ -20,8 +24,11 @@ export default function Groups({ query }) {
     <${Header} title="Groups" note=${page && count(page.total, 'group')} />
     <div class="toolbar"><${Filter} label="Filter groups" query=${query} /></div>
     <${Status} of=${live} />
-    ${page && html`
+    ${
+      page &&
+      html`
       <${Table} label="Groups" columns=${columns(live.view.at_ms)} page=${page} id=${row => row.name} order=${query.sort ?? 'name'}>
         ${query.filter ? 'No groups match the filter.' : html`No groups yet. To create one, run <code>bin/milena consume TOPIC --group NAME</code>`}
-      <//>`}`;
+      <//>`
+    }`;
 }

@@ -1,14 +1,16 @@
 // The login page. It accepts the same credentials as the Kafka listeners.
-import { html, useEffect } from '../lib/html.js';
+
+import { Field, Form } from '../components/form.js';
+import { Header } from '../components/layout.js';
 import { logIn } from '../lib/api.js';
-import { Field, Form } from '../parts/form.js';
-import { Header } from '../parts/layout.js';
+import { html, useEffect } from '../lib/html.js';
 
 export default function Login({ onDone }) {
   useEffect(() => document.querySelector('input').focus(), []);
-  const submit = ({ user, password }) => logIn(user, password).then(onDone, failure => {
-    throw failure.status === 401 ? new Error('Invalid user name or password') : failure;
-  });
+  const submit = ({ user, password }) =>
+    logIn(user, password).then(onDone, failure => {
+      throw failure.status === 401 ? new Error('Invalid user name or password') : failure;
+    });
   return html`
     <img src="icon.svg" alt="" width="40" />
     <${Header} title="Log in to Milena" note="Use the same credentials as your Kafka clients." />

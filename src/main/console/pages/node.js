@@ -1,15 +1,20 @@
 // Shows a node's resources and settings.
-import { html } from '../lib/html.js';
-import { path } from '../lib/address.js';
+
+import { Badge, Figures, Header, Section, Status } from '../components/layout.js';
+import { Settings } from '../components/settings.js';
+import { Table } from '../components/table.js';
 import { bytes, cores, count, number } from '../lib/format.js';
+import { html } from '../lib/html.js';
 import { useLive } from '../lib/live.js';
-import { Badge, Figures, Header, Section, Status } from '../parts/layout.js';
-import { Settings } from '../parts/settings.js';
-import { Table } from '../parts/table.js';
+import { path } from '../lib/route.js';
 
 const DISKS = [
   { label: 'Log directory', cell: row => html`<code>${row.path}</code>` },
-  { label: 'Free', isNumber: true, cell: row => (row.failed ? html`<${Badge} tone="critical">failed<//>` : `${bytes(row.usable_bytes)} of ${bytes(row.total_bytes)}`) },
+  {
+    label: 'Free',
+    isNumber: true,
+    cell: row => (row.failed ? html`<${Badge} tone="critical">failed<//>` : `${bytes(row.usable_bytes)} of ${bytes(row.total_bytes)}`),
+  },
 ];
 
 export default function Node({ name, query }) {
@@ -20,11 +25,13 @@ export default function Node({ name, query }) {
     { path: '/broker-configs', source: 'DYNAMIC_DEFAULT_BROKER_CONFIG', label: 'all nodes' },
   ];
   return html`
-    <${Header} title="Node ${name}" within=${['#/cluster', 'Cluster']} note=${node?.address} />
+    <${Header} title="Node ${name}" parent=${['#/cluster', 'Cluster']} note=${node?.address} />
     <${Status} of=${live} />
     ${live.view && !node && html`<p class="notice critical">This node does not exist.</p>`}
-    ${node && !node.disks && html`<p class="notice critical">This node is ${node.state} and is not reporting metrics. <a href="#/why">See the cause and impact</a></p>`}
-    ${node?.disks && html`
+    ${node && !node.disks && html`<p class="notice critical">This node is ${node.state} and is not reporting metrics. <a href="#/diagnostics">See the cause and impact</a></p>`}
+    ${
+      node?.disks &&
+      html`
       <${Figures} of=${[
         ['CPU', cores(node.cores), `of ${count(node.cores_max, 'core')}`],
         ['Heap', bytes(node.heap_bytes), `of ${bytes(node.heap_max_bytes)}`],
@@ -32,5 +39,6 @@ export default function Node({ name, query }) {
         ['Stored', bytes(node.log_bytes)],
       ]} />
       <${Table} label="Disks" columns=${DISKS} rows=${node.disks} id=${row => row.path} />
-      <${Section} title="Settings"><${Settings} scopes=${scopes} version=${live.view.metadata_index} query=${query} /><//>`}`;
+      <${Section} title="Settings"><${Settings} scopes=${scopes} version=${live.view.metadata_index} query=${query} /><//>`
+    }`;
 }

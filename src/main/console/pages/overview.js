@@ -1,14 +1,16 @@
 // Shows the health and load of the cluster.
-import { html } from '../lib/html.js';
-import { byteRate, bytes, cores, count, rate } from '../lib/format.js';
-import { useLive } from '../lib/live.js';
-import { NODE } from '../parts/columns.js';
-import { Findings } from '../parts/findings.js';
-import { Figures, Header, Section, Status } from '../parts/layout.js';
-import { Plot } from '../parts/plot.js';
-import { Table, figure } from '../parts/table.js';
 
-const Meter = ({ part, children }) => html`<span class="meter"><span style=${{ width: `${Math.min(100, 100 * part)}%` }}></span></span>${children}`;
+import { NODE } from '../components/columns.js';
+import { Findings } from '../components/findings.js';
+import { Figures, Header, Section, Status } from '../components/layout.js';
+import { Plot } from '../components/plot.js';
+import { figure, Table } from '../components/table.js';
+import { byteRate, bytes, cores, count, rate } from '../lib/format.js';
+import { html } from '../lib/html.js';
+import { useLive } from '../lib/live.js';
+
+const Meter = ({ part, children }) =>
+  html`<span class="meter"><span style=${{ width: `${Math.min(100, 100 * part)}%` }}></span></span>${children}`;
 
 function FullestDisk({ of = [] }) {
   const used = disk => 1 - disk.usable_bytes / disk.total_bytes;
@@ -18,7 +20,13 @@ function FullestDisk({ of = [] }) {
 
 const COLUMNS = [
   ...NODE,
-  { label: 'CPU', cell: node => (node.cores_max ? html`<${Meter} part=${node.cores / node.cores_max}>${cores(node.cores)} of ${count(node.cores_max, 'core')}<//>` : '–') },
+  {
+    label: 'CPU',
+    cell: node =>
+      node.cores_max
+        ? html`<${Meter} part=${node.cores / node.cores_max}>${cores(node.cores)} of ${count(node.cores_max, 'core')}<//>`
+        : '–',
+  },
   { label: 'Disk', cell: node => html`<${FullestDisk} of=${node.disks} />` },
   figure('In', 'bytes_in', byteRate),
   figure('Out', 'bytes_out', byteRate),
@@ -27,11 +35,11 @@ const COLUMNS = [
 
 function Health({ view: { findings, findings_count, notes_count, at_ms } }) {
   if (!findings_count) {
-    return html`<p class="notice good">All nodes are available and all replicas are in sync. ${notes_count > 0 && html`<a href="#/why">${count(notes_count, 'note')}</a>`}</p>`;
+    return html`<p class="notice good">All nodes are available and all replicas are in sync. ${notes_count > 0 && html`<a href="#/diagnostics">${count(notes_count, 'note')}</a>`}</p>`;
   }
   return html`
     <${Findings} of=${findings} nowMs=${at_ms} hasLinks />
-    ${findings_count > findings.length && html`<a href="#/why">All ${count(findings_count, 'finding')}</a>`}`;
+    ${findings_count > findings.length && html`<a href="#/diagnostics">All ${count(findings_count, 'finding')}</a>`}`;
 }
 
 function Load({ view: { nodes, history } }) {
@@ -58,7 +66,11 @@ function Load({ view: { nodes, history } }) {
 export default function Overview() {
   const live = useLive('/live/cluster');
   const { view } = live;
-  const note = view && [count(view.nodes.length, 'node'), count(view.groups, 'group'), `${count(view.topics, 'topic')} (including internal topics)`].join(' · ');
+  const note =
+    view &&
+    [count(view.nodes.length, 'node'), count(view.groups, 'group'), `${count(view.topics, 'topic')} (including internal topics)`].join(
+      ' · ',
+    );
   return html`
     <${Header} title="Overview" note=${note} />
     <${Status} of=${live} />

@@ -1,44 +1,62 @@
 // Shows a pipeline's tasks and topics, and its dead letters grouped by cause.
-import { html } from '../lib/html.js';
-import { go, path, search } from '../lib/address.js';
-import { ask, get } from '../lib/api.js';
-import { number, rate, words } from '../lib/format.js';
-import { useAnswer, usePolled } from '../lib/live.js';
-import { Action, Delete } from '../parts/form.js';
-import { Failure, Figures, Header, Section, Status } from '../parts/layout.js';
-import { CAUSE, HOW_IT_IS, Sentence } from '../parts/pipeline.js';
-import { SendBack } from '../parts/produce.js';
-import { Table, actions, figure } from '../parts/table.js';
 
-const LETTERS_MAX = 200;
-const PARTS = [{ label: 'Name', cell: row => row.name }, { label: 'Worker', cell: row => row.worker }, ...HOW_IT_IS, CAUSE];
+import { Action, Delete } from '../components/form.js';
+import { Failure, Figures, Header, Section, Status } from '../components/layout.js';
+import { CAUSE, STATUS_COLUMNS, WorkerMessage } from '../components/pipeline.js';
+import { Resend } from '../components/produce.js';
+import { actions, figure, Table } from '../components/table.js';
+import { get, requestJson } from '../lib/api.js';
+import { number, rate, words } from '../lib/format.js';
+import { html } from '../lib/html.js';
+import { useAsync, usePolled } from '../lib/live.js';
+import { navigate, path, search } from '../lib/route.js';
+
+const DEAD_LETTERS_MAX = 200;
+const PARTS = [{ label: 'Name', cell: row => row.name }, { label: 'Worker', cell: row => row.worker }, ...STATUS_COLUMNS, CAUSE];
 const CAUSES = [
   figure('Records', 'count'),
   { ...CAUSE, label: 'Cause' },
-  actions(row => html`<${SendBack} label="Send ${number(row.count)} back" records=${row.records} />`),
+  actions(row => html`<${Resend} label="Send ${number(row.count)} back" records=${row.records} />`),
 ];
 
 const header = (record, name) => record.headers?.findLast(({ key }) => key === `__connect.errors.${name}`)?.value ?? '';
 
 /** Returns the message of the root cause. The outer exceptions only identify the stage that failed. */
-const causeOf = record => header(record, 'exception.stacktrace').split('\nCaused by: ').at(-1).split('\n')[0].replace(/^[\w.$]+: /, '').slice(0, 400);
+const causeOf = record =>
+  header(record, 'exception.stacktrace')
+    .split('\nCaused by: ')
+    .at(-1)
+    .split('\n')[0]
+    .replace(/^[\w.$]+: /, '')
+    .slice(0, 400);
 
 /** Returns the cause with IDs and values masked, so that dead letters are grouped in the same way as by `connect errors`. */
 const kindOf = record => causeOf(record).replace(/(?<!\w)'[^']*'|\b\d+\b/g, '*');
 
 function DeadLetters({ of: { name, dead_letter_topic: topic, dead_letters } }) {
-  const { answer, failure } = useAnswer(async () => (dead_letters ? get('/records', { topic, limit: LETTERS_MAX }) : { records: [] }), [topic, dead_letters]);
-  const own = answer?.records.filter(record => header(record, 'connector.name') === name) ?? [];
-  const rows = Array.from(Map.groupBy(own, kindOf), ([kind, records]) => ({ kind, records, count: records.length, cause: causeOf(records[0]) }));
+  const { result, failure } = useAsync(
+    async () => (dead_letters ? get('/records', { topic, limit: DEAD_LETTERS_MAX }) : { records: [] }),
+    [topic, dead_letters],
+  );
+  const ownRecords = result?.records.filter(record => header(record, 'connector.name') === name) ?? [];
+  const rows = Array.from(Map.groupBy(ownRecords, kindOf), ([kind, records]) => ({
+    kind,
+    records,
+    count: records.length,
+    cause: causeOf(records[0]),
+  }));
   return html`
     <${Section} title="Dead letters" actions=${html`<a href=${path`#/topics/${topic}/records`}>Browse ${topic}</a>`}>
       <${Failure} of=${failure} />
-      ${answer && html`<${Table} label="Causes" columns=${CAUSES} rows=${rows.sort((one, other) => other.count - one.count)} id=${row => row.kind}>None.<//>`}
-      ${rows.length > 0 && html`
+      ${result && html`<${Table} label="Causes" columns=${CAUSES} rows=${rows.sort((one, other) => other.count - one.count)} id=${row => row.kind}>None.<//>`}
+      ${
+        rows.length > 0 &&
+        html`
         <p class="muted">
-          ${answer.next && `Showing the last ${number(own.length)}. `}A record that you send back overrides later records with the same key, and remains in this list.${' '}
+          ${result.next && `Showing the last ${number(ownRecords.length)}. `}A record that you send back overrides later records with the same key, and remains in this list.${' '}
           <code>bin/milena connect errors ${name} --retry</code> checks for such later records and removes retried records from this list.
-        </p>`}
+        </p>`
+      }
     <//>`;
 }
 
@@ -46,26 +64,37 @@ export default function Pipeline({ name, query: { group } }) {
   const live = usePolled('/pipelines', { group });
   const pipeline = live.view?.pipelines.find(each => each.name === name);
   const all = `#/pipelines${search({ group })}`;
-  const send = (method, body) => ask(method, path`/pipelines/${name}`, { query: { group }, body });
-  const action = (label, meaning) => html`
-    <${Action} label=${label} title="${label} ${name}" isDangerous=${label === 'Reset'} onSubmit=${() => send('POST', { action: label.toLowerCase() })}><p>${meaning}</p><//>`;
+  const send = (method, body) => requestJson(method, path`/pipelines/${name}`, { query: { group }, body });
+  const action = (label, description) => html`
+    <${Action} label=${label} title="${label} ${name}" isDangerous=${label === 'Reset'} onSubmit=${() => send('POST', { action: label.toLowerCase() })}><p>${description}</p><//>`;
   return html`
-    <${Header} title=${name} within=${[all, 'Pipelines']} note=${pipeline?.connector && `${pipeline.connector}, a ${pipeline.type}`}>
-      ${pipeline && html`
-        ${pipeline.parts.some(({ state }) => state === 'PAUSED' || state === 'STOPPED')
-          ? action('Resume', 'The pipeline continues from where it stopped.')
-          : action('Pause', 'The pipeline stops processing records until you resume it.')}
+    <${Header} title=${name} parent=${[all, 'Pipelines']} note=${pipeline?.connector && `${pipeline.connector}, a ${pipeline.type}`}>
+      ${
+        pipeline &&
+        html`
+        ${
+          pipeline.parts.some(({ state }) => state === 'PAUSED' || state === 'STOPPED')
+            ? action('Resume', 'The pipeline continues from where it stopped.')
+            : action('Pause', 'The pipeline stops processing records until you resume it.')
+        }
         ${action('Restart', 'The connector and its tasks restart and continue from their current offsets.')}
         ${action('Reset', 'The offsets of the pipeline are deleted, and it copies all data again.')}
-        <${Delete} kind="pipeline" name=${name} onDelete=${() => send('DELETE').then(() => go(all))}>The pipeline's settings will be deleted. Its offsets and topics are retained.<//>`}
+        <${Delete} kind="pipeline" name=${name} onDelete=${() => send('DELETE').then(() => navigate(all))}>The pipeline's settings will be deleted. Its offsets and topics are retained.<//>`
+      }
     <//>
     <${Status} of=${live} />
     ${live.view && !pipeline && html`<div class="card empty">No worker is running a pipeline with this name.</div>`}
-    ${pipeline && html`
+    ${
+      pipeline &&
+      html`
       <${Figures} of=${[['State', words(pipeline.state)], ['Rate', rate(pipeline.rate)], ['Records', number(pipeline.records), 'since its tasks started'], ['Skipped', number(pipeline.skipped), 'since it was created']]} />
-      ${pipeline.note && html`<p class="muted"><${Sentence} of=${pipeline.note} /></p>`}
+      ${pipeline.note && html`<p class="muted"><${WorkerMessage} of=${pipeline.note} /></p>`}
       <${Section} title="Tasks"><${Table} label="Tasks" columns=${PARTS} rows=${pipeline.parts} id=${row => row.name}>No task has started yet.<//><//>
-      ${pipeline.topics.length > 0 && html`
-        <${Section} title="Topics"><p class="links">${pipeline.topics.map(topic => html`<a href=${path`#/topics/${topic}`}>${topic}</a>`)}</p><//>`}
-      ${pipeline.dead_letter_topic && html`<${DeadLetters} of=${pipeline} />`}`}`;
+      ${
+        pipeline.topics.length > 0 &&
+        html`
+        <${Section} title="Topics"><p class="links">${pipeline.topics.map(topic => html`<a href=${path`#/topics/${topic}`}>${topic}</a>`)}</p><//>`
+      }
+      ${pipeline.dead_letter_topic && html`<${DeadLetters} of=${pipeline} />`}`
+    }`;
 }

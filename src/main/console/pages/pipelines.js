@@ -1,19 +1,20 @@
 // Lists the connectors that run on Kafka Connect workers.
-import { html } from '../lib/html.js';
+
+import { Header, Status } from '../components/layout.js';
+import { CAUSE, NewPipeline, pipelineUrl, STATUS_COLUMNS } from '../components/pipeline.js';
+import { Filter, figure, matches, pageOf, Table } from '../components/table.js';
 import { count } from '../lib/format.js';
+import { html } from '../lib/html.js';
 import { usePolled } from '../lib/live.js';
-import { Header, Status } from '../parts/layout.js';
-import { CAUSE, HOW_IT_IS, NewPipeline, addressOf } from '../parts/pipeline.js';
-import { Filter, Table, figure, matches, pageOf } from '../parts/table.js';
 
 export default function Pipelines({ query }) {
   const { group } = query;
   const live = usePolled('/pipelines', { group });
   const { pipelines = [], workers = [] } = live.view ?? {};
   const columns = [
-    { label: 'Pipeline', cell: ({ name }) => html`<a href=${addressOf(name, group)}>${name}</a>` },
+    { label: 'Pipeline', cell: ({ name }) => html`<a href=${pipelineUrl(name, group)}>${name}</a>` },
     { label: 'Type', cell: row => row.type },
-    ...HOW_IT_IS,
+    ...STATUS_COLUMNS,
     figure('Skipped', 'skipped'),
     figure('Dead letters', 'dead_letters'),
     CAUSE,
@@ -24,10 +25,20 @@ export default function Pipelines({ query }) {
     <//>
     <div class="toolbar"><${Filter} label="Filter pipelines" query=${query} /></div>
     <${Status} of=${live} />
-    ${live.view && html`
-      <${Table} label="Pipelines" columns=${columns} page=${pageOf(pipelines.filter(({ name }) => matches(name, query)), query)} id=${row => row.name}>
-        ${workers.length === 0
-          ? html`Pipelines copy data to and from other systems. No worker is running. To start one, run <code>bin/milena connect start --daemon</code>`
-          : query.filter ? 'No pipelines match the filter.' : 'No pipelines yet.'}
-      <//>`}`;
+    ${
+      live.view &&
+      html`
+      <${Table} label="Pipelines" columns=${columns} page=${pageOf(
+        pipelines.filter(({ name }) => matches(name, query)),
+        query,
+      )} id=${row => row.name}>
+        ${
+          workers.length === 0
+            ? html`Pipelines copy data to and from other systems. No worker is running. To start one, run <code>bin/milena connect start --daemon</code>`
+            : query.filter
+              ? 'No pipelines match the filter.'
+              : 'No pipelines yet.'
+        }
+      <//>`
+    }`;
 }

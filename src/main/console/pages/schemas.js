@@ -1,12 +1,13 @@
 // Lists the subjects in the schema registry.
-import { html } from '../lib/html.js';
-import { path } from '../lib/address.js';
+
+import { Failure, Header, Status } from '../components/layout.js';
+import { Register, TYPES } from '../components/register.js';
+import { Filter, figure, matches, pageOf, Table } from '../components/table.js';
 import { get, url } from '../lib/api.js';
 import { count } from '../lib/format.js';
-import { useAnswer, useLive } from '../lib/live.js';
-import { Failure, Header, Status } from '../parts/layout.js';
-import { Register, TYPES } from '../parts/register.js';
-import { Filter, Table, figure, matches, pageOf } from '../parts/table.js';
+import { html } from '../lib/html.js';
+import { useAsync, useLive } from '../lib/live.js';
+import { path } from '../lib/route.js';
 
 const COLUMNS = [
   { label: 'Subject', cell: ({ subject }) => html`<a href=${path`#/schemas/${subject}`}>${subject}</a>` },
@@ -16,21 +17,30 @@ const COLUMNS = [
 ];
 
 function Subjects({ names, query }) {
-  const { answer, failure } = useAnswer(async () => {
-    const page = pageOf(names.filter(name => matches(name, query)), query);
+  const { result, failure } = useAsync(async () => {
+    const page = pageOf(
+      names.filter(name => matches(name, query)),
+      query,
+    );
     return { ...page, rows: await Promise.all(page.rows.map(name => get(path`/subjects/${name}/versions/latest`))) };
   }, [names, query]);
   return html`
     <${Failure} of=${failure} />
-    ${answer && html`
-      <${Table} label="Subjects" columns=${COLUMNS} page=${answer} id=${row => row.subject}>
+    ${
+      result &&
+      html`
+      <${Table} label="Subjects" columns=${COLUMNS} page=${result} id=${row => row.subject}>
         ${query.filter ? 'No subjects match the filter.' : html`No schemas yet. Configure your serializers with <code>schema.registry.url=${url('/').slice(0, -1)}</code>`}
-      <//>`}`;
+      <//>`
+    }`;
 }
 
 export default function Schemas({ query }) {
   const live = useLive('/live/changes');
-  const { answer: names, failure } = useAnswer(async () => live.view && get('/subjects', { subjectPrefix: ':*:' }), [live.view?.schemas_offset]);
+  const { result: names, failure } = useAsync(
+    async () => live.view && get('/subjects', { subjectPrefix: ':*:' }),
+    [live.view?.schemas_offset],
+  );
   return html`
     <${Header} title="Schemas" note=${names && count(names.length, 'subject')}><${Register} label="New schema" /><//>
     <div class="toolbar"><${Filter} label="Filter subjects" query=${query} /></div>

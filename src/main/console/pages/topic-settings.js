@@ -1,9 +1,10 @@
 // Shows and edits a topic's settings.
+
+import { Settings } from '../components/settings.js';
+import { TopicHeader } from '../components/topic-header.js';
 import { html } from '../lib/html.js';
-import { path } from '../lib/address.js';
 import { useLive } from '../lib/live.js';
-import { Settings } from '../parts/settings.js';
-import { TopicHeader } from '../parts/topic-header.js';
+import { path } from '../lib/route.js';
 
 export default function TopicSettings({ name, query }) {
   const live = useLive(path`/live/topics/${name}`, { limit: 1 });

@@ -1,24 +1,25 @@
 // Shows a topic's partitions, replicas, producers and consumers.
-import { html } from '../lib/html.js';
-import { go, path } from '../lib/address.js';
-import { ask, session, v3 } from '../lib/api.js';
+
+import { GROUP, lagColumns, REPLICAS } from '../components/columns.js';
+import { Action, Delete, Field } from '../components/form.js';
+import { Badge, Figures, Section } from '../components/layout.js';
+import { actions, figure, Table } from '../components/table.js';
+import { TopicHeader } from '../components/topic-header.js';
+import { requestJson, session, v3 } from '../lib/api.js';
 import { ago, byteRate, bytes, count, number, rate } from '../lib/format.js';
+import { html } from '../lib/html.js';
 import { useLive } from '../lib/live.js';
-import { GROUP, REPLICAS, lagColumns } from '../parts/columns.js';
-import { Action, Delete, Field } from '../parts/form.js';
-import { Badge, Figures, Section } from '../parts/layout.js';
-import { Table, actions, figure } from '../parts/table.js';
-import { TopicHeader } from '../parts/topic-header.js';
+import { navigate, path } from '../lib/route.js';
 
 function Move({ topic, of: { partition, replicas, removing } }) {
   const submit = async ({ nodes }) => {
     const resource = v3(path`/topics/${topic}/partitions/${partition}`);
-    await ask('PUT', `${resource}/reassignment`, { body: { replicas: nodes.match(/\d+/g).map(Number) } });
-    await ask('POST', `${resource}/leader:elect`);
+    await requestJson('PUT', `${resource}/reassignment`, { body: { replicas: nodes.match(/\d+/g).map(Number) } });
+    await requestJson('POST', `${resource}/leader:elect`);
     return `Reassigning partition ${partition} to ${nodes}`;
   };
   return html`
-    <${Action} label="Move" look="plain" title="Move ${topic}-${partition}" onSubmit=${submit}>
+    <${Action} label="Move" variant="plain" title="Move ${topic}-${partition}" onSubmit=${submit}>
       <${Field} label="Replica nodes, leader first" name="nodes" value=${replicas.filter(node => !removing.includes(node)).join(', ')}
         required pattern="\\s*\\d[\\d,\\s]*" hint="Reordering the nodes changes only the leader. New replicas copy the log first, without interrupting clients." />
     <//>`;
@@ -58,12 +59,15 @@ const Details = ({ view: { topic, partitions, groups, clients, at_ms } }) => htm
       No group has committed an offset for this topic.
     <//>
   <//>
-  ${session.may_describe_cluster && html`
+  ${
+    session.may_describe_cluster &&
+    html`
     <${Section} title="Clients">
       <${Table} label="Clients" columns=${clientColumns(at_ms)} rows=${clients} id=${row => [row.client_id, row.user, row.host, row.writes].join()}>
         No client has produced or consumed records recently.
       <//>
-    <//>`}`;
+    <//>`
+  }`;
 
 export default function Topic({ name, query }) {
   const live = useLive(path`/live/topics/${name}`, { offset: query.offset });
@@ -71,11 +75,11 @@ export default function Topic({ name, query }) {
   const more = live.view?.topic.partitions + 1;
   return html`
     <${TopicHeader} name=${name} tab="" live=${live}>
-      <${Action} label="Add partitions" onSubmit=${({ all }) => ask('PATCH', resource, { body: { partitions_count: Number(all) } })}>
+      <${Action} label="Add partitions" onSubmit=${({ all }) => requestJson('PATCH', resource, { body: { partitions_count: Number(all) } })}>
         <${Field} label="Total number of partitions" name="all" type="number" min=${more} value=${more} required
           hint="This cannot be undone, and it changes which partition each key maps to." />
       <//>
-      <${Delete} kind="topic" name=${name} onDelete=${() => ask('DELETE', resource).then(() => go('#/topics'))}>All records in this topic will be permanently deleted.<//>
+      <${Delete} kind="topic" name=${name} onDelete=${() => requestJson('DELETE', resource).then(() => navigate('#/topics'))}>All records in this topic will be permanently deleted.<//>
     <//>
     ${live.view && html`<${Details} view=${live.view} />`}`;
 }

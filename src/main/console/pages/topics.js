@@ -1,18 +1,19 @@
 // Lists all topics, one page at a time.
-import { html } from '../lib/html.js';
-import { go, path } from '../lib/address.js';
-import { ask, v3 } from '../lib/api.js';
-import { byteRate, bytes, count, number, rate } from '../lib/format.js';
-import { useLive } from '../lib/live.js';
-import { topicLink } from '../parts/columns.js';
-import { Action, Field } from '../parts/form.js';
-import { Badge, Header, Status } from '../parts/layout.js';
-import { Filter, Switch, Table, figure, paging, sorted } from '../parts/table.js';
 
-const trouble = what => what && html`<${Badge} tone=${what === 'under replicated' ? 'warning' : 'critical'}>${what}<//>`;
+import { topicLink } from '../components/columns.js';
+import { Action, Field } from '../components/form.js';
+import { Badge, Header, Status } from '../components/layout.js';
+import { Filter, figure, paging, Switch, sorted, Table } from '../components/table.js';
+import { requestJson, v3 } from '../lib/api.js';
+import { byteRate, bytes, count, number, rate } from '../lib/format.js';
+import { html } from '../lib/html.js';
+import { useLive } from '../lib/live.js';
+import { navigate, path } from '../lib/route.js';
+
+const issueBadge = issue => issue && html`<${Badge} tone=${issue === 'under replicated' ? 'warning' : 'critical'}>${issue}<//>`;
 
 const COLUMNS = [
-  { label: 'Topic', sort: 'name', cell: row => html`${topicLink(row.name)} ${trouble(row.issue)}` },
+  { label: 'Topic', sort: 'name', cell: row => html`${topicLink(row.name)} ${issueBadge(row.issue)}` },
   sorted(figure('Partitions', 'partitions')),
   figure('Replicas', 'replication_factor'),
   { ...sorted(figure('Records', 'records')), cell: row => html`<a href=${path`#/topics/${row.name}/records`}>${number(row.records)}</a>` },
@@ -27,10 +28,13 @@ async function create({ name, partitions, replicas, policy, retention }) {
     topic_name: name,
     partitions_count: Number(partitions) || undefined,
     replication_factor: Number(replicas) || undefined,
-    configs: [{ name: 'cleanup.policy', value: policy }, { name: 'retention.ms', value: retention }].filter(config => config.value),
+    configs: [
+      { name: 'cleanup.policy', value: policy },
+      { name: 'retention.ms', value: retention },
+    ].filter(config => config.value),
   };
-  await ask('POST', v3('/topics'), { body });
-  go(path`#/topics/${name}`);
+  await requestJson('POST', v3('/topics'), { body });
+  navigate(path`#/topics/${name}`);
 }
 
 export default function Topics({ query }) {
@@ -38,7 +42,7 @@ export default function Topics({ query }) {
   const page = live.view?.topics;
   return html`
     <${Header} title="Topics" note=${page && count(page.total, 'topic')}>
-      <${Action} label="New topic" look="primary" submit="Create" onSubmit=${create}>
+      <${Action} label="New topic" variant="primary" submit="Create" onSubmit=${create}>
         <${Field} label="Name" name="name" required />
         <div class="fields">
           <${Field} label="Partitions" name="partitions" type="number" min="1" placeholder="default" />
@@ -50,8 +54,11 @@ export default function Topics({ query }) {
     <//>
     <div class="toolbar"><${Filter} label="Filter topics" query=${query} /><${Switch} name="internal" query=${query}>Internal topics<//></div>
     <${Status} of=${live} />
-    ${page && html`
+    ${
+      page &&
+      html`
       <${Table} label="Topics" columns=${COLUMNS} page=${page} id=${row => row.name} order=${query.sort ?? 'name'}>
         ${query.filter ? 'No topics match the filter.' : html`No topics yet. Create one here, or run <code>echo hello | bin/milena produce greetings</code>`}
-      <//>`}`;
+      <//>`
+    }`;
 }

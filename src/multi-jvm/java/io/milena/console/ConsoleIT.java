@@ -63,7 +63,8 @@ class ConsoleIT {
     for (String other : List.of("2", "3")) {
       nodes.add(node(other, "milena.cluster.join", nodes.getFirst().bootstrap()));
     }
-    Await.until(() -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
+    Await.until(
+        () -> admin.describeCluster().nodes().get().size() == 3, "three nodes are registered");
     create("clicks");
     traffic = Executors.newSingleThreadScheduledExecutor();
     var _ =
@@ -184,7 +185,8 @@ class ConsoleIT {
     visitor.type("Type its name to confirm", "returns");
     visitor.enter();
     visitor.sees("Deleted topic returns", "Internal topics");
-    Await.until(() -> !admin.listTopics().names().get().contains("returns"), "it is gone");
+    Await.until(
+        () -> !admin.listTopics().names().get().contains("returns"), "the topic is deleted");
   }
 
   @Test
@@ -467,7 +469,7 @@ class ConsoleIT {
     visitor.sees("large aborted");
     visitor.press("large");
     visitor.sees("Its transaction was aborted", "more characters");
-    String shown = "document.querySelectorAll('.opened pre')[1].textContent";
+    String shown = "document.querySelectorAll('.record-details pre')[1].textContent";
     assertThat(visitor.evaluate(shown + ".length").asInt()).isLessThanOrEqualTo(20_000);
     visitor.inspect("record-large");
     visitor.press("Show the rest");
@@ -536,7 +538,7 @@ class ConsoleIT {
         "Partition 0 of audit: no leader",
         "only node 3 has all records",
         "a replica is missing");
-    visitor.inspect("why");
+    visitor.inspect("diagnostics");
     visitor.open("/topics/audit", "Records – in 1 partition");
     visitor.open(
         "/topics/audit/records",

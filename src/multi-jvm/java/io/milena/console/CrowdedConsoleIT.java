@@ -72,8 +72,8 @@ class CrowdedConsoleIT {
       visitor.press("Next");
       visitor.sees("51–100 of 10,000", "group-0049");
       visitor.inspect("crowded");
-      visitor.open("/why", "Diagnostics");
-      visitor.inspect("crowded-why");
+      visitor.open("/diagnostics", "Diagnostics");
+      visitor.inspect("crowded-diagnostics");
       visitor.open("/cluster", "10,004 of 10,004");
       visitor.inspect("crowded-cluster");
       visitor.open("/topics/topic-7777/records", "one");

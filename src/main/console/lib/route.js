@@ -6,12 +6,12 @@ export const path = (texts, ...names) => String.raw(texts, ...names.map(encodeUR
 
 /** Returns a query string such as `?a=1&b=2` for the parameters that have a value, or '' if there are none. */
 export function search(parameters = {}) {
-  const given = Object.entries(parameters).filter(([, value]) => (value ?? '') !== '');
-  return given.length ? `?${new URLSearchParams(given)}` : '';
+  const present = Object.entries(parameters).filter(([, value]) => (value ?? '') !== '');
+  return present.length ? `?${new URLSearchParams(present)}` : '';
 }
 
 function read() {
-  const [, place, query] = /^#?([^?]*)\??(.*)$/.exec(location.hash);
+  const [, routePath, query] = /^#?([^?]*)\??(.*)$/.exec(location.hash);
   const decode = part => {
     try {
       return decodeURIComponent(part);
@@ -19,24 +19,24 @@ function read() {
       return part; // A hand-typed URL may contain an unescaped %.
     }
   };
-  return { place, parts: place.split('/').filter(Boolean).map(decode), query: Object.fromEntries(new URLSearchParams(query)) };
+  return { routePath, parts: routePath.split('/').filter(Boolean).map(decode), query: Object.fromEntries(new URLSearchParams(query)) };
 }
 
 /** @returns {{parts: string[], query: Object<string, string>}} the current route; the component renders again when it changes */
-export function useAddress() {
-  const [address, setAddress] = useState(read);
+export function useRoute() {
+  const [route, setRoute] = useState(read);
   useLayoutEffect(() => {
-    const changed = () => setAddress(read());
-    addEventListener('hashchange', changed);
-    return () => removeEventListener('hashchange', changed);
+    const onChange = () => setRoute(read());
+    addEventListener('hashchange', onChange);
+    return () => removeEventListener('hashchange', onChange);
   }, []);
-  return address;
+  return route;
 }
 
 /** Updates the query parameters of the current page without adding a browser history entry. */
 export function setQuery(changes) {
-  const { place, query } = read();
-  location.replace(`#${place}${search({ ...query, ...changes })}`);
+  const { routePath, query } = read();
+  location.replace(`#${routePath}${search({ ...query, ...changes })}`);
 }
 
-export const go = address => location.assign(address);
+export const navigate = url => location.assign(url);

@@ -1,7 +1,8 @@
 // Shows a line diff of two texts. It uses jsdiff, which is loaded on first use.
-import { html, load } from '../lib/html.js';
+
 import { count } from '../lib/format.js';
-import { useAnswer } from '../lib/live.js';
+import { html, load } from '../lib/html.js';
+import { useAsync } from '../lib/live.js';
 import { Failure } from './layout.js';
 
 const CONTEXT_LINES = 4;
@@ -11,7 +12,8 @@ const LINES_MAX = 5000;
 let library;
 
 async function compare(before, after) {
-  await (library ??= load('script', { src: 'vendor/diff.min.js' }));
+  library ??= load('script', { src: 'vendor/diff.min.js' });
+  await library;
   const patch = Diff.structuredPatch('', '', `${before}\n`, `${after}\n`, '', '', { context: CONTEXT_LINES, maxEditLength: EDITS_MAX });
   if (!patch) throw new Error('These versions differ too much to be compared');
   return patch.hunks.flatMap(hunk => [`@@ line ${hunk.newStart}`, ...hunk.lines]);
@@ -23,7 +25,7 @@ function Line({ of }) {
 }
 
 export function Difference({ before, after }) {
-  const { answer: lines, failure } = useAnswer(() => compare(before, after), [before, after]);
+  const { result: lines, failure } = useAsync(() => compare(before, after), [before, after]);
   if (!lines) return html`<${Failure} of=${failure} />`;
   if (!lines.length) return html`<div class="card empty">The two versions have the same text.</div>`;
   const marked = sign => count(lines.filter(line => line[0] === sign).length, 'line');

@@ -1,7 +1,8 @@
 // The form that registers a schema or a new version. If the schema is incompatible, the registry's error explains why.
+
+import { requestJson } from '../lib/api.js';
 import { html } from '../lib/html.js';
-import { go, path } from '../lib/address.js';
-import { ask } from '../lib/api.js';
+import { navigate, path } from '../lib/route.js';
 import { indented } from './code.js';
 import { Action, Field } from './form.js';
 
@@ -10,12 +11,14 @@ export const TYPES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' }
 /** @param {{label: string, after?: object}} properties `after` is the version that prefills the form; its references are retained */
 export function Register({ label, after }) {
   const submit = async ({ subject = after.subject, schemaType, schema }) => {
-    const { id } = await ask('POST', path`/subjects/${subject}/versions`, { body: { schemaType, schema, references: after?.references } });
-    go(path`#/schemas/${subject}`);
+    const { id } = await requestJson('POST', path`/subjects/${subject}/versions`, {
+      body: { schemaType, schema, references: after?.references },
+    });
+    navigate(path`#/schemas/${subject}`);
     return `Registered with id ${id}`;
   };
   return html`
-    <${Action} label=${label} look="primary" submit="Register" onSubmit=${submit}>
+    <${Action} label=${label} variant="primary" submit="Register" onSubmit=${submit}>
       ${!after && html`<${Field} label="Subject" name="subject" required hint="For example, orders-value for the values of the topic orders" />`}
       <${Field} label="Schema" name="schema" value=${after && indented(after.schema)} rows="14" required />
       <${Field} label="Format" name="schemaType" value=${after?.schemaType} options=${Object.entries(TYPES)} />

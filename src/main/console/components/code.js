@@ -1,30 +1,31 @@
 // Displays keys, values and schemas. JSON is coloured and indented token by token, because parsing and printing it would round large
 // integers and drop duplicate fields.
+
+import { number, bytes as size } from '../lib/format.js';
 import { html, useMemo, useState } from '../lib/html.js';
-import { bytes as size, number } from '../lib/format.js';
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|\s+|[^"{}[\],:\s]+/gs;
 
 /** Matches characters that are invisible, look like a space or change the text direction. Joiners within an emoji are excluded. */
-const UNSEEN = /((?![\t\n ]|\u200d\p{Extended_Pictographic})[\p{Cc}\p{Cf}\p{Z}])/u;
+const INVISIBLE = /((?![\t\n ]|\u200d\p{Extended_Pictographic})[\p{Cc}\p{Cf}\p{Z}])/u;
 
 /** Rendering limits that keep the page responsive. */
-export const COLOURED_MAX = 20_000;
-const DUMPED_MAX = 65_536;
+export const HIGHLIGHT_MAX = 20_000;
+const HEXDUMP_MAX = 65_536;
 const DEPTH_MAX = 20;
 
 const hex = (value, digits = 2) => value.toString(16).padStart(digits, '0');
 
 const codePoint = character => `U+${hex(character.codePointAt(0), 4).toUpperCase()}`;
 
-function marked(text) {
-  return text.split(UNSEEN).map((part, i) => (i % 2 ? html`<mark>${codePoint(part)}</mark>` : part));
+function markInvisible(text) {
+  return text.split(INVISIBLE).map((part, i) => (i % 2 ? html`<mark>${codePoint(part)}</mark>` : part));
 }
 
-function coloured(text) {
+function highlight(text) {
   return (text.match(TOKEN) ?? []).map((token, i, tokens) => {
     const kind = token[0] === '"' ? (tokens[i + 1] === ':' ? 'name' : 'string') : /^[-\w]/.test(token) && 'literal';
-    return kind ? html`<span class=${kind}>${marked(token)}</span>` : marked(token);
+    return kind ? html`<span class=${kind}>${markInvisible(token)}</span>` : markInvisible(token);
   });
 }
 
@@ -52,13 +53,14 @@ export function indented(text) {
 }
 
 /** Renders text inline. */
-export const Text = ({ of }) => html`<bdi dir="ltr">${of.length > COLOURED_MAX ? of : /^\s*[{[]/.test(of) ? coloured(of) : marked(of)}</bdi>`;
+export const Text = ({ of }) =>
+  html`<bdi dir="ltr">${of.length > HIGHLIGHT_MAX ? of : /^\s*[{[]/.test(of) ? highlight(of) : markInvisible(of)}</bdi>`;
 
 /** Splits text into blocks, at line breaks where possible. The browser lays out only the blocks that are in view. */
 function blocks(text) {
   const all = [];
   for (let at = 0, end; at < text.length; at = end) {
-    const block = text.slice(at, at + COLOURED_MAX);
+    const block = text.slice(at, at + HIGHLIGHT_MAX);
     const isLast = at + block.length === text.length;
     end = at + (isLast ? block.length : block.lastIndexOf('\n') + 1 || block.replace(/[\ud800-\udbff]$/, '').length);
     all.push(text.slice(at, end));
@@ -70,13 +72,25 @@ function blocks(text) {
 export function Code({ of }) {
   const [first = '', ...rest] = useMemo(() => blocks(of), [of]);
   const [expanded, expand] = useState();
-  const shown = useMemo(() => html`
-    <pre tabindex="0"><${Text} of=${first} />${expanded === of && rest.map(block => html`
-      <span class="block">${block.replace(new RegExp(UNSEEN, 'gu'), character => `‹${codePoint(character)}›`)}</span>`)}</pre>`, [of, expanded]);
+  const shown = useMemo(
+    () => html`
+    <pre tabindex="0"><${Text} of=${first} />${
+      expanded === of &&
+      rest.map(
+        block => html`
+      <span class="block">${block.replace(new RegExp(INVISIBLE, 'gu'), character => `‹${codePoint(character)}›`)}</span>`,
+      )
+    }</pre>`,
+    [of, expanded],
+  );
   return html`
     ${shown}
-    ${rest.length > 0 && expanded !== of && html`
-      <div class="pager"><span class="muted">${number(of.length - first.length)} more characters</span><button onClick=${() => expand(of)}>Show the rest</button></div>`}`;
+    ${
+      rest.length > 0 &&
+      expanded !== of &&
+      html`
+      <div class="pager"><span class="muted">${number(of.length - first.length)} more characters</span><button onClick=${() => expand(of)}>Show the rest</button></div>`
+    }`;
 }
 
 export const asHex = bytes => Array.from(bytes, byte => hex(byte)).join(' ');
@@ -84,10 +98,10 @@ export const asHex = bytes => Array.from(bytes, byte => hex(byte)).join(' ');
 /** Renders bytes in the style of hexdump -C. */
 export function Bytes({ of }) {
   const lines = [];
-  for (let at = 0; at < Math.min(of.length, DUMPED_MAX); at += 16) {
+  for (let at = 0; at < Math.min(of.length, HEXDUMP_MAX); at += 16) {
     const row = of.subarray(at, at + 16);
     lines.push(`${hex(at, 6)}  ${asHex(row).padEnd(47)}  ${String.fromCharCode(...row).replace(/[^ -~]/g, '.')}`);
   }
-  if (of.length > DUMPED_MAX) lines.push(`and ${size(of.length - DUMPED_MAX)} more (download the record to see all of it)`);
+  if (of.length > HEXDUMP_MAX) lines.push(`and ${size(of.length - HEXDUMP_MAX)} more (download the record to see all of it)`);
   return html`<pre class="bytes" tabindex="0">${lines.join('\n')}</pre>`;
 }

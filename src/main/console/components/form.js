@@ -1,6 +1,7 @@
 // Components for operations that modify the cluster: a button, its dialog, and the error message if the node rejects the request.
-import { html, useId, useLayoutEffect, useRef, useState } from '../lib/html.js';
+
 import { session } from '../lib/api.js';
+import { html, useId, useLayoutEffect, useRef, useState } from '../lib/html.js';
 import { Failure } from './layout.js';
 
 /** A labelled input. With `options` (pairs of [value, label]) it is a select, and with `rows` a text area. */
@@ -10,9 +11,11 @@ export function Field({ label, hint, options, value, ...rest }) {
   return html`
     <label class="field">
       <span>${label}</span>
-      ${options
-        ? html`<select ...${rest}>${options.map(([each, text]) => html`<option value=${each} selected=${each === initial}>${text ?? each}</option>`)}</select>`
-        : html`<${Input} defaultValue=${initial} autocomplete="off" autocapitalize="off" spellcheck=${false} ...${rest} />`}
+      ${
+        options
+          ? html`<select ...${rest}>${options.map(([each, text]) => html`<option value=${each} selected=${each === initial}>${text ?? each}</option>`)}</select>`
+          : html`<${Input} defaultValue=${initial} autocomplete="off" autocapitalize="off" spellcheck=${false} ...${rest} />`
+      }
       ${hint && html`<small>${hint}</small>`}
     </label>`;
 }
@@ -20,12 +23,12 @@ export function Field({ label, hint, options, value, ...rest }) {
 /**
  * @param {object} properties
  * @param {(fields: object, previewed: any) => Promise} properties.onSubmit
- * @param {{ask: (fields: object) => Promise, show: (answer) => any, label?: string, isRefusal?: (answer) => boolean}} [properties.preview]
+ * @param {{run: (fields: object) => Promise, show: (result) => any, label?: string, isRejected?: (result) => boolean}} [properties.preview]
  *   a preview that is shown before the form can be submitted, and is required again after each edit or rejection
  */
 export function Form({ submit, isDangerous, onSubmit, onCancel, preview, children }) {
   const [{ isBusy, failure, previewed }, setState] = useState({});
-  const needsPreview = preview && (!previewed || preview.isRefusal?.(previewed));
+  const needsPreview = preview && (!previewed || preview.isRejected?.(previewed));
   const send = async event => {
     event.preventDefault();
     if (isBusy) return;
@@ -34,10 +37,10 @@ export function Form({ submit, isDangerous, onSubmit, onCancel, preview, childre
     const fields = read();
     setState({ isBusy: true, previewed });
     try {
-      const answer = await (needsPreview ? preview.ask(fields) : onSubmit(fields, previewed));
-      setState({ previewed: needsPreview && JSON.stringify(fields) === JSON.stringify(read()) && answer });
-    } catch (refused) {
-      setState({ failure: refused });
+      const result = await (needsPreview ? preview.run(fields) : onSubmit(fields, previewed));
+      setState({ previewed: needsPreview && JSON.stringify(fields) === JSON.stringify(read()) && result });
+    } catch (error) {
+      setState({ failure: error });
     }
   };
   return html`
@@ -47,7 +50,7 @@ export function Form({ submit, isDangerous, onSubmit, onCancel, preview, childre
       <${Failure} of=${failure} />
       <div class="actions">
         ${onCancel && html`<button type="button" onClick=${onCancel}>Cancel</button>`}
-        <button class=${isDangerous && !needsPreview ? 'danger' : 'primary'} aria-disabled=${isBusy}>${needsPreview ? preview.label ?? 'Preview' : submit}</button>
+        <button class=${isDangerous && !needsPreview ? 'danger' : 'primary'} aria-disabled=${isBusy}>${needsPreview ? (preview.label ?? 'Preview') : submit}</button>
       </div>
     </form>`;
 }
@@ -64,8 +67,8 @@ function Dialog({ title, onClose, onSubmit, ...form }) {
   const id = useId();
   useLayoutEffect(() => dialog.current.showModal(), []);
   const close = () => dialog.current?.close();
-  const submit = async (...given) => {
-    const done = await onSubmit(...given);
+  const submit = async (...args) => {
+    const done = await onSubmit(...args);
     close();
     if (typeof done === 'string') announce(done);
   };
@@ -77,22 +80,25 @@ function Dialog({ title, onClose, onSubmit, ...form }) {
 }
 
 /** A button that opens a {@link Form} in a dialog. If `onSubmit` returns a string, it is shown as a notification. `onOpen` is awaited first. */
-export function Action({ label, look, title = label, submit = label, onOpen, ...form }) {
+export function Action({ label, variant, title = label, submit = label, onOpen, ...form }) {
   const [isOpen, setOpen] = useState(false);
-  return !session.read_only && html`
-    <button class=${look} onClick=${() => (onOpen ? onOpen().then(() => setOpen(true)) : setOpen(true))}>${label}</button>
-    ${isOpen && html`<${Dialog} title=${title} submit=${submit} ...${form} onClose=${() => setOpen(false)} />`}`;
+  return (
+    !session.read_only &&
+    html`
+    <button class=${variant} onClick=${() => (onOpen ? onOpen().then(() => setOpen(true)) : setOpen(true))}>${label}</button>
+    ${isOpen && html`<${Dialog} title=${title} submit=${submit} ...${form} onClose=${() => setOpen(false)} />`}`
+  );
 }
 
 /** A delete button that requires the user to type the resource's name. The children describe what will be lost. */
-export function Delete({ kind, name, look, onDelete, children }) {
+export function Delete({ kind, name, variant, onDelete, children }) {
   const confirm = async fields => {
     if (fields.name !== name) throw new Error(`The name does not match this ${kind}, so nothing was deleted`);
     await onDelete();
     return `Deleted ${kind} ${name}`;
   };
   return html`
-    <${Action} label="Delete" look=${look} title="Delete ${kind} ${name}" isDangerous onSubmit=${confirm}>
+    <${Action} label="Delete" variant=${variant} title="Delete ${kind} ${name}" isDangerous onSubmit=${confirm}>
       <p>${children}</p>
       <${Field} label="Type its name to confirm" name="name" required />
     <//>`;

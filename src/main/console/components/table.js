@@ -1,7 +1,8 @@
 // Tables and their controls. The filter, sort order and page are stored in the URL and are usually applied by the node.
-import { html, useEffect, useRef } from '../lib/html.js';
-import { setQuery } from '../lib/address.js';
+
 import { number } from '../lib/format.js';
+import { html, useEffect, useRef } from '../lib/html.js';
+import { setQuery } from '../lib/route.js';
 
 export const PAGE_ROWS = 50;
 
@@ -29,7 +30,7 @@ export const figure = (label, field, format = number) => ({
 export const sorted = column => ({ ...column, sort: column.field });
 
 /** Returns a column of action buttons. */
-export const actions = cell => ({ label: html`<span class="unseen">Actions</span>`, isNumber: true, cell });
+export const actions = cell => ({ label: html`<span class="visually-hidden">Actions</span>`, isNumber: true, cell });
 
 function Heading({ column: { label, sort, isNumber }, order }) {
   if (!sort || order === undefined) return html`<th class=${isNumber && 'number'}>${label}</th>`;
@@ -42,12 +43,16 @@ function Heading({ column: { label, sort, isNumber }, order }) {
 
 export function Pager({ page: { total, offset, rows } }) {
   const end = offset + rows.length;
-  const turn = (label, to, isThere) => html`<button aria-disabled=${!isThere} onClick=${() => isThere && setQuery({ offset: to || null })}>${label}</button>`;
-  return total > rows.length && html`
+  const pageButton = (label, to, isEnabled) =>
+    html`<button aria-disabled=${!isEnabled} onClick=${() => isEnabled && setQuery({ offset: to || null })}>${label}</button>`;
+  return (
+    total > rows.length &&
+    html`
     <div class="pager">
       <span class="muted">${number(offset + 1)}–${number(end)} of ${number(total)}</span>
-      ${turn('Previous', Math.max(0, offset - PAGE_ROWS), offset > 0)} ${turn('Next', end, end < total)}
-    </div>`;
+      ${pageButton('Previous', Math.max(0, offset - PAGE_ROWS), offset > 0)} ${pageButton('Next', end, end < total)}
+    </div>`
+  );
 }
 
 /**
@@ -61,12 +66,14 @@ export function Pager({ page: { total, offset, rows } }) {
 export function Table({ label, columns, page, rows = page.rows, id, order, children }) {
   if (!rows.length) return html`<div class="card empty">${children}</div>`;
   return html`
-    <div class="card scrolls" role="group" aria-label=${label} tabindex="0">
+    <div class="card scrollable" role="group" aria-label=${label} tabindex="0">
       <table>
         <thead><tr>${columns.map(column => html`<${Heading} column=${column} order=${order} />`)}</tr></thead>
         <tbody>
-          ${rows.map(row => html`
-            <tr key=${id(row)}>${columns.map(column => html`<td class=${column.isNumber && 'number'}>${column.cell(row)}</td>`)}</tr>`)}
+          ${rows.map(
+            row => html`
+            <tr key=${id(row)}>${columns.map(column => html`<td class=${column.isNumber && 'number'}>${column.cell(row)}</td>`)}</tr>`,
+          )}
         </tbody>
       </table>
     </div>

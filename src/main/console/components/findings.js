@@ -1,26 +1,34 @@
 // Lists diagnostic findings, each with its cause, start time and remedy. The node supplies the text.
-import { html } from '../lib/html.js';
-import { path } from '../lib/address.js';
+
 import { ago, number, time } from '../lib/format.js';
-import { Badge, Prose } from './layout.js';
+import { html } from '../lib/html.js';
+import { path } from '../lib/route.js';
+import { Badge, TextWithCode } from './layout.js';
 
 const PAGES = { node: 'cluster', topic: 'topics', group: 'groups' };
 
 /** @param {{of: object[], nowMs: number, hasLinks?: boolean}} properties */
-export const Findings = ({ of, nowMs, hasLinks }) => of.length > 0 && html`
+export const Findings = ({ of, nowMs, hasLinks }) =>
+  of.length > 0 &&
+  html`
   <ul class="card findings">
-    ${of.map(({ severity, about, title, cause, remedy, since_ms, names, names_count }) => html`
+    ${of.map(
+      ({ severity, about, title, cause, remedy, since_ms, names, names_count }) => html`
       <li>
         <${Badge} tone=${severity}>${severity}<//>
         <div>
           <p class="heading"><b>${title}</b><span class="muted">since ${time(since_ms)} (${ago(since_ms, nowMs)})</span></p>
           <p>${cause}</p>
-          ${remedy && html`<p class="muted"><${Prose} of=${remedy} /></p>`}
-          ${hasLinks && html`
+          ${remedy && html`<p class="muted"><${TextWithCode} of=${remedy} /></p>`}
+          ${
+            hasLinks &&
+            html`
             <p class="links">
               ${names.map(name => html`<a href=${path`#/${PAGES[about]}/${name}`}>${about === 'node' && 'Node '}${name}</a>`)}
               ${names_count > names.length && html`<span class="muted">and ${number(names_count - names.length)} more</span>`}
-            </p>`}
+            </p>`
+          }
         </div>
-      </li>`)}
+      </li>`,
+    )}
   </ul>`;

@@ -1,26 +1,41 @@
 // Forms that produce records: a new record, a copy of a record, a tombstone, and dead letters sent back to their source topic.
-import { html, useState } from '../lib/html.js';
-import { path } from '../lib/address.js';
-import { ask, get, v3 } from '../lib/api.js';
+
+import { get, requestJson, v3 } from '../lib/api.js';
 import { count, toBase64 } from '../lib/format.js';
+import { html, useState } from '../lib/html.js';
+import { path } from '../lib/route.js';
 import { isJson } from './code.js';
-import { Action, Field, announce } from './form.js';
+import { Action, announce, Field } from './form.js';
 import { Table } from './table.js';
 
 /** The node's serializers and deserializers for data that is not text. */
 export const BINARY_FORMATS = [
-  ['long', 'Long (8 bytes)'], ['int', 'Int (4 bytes)'], ['short', 'Short (2 bytes)'], ['double', 'Double (8 bytes)'], ['float', 'Float (4 bytes)'],
-  ['uuid', 'UUID (16 bytes)'], ['hex', 'Hexadecimal'], ['base64', 'Bytes in Base64'],
+  ['long', 'Long (8 bytes)'],
+  ['int', 'Int (4 bytes)'],
+  ['short', 'Short (2 bytes)'],
+  ['double', 'Double (8 bytes)'],
+  ['float', 'Float (4 bytes)'],
+  ['uuid', 'UUID (16 bytes)'],
+  ['hex', 'Hexadecimal'],
+  ['base64', 'Bytes in Base64'],
 ];
 
 /** Form fields cannot hold a carriage return, and the key field cannot hold any line break. The crlf and escaped formats preserve them. */
-const FORMATS = [['string', 'Text or JSON'], ['crlf', 'Text with CRLF line endings'], ['escaped', 'Text in quotes, with \\n escapes'], ...BINARY_FORMATS];
+const FORMATS = [
+  ['string', 'Text or JSON'],
+  ['crlf', 'Text with CRLF line endings'],
+  ['escaped', 'Text in quotes, with \\n escapes'],
+  ...BINARY_FORMATS,
+];
 
 /** Returns the key or value of a record or header in Base64, or null if it is null. */
 export const base64Of = (record, part) => record[`${part}Base64`] ?? (record[part] === null ? null : toBase64(record[part]));
 
 /** Checks for the headers that Kafka Connect, Kafka Streams and Spring add to dead letters. */
-export const isDeadLetter = record => record.headers?.some(({ key }) => /^(__(connect|streams)\.errors\.topic|(kafka_dlt-|kafka_|x-)original-topic|(dead-letter|delayed-retry)-topic)$/.test(key));
+export const isDeadLetter = record =>
+  record.headers?.some(({ key }) =>
+    /^(__(connect|streams)\.errors\.topic|(kafka_dlt-|kafka_|x-)original-topic|(dead-letter|delayed-retry)-topic)$/.test(key),
+  );
 
 /** Checks whether a format refers to a schema. Such a format is the JSON field that identifies the schema in a produce request. */
 const isSchema = format => format.startsWith('"');
@@ -33,7 +48,8 @@ function data(format, text) {
   }
   if (format === 'crlf') return data('string', text.replace(/\r?\n/g, '\r\n'));
   if (format !== 'escaped') return JSON.stringify({ serializer: format, data: text });
-  if (!isJson(text) || typeof JSON.parse(text) !== 'string') throw new Error('Text with escapes must be a JSON string, such as "two\\nlines"');
+  if (!isJson(text) || typeof JSON.parse(text) !== 'string')
+    throw new Error('Text with escapes must be a JSON string, such as "two\\nlines"');
   return data('string', JSON.parse(text));
 }
 
@@ -43,8 +59,10 @@ function schemasOf(part, topic, subjects, decoded) {
   const byRecordName = subject => part === 'value' && /^(?!(key|value)$)[\w.]+$/.test(subject.slice(topic.length + 1));
   return [
     ...(id === undefined ? [] : [[`"schema_id": ${id}`, `JSON with schema ${id}`]]),
-    ...[...subjects.filter(subject => subject === `${topic}-${part}`), ...subjects.filter(byRecordName)]
-      .map(subject => [`"subject": ${JSON.stringify(subject)}`, `JSON with schema ${subject}`]),
+    ...[...subjects.filter(subject => subject === `${topic}-${part}`), ...subjects.filter(byRecordName)].map(subject => [
+      `"subject": ${JSON.stringify(subject)}`,
+      `JSON with schema ${subject}`,
+    ]),
   ];
 }
 
@@ -72,18 +90,20 @@ function parseHeader(line) {
 
 async function produce(topic, { partition, key, value, headers = [] }) {
   const body = `{"partition_id": ${partition}, "headers": ${JSON.stringify(headers)}, "key": ${key}, "value": ${value}}`;
-  const receipt = await ask('POST', v3(path`/topics/${topic}/records`), { body });
+  const receipt = await requestJson('POST', v3(path`/topics/${topic}/records`), { body });
   if (receipt.error_code !== 200) throw new Error(receipt.message);
   return `Written to partition ${receipt.partition_id} at offset ${receipt.offset}`;
 }
 
 /** A form that produces a record. If `raw` and `decoded` are given, the form is prefilled with that record. */
-export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
+export function Produce({ topic, label, variant, raw = {}, decoded = {} }) {
   const [subjects, setSubjects] = useState([]);
   const [chosen, setChosen] = useState({});
   const open = async () => {
     setChosen({});
-    await get('/subjects', { subjectPrefix: `${topic}-` }).then(setSubjects, failure => announce(`Could not load the topic's schemas: ${failure.message}`));
+    await get('/subjects', { subjectPrefix: `${topic}-` }).then(setSubjects, failure =>
+      announce(`Could not load the topic's schemas: ${failure.message}`),
+    );
   };
   const [key, value] = ['key', 'value'].map(part => {
     const schemas = schemasOf(part, topic, subjects, decoded);
@@ -92,26 +112,30 @@ export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
   });
   // An unedited key or value keeps its bytes, which also distinguishes an empty key from none.
   const entered = ({ part, format, text }, fields) => {
-    const isKept = raw.topic && raw[part] !== null && fields[part] === text && fields[`${part}Format`] === format;
-    if (isKept) return data('base64', base64Of(raw, part));
+    const isUnchanged = raw.topic && raw[part] !== null && fields[part] === text && fields[`${part}Format`] === format;
+    if (isUnchanged) return data('base64', base64Of(raw, part));
     return part === 'key' && fields.key === '' ? null : data(fields[`${part}Format`], fields[part]);
   };
   // A header whose line is not edited keeps its name, even one with a line break or an equals sign.
-  const kept = (raw.headers ?? []).map(header => [headerLine(header), { name: header.key, value: base64Of(header, 'value') }]);
-  const header = line => new Map(kept).get(line) ?? parseHeader(line);
+  const originalHeaders = (raw.headers ?? []).map(header => [headerLine(header), { name: header.key, value: base64Of(header, 'value') }]);
+  const header = line => new Map(originalHeaders).get(line) ?? parseHeader(line);
   const formatField = ({ part, schemas, format }) => html`
     <${Field} label="Format of the ${part}" name="${part}Format" value=${format} options=${[...schemas, ...FORMATS]}
       onChange=${event => setChosen({ ...chosen, [part]: event.target.value })} />`;
-  const warning = ({ part, schemas, format }) => schemas.length > 0 && !isSchema(chosen[part] ?? format) && html`
+  const warning = ({ part, schemas, format }) =>
+    schemas.length > 0 &&
+    !isSchema(chosen[part] ?? format) &&
+    html`
     <p class="notice warning" role="alert">The ${part}s of this topic have a schema. Consumers that expect it will fail on a ${part} in this format.</p>`;
-  const submit = fields => produce(topic, {
-    partition: fields.partition === '' ? null : Number(fields.partition),
-    key: entered(key, fields),
-    value: fields.tombstone ? null : entered(value, fields),
-    headers: fields.headers.split(/\r?\n/).filter(Boolean).map(header),
-  });
+  const submit = fields =>
+    produce(topic, {
+      partition: fields.partition === '' ? null : Number(fields.partition),
+      key: entered(key, fields),
+      value: fields.tombstone ? null : entered(value, fields),
+      headers: fields.headers.split(/\r?\n/).filter(Boolean).map(header),
+    });
   return html`
-    <${Action} label=${label} look=${look} title="Produce to ${topic}" submit="Produce" onOpen=${open} onSubmit=${submit}>
+    <${Action} label=${label} variant=${variant} title="Produce to ${topic}" submit="Produce" onOpen=${open} onSubmit=${submit}>
       <${Field} label="Key" name="key" value=${key.text} placeholder="none" />
       <${Field} label="Value" name="value" value=${value.text} rows="7" />
       <label class="check"><input type="checkbox" name="tombstone" defaultChecked=${raw.value === null} />Null value (tombstone)</label>
@@ -120,7 +144,7 @@ export function Produce({ topic, label, look, raw = {}, decoded = {} }) {
         <${Field} label="Partition" name="partition" value=${raw.partition} type="number" min="0" placeholder="by key" />
       </div>
       ${[key, value].map(warning)}
-      <${Field} label="Headers" name="headers" value=${kept.map(([line]) => line).join('\n')} rows="2" placeholder="name=value or name=base64:AAAAKg==, one per line" />
+      <${Field} label="Headers" name="headers" value=${originalHeaders.map(([line]) => line).join('\n')} rows="2" placeholder="name=value or name=base64:AAAAKg==, one per line" />
     <//>`;
 }
 
@@ -134,7 +158,7 @@ export function Tombstone({ record }) {
 
 async function resend(topic, records, to, dry_run) {
   const body = { topic, to, dry_run, records: records.map(({ partition, offset }) => ({ partition, offset })) };
-  return (await ask('POST', '/records:resend', { body })).records;
+  return (await requestJson('POST', '/records:resend', { body })).records;
 }
 
 export function ProduceAgain({ record }) {
@@ -149,24 +173,31 @@ export function ProduceAgain({ record }) {
     <//>`;
 }
 
-const RETURNED = [
+const RESEND_COLUMNS = [
   { label: 'Record', cell: row => `${row.partition} · ${row.offset}` },
   { label: 'Destination', cell: ({ to }) => (to ? `${to.topic}-${to.partition}` : 'none') },
-  { label: 'Error', cell: row => html`<span class="wraps">${row.error ?? row.cause}</span>` },
+  { label: 'Error', cell: row => html`<span class="wrap-text">${row.error ?? row.cause}</span>` },
 ];
 
 /** Sends dead letters back to their source. Only the previewed records are sent, even if more have arrived since. */
-export function SendBack({ label, records }) {
+export function Resend({ label, records }) {
   const { topic } = records[0];
   const preview = {
-    ask: () => resend(topic, records.toSorted((one, other) => one.offset - other.offset), 'origin', true),
-    show: rows => html`<${Table} label="Dead letters" columns=${RETURNED} rows=${rows} id=${row => `${row.partition} ${row.offset}`} />`,
+    run: () =>
+      resend(
+        topic,
+        records.toSorted((one, other) => one.offset - other.offset),
+        'origin',
+        true,
+      ),
+    show: rows =>
+      html`<${Table} label="Dead letters" columns=${RESEND_COLUMNS} rows=${rows} id=${row => `${row.partition} ${row.offset}`} />`,
   };
   const submit = async (_, previewed) => {
     const sent = await resend(topic, previewed, 'origin', false);
-    const refused = sent.filter(each => each.error);
-    const done = `Sent ${count(sent.length - refused.length, 'record')} back`;
-    return refused.length ? `${done}; ${refused.length} failed: ${refused[0].error}` : done;
+    const failed = sent.filter(each => each.error);
+    const done = `Sent ${count(sent.length - failed.length, 'record')} back`;
+    return failed.length ? `${done}; ${failed.length} failed: ${failed[0].error}` : done;
   };
   return html`
     <${Action} label=${label} title="Send dead letters back" submit="Send back" preview=${preview} onSubmit=${submit}>

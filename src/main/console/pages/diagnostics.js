@@ -1,11 +1,12 @@
 // Lists every node, partition and group that is not making progress.
+
+import { Findings } from '../components/findings.js';
+import { Header, Status } from '../components/layout.js';
+import { Filter, Pager, paging } from '../components/table.js';
 import { html } from '../lib/html.js';
 import { useLive } from '../lib/live.js';
-import { Findings } from '../parts/findings.js';
-import { Header, Status } from '../parts/layout.js';
-import { Filter, Pager, paging } from '../parts/table.js';
 
-export default function Why({ query }) {
+export default function Diagnostics({ query }) {
   const live = useLive('/live/findings', paging(query));
   const page = live.view?.findings;
   return html`

@@ -1,12 +1,13 @@
 // Lists the settings of a topic or node with their Kafka documentation, and edits them inline.
-import { html, useLayoutEffect, useRef, useState } from '../lib/html.js';
-import { path } from '../lib/address.js';
-import { ask, get, session, v3 } from '../lib/api.js';
+
+import { get, requestJson, session, v3 } from '../lib/api.js';
 import { bytes, duration } from '../lib/format.js';
-import { useAnswer } from '../lib/live.js';
-import { Action, Field, Form, announce } from './form.js';
-import { Badge, Failure, Prose } from './layout.js';
-import { Filter, Switch, matches } from './table.js';
+import { html, useLayoutEffect, useRef, useState } from '../lib/html.js';
+import { useAsync } from '../lib/live.js';
+import { path } from '../lib/route.js';
+import { Action, announce, Field, Form } from './form.js';
+import { Badge, Failure, TextWithCode } from './layout.js';
+import { Filter, matches, Switch } from './table.js';
 
 const SOURCES = {
   DYNAMIC_TOPIC_CONFIG: 'set for this topic',
@@ -16,7 +17,11 @@ const SOURCES = {
 };
 
 /** Converts Kafka's HTML documentation to plain text. */
-const plain = documentation => (documentation ?? '').replace(/<\/?code>/g, '`').replace(/<\/?a\b[^>]*>/g, '').replace(/<\/?[a-z][^>]*>/g, ' ');
+const plain = documentation =>
+  (documentation ?? '')
+    .replace(/<\/?code>/g, '`')
+    .replace(/<\/?a\b[^>]*>/g, '')
+    .replace(/<\/?[a-z][^>]*>/g, ' ');
 
 const UNITS_MS = { ms: 1, seconds: 1000, minutes: 6e4, hours: 36e5 };
 
@@ -35,7 +40,7 @@ function Setting({ setting, scopes }) {
   const setIn = scopes.find(scope => scope.source === source);
   const inherited = setting.synonyms.find(each => each.source !== source);
   const change = async (method, scope, body) => {
-    await ask(method, v3(scope + path`/${name}`), { body });
+    await requestJson(method, v3(scope + path`/${name}`), { body });
     setEdited(false);
     announce(`Changed ${name}`);
   };
@@ -49,17 +54,24 @@ function Setting({ setting, scopes }) {
     <li ref=${element} onKeyDown=${event => event.key === 'Escape' && isEdited && setEdited(false)}>
       <div>
         <p><b>${name}</b> ${SOURCES[source] && html`<${Badge} tone=${setIn && 'good'}>${SOURCES[source]}<//>`}</p>
-        <p class="muted"><${Prose} of=${plain(setting.documentation)} /></p>
+        <p class="muted"><${TextWithCode} of=${plain(setting.documentation)} /></p>
       </div>
-      ${isEdited ? form : html`
+      ${
+        isEdited
+          ? form
+          : html`
         <div class="value">
           <p>${value ? html`<code>${value}</code>` : html`<i class="muted">${setting.is_sensitive ? 'hidden' : 'none'}</i>`} <span class="muted">${inUnits(setting)}</span></p>
           ${!setting.is_read_only && !session.read_only && html`<button class="plain" aria-label="Change ${name}" onClick=${() => setEdited(true)}>Change</button>`}
-          ${setIn && html`
-            <${Action} label="Unset" look="plain" title="Unset ${name}" onSubmit=${() => change('DELETE', setIn.path)}>
+          ${
+            setIn &&
+            html`
+            <${Action} label="Unset" variant="plain" title="Unset ${name}" onSubmit=${() => change('DELETE', setIn.path)}>
               <p>The value reverts to ${inherited ? html`<code>${inherited.value}</code>, from <code>${inherited.name}</code>` : 'the default'}.</p>
-            <//>`}
-        </div>`}
+            <//>`
+          }
+        </div>`
+      }
     </li>`;
 }
 
@@ -69,12 +81,15 @@ function Setting({ setting, scopes }) {
  * @param {number} properties.version changes whenever the settings may have changed
  */
 export function Settings({ scopes, version, query }) {
-  const { answer, failure } = useAnswer(() => get(v3(scopes[0].path), { include_documentation: true }), [version]);
-  const shown = answer?.data.filter(each => matches(each.name, query) && !(query.set && each.is_default));
+  const { result, failure } = useAsync(() => get(v3(scopes[0].path), { include_documentation: true }), [version]);
+  const shown = result?.data.filter(each => matches(each.name, query) && !(query.set && each.is_default));
   return html`
     <div class="toolbar"><${Filter} label="Filter settings" query=${query} /><${Switch} name="set" query=${query}>Hide defaults<//></div>
     <${Failure} of=${failure} />
-    ${shown && (shown.length
-      ? html`<ul class="card settings">${shown.map(each => html`<${Setting} key=${each.name} setting=${each} scopes=${scopes} />`)}</ul>`
-      : html`<div class="card empty">No matching settings.</div>`)}`;
+    ${
+      shown &&
+      (shown.length
+        ? html`<ul class="card settings">${shown.map(each => html`<${Setting} key=${each.name} setting=${each} scopes=${scopes} />`)}</ul>`
+        : html`<div class="card empty">No matching settings.</div>`)
+    }`;
 }
