@@ -7,7 +7,7 @@ import org.opensearch.node.Node;
 import org.opensearch.plugins.PluginInfo;
 import org.opensearch.transport.Netty4ModulePlugin;
 
-/** One node of OpenSearch from its jars, on the loopback. Arguments: its directory, its port. */
+/** Runs a single OpenSearch node on the loopback interface. Arguments: DIRECTORY PORT. */
 public final class SearchServer extends Node {
 
   private SearchServer(Environment environment, PluginInfo http) {

@@ -3,7 +3,7 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** Says how far it has read after it has done the work: a crash in between does some again. */
+/** Commits offsets after processing. After a crash, the uncommitted orders are processed again. */
 void main(String[] arguments) throws Exception {
   String run = arguments[0];
   try (var consumer = Clients.consumer("invoicing-" + run);

@@ -3,7 +3,7 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** Says how far it has read before it does the work: a crash in between loses orders. */
+/** Commits offsets before processing. After a crash, the unprocessed orders are lost. */
 void main(String[] arguments) throws Exception {
   String run = arguments[0];
   try (var consumer = Clients.consumer("invoicing-" + run);

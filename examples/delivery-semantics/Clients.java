@@ -6,7 +6,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** What the three programs have in common: stock Kafka clients, and the work. */
+/** The Kafka clients and the order processing that the three programs share. */
 final class Clients {
 
   static final String BOOTSTRAP =
@@ -21,7 +21,7 @@ final class Clients {
         Map.of(
             "bootstrap.servers", BOOTSTRAP,
             "group.id", group,
-            "group.instance.id", "the-only-one", // A restarted process goes on at once.
+            "group.instance.id", "the-only-one", // Lets a restarted process resume at once.
             "enable.auto.commit", "false",
             "auto.offset.reset", "earliest",
             "isolation.level", "read_committed",
@@ -42,7 +42,7 @@ final class Clients {
     return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
   }
 
-  /** The work: it takes 3 ms an order, and says how many it has done. */
+  /** Processes an order, which takes 3 ms, and prints the number of orders processed so far. */
   static String invoice(ConsumerRecord<String, String> order) throws InterruptedException {
     Thread.sleep(3);
     IO.println(++count);

@@ -7,12 +7,12 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** Writes invoices and how far it has read in one transaction: a crash undoes both. */
+/** Writes invoices and commits offsets in one transaction, so a crash rolls back both. */
 void main(String[] arguments) throws Exception {
   String run = arguments[0];
   try (var consumer = Clients.consumer("invoicing-" + run);
       var producer = Clients.transactionalProducer("invoicing-" + run)) {
-    producer.initTransactions(); // Ends what the process before this one left open.
+    producer.initTransactions(); // Aborts the previous process's open transaction.
     consumer.subscribe(List.of("orders-" + run));
     while (true) {
       var orders = consumer.poll(Duration.ofMillis(100));

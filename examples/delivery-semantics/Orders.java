@@ -38,7 +38,7 @@ void main(String[] arguments) throws Exception {
           .formatted(one, COUNT - invoices.size(), invoices.size() - one));
 }
 
-/** Waits until the program under test has said that it has read all orders. */
+/** Waits until the program under test has committed the offsets of all orders. */
 void awaitEnd(String run) throws Exception {
   try (var consumer = Clients.consumer("invoicing-" + run)) {
     var orders = new TopicPartition("orders-" + run, 0);

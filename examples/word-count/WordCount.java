@@ -8,7 +8,7 @@ import org.apache.kafka.streams.StreamsBuilder;
 
 static final Pattern WORD = Pattern.compile("\\w+");
 
-/** Counts the words of the topic lines-RUN in counts-RUN: each once, whatever crashes meanwhile. */
+/** Counts the words in the topic lines-RUN exactly once, and writes the counts to counts-RUN. */
 void main(String[] arguments) {
   String run = arguments[0];
   var settings = new Properties();
@@ -16,7 +16,7 @@ void main(String[] arguments) {
       "bootstrap.servers", System.getenv().getOrDefault("MILENA_BOOTSTRAP", "127.0.0.1:9092"));
   settings.put("application.id", "word-count-" + run);
   settings.put("processing.guarantee", "exactly_once_v2");
-  settings.put("group.instance.id", "the-only-one"); // A restarted process goes on at once.
+  settings.put("group.instance.id", "the-only-one"); // Lets a restarted process resume at once.
   settings.put("default.key.serde", Serdes.StringSerde.class);
   settings.put("default.value.serde", Serdes.StringSerde.class);
 

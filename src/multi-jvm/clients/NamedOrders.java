@@ -11,8 +11,8 @@ import org.apache.kafka.streams.kstream.KStream;
 /**
  * A Kafka Streams application with at-least-once processing: orders joined with a GlobalKTable of
  * names, and counted in a KTable (a RocksDB store with a repartition and a changelog topic).
- * Arguments: file of a client's settings, state directory. Not part of the build's class path:
- * StreamsIT runs it with the class path of a released Kafka Streams.
+ * Arguments: client properties file, state directory. Not part of the build's class path: StreamsIT
+ * runs it with the class path of a released Kafka Streams.
  */
 public final class NamedOrders {
 
@@ -22,7 +22,7 @@ public final class NamedOrders {
     properties.put(StreamsConfig.STATE_DIR_CONFIG, arguments[1]);
     properties.put(StreamsConfig.NUM_STREAM_THREADS_CONFIG, 2);
     properties.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 200);
-    // Members do not leave when they stop: the next life waits for their sessions to end.
+    // Members do not leave on shutdown, so a restart waits for their sessions to expire.
     properties.put("session.timeout.ms", 6_000);
     properties.put("heartbeat.interval.ms", 1_000);
     properties.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);

@@ -14,7 +14,7 @@ import org.apache.kafka.streams.processor.api.Record;
 
 /**
  * Copies a topic to another one, partition by partition, with Kafka Streams and exactly_once_v2.
- * Arguments: file of a client's settings, topic to read, topic to write, name of this copier.
+ * Arguments: client properties file, topic to read, topic to write, name of this copier.
  */
 public class StreamsCopier {
 
@@ -40,7 +40,7 @@ public class StreamsCopier {
     settings.put("producer.transaction.timeout.ms", "10000");
     KafkaStreams streams = new KafkaStreams(builder.build(), settings);
     streams.setUncaughtExceptionHandler(failure -> {
-      System.out.println("begins anew: " + failure);
+      System.out.println("restarting: " + failure);
       return StreamThreadExceptionResponse.REPLACE_THREAD;
     });
     streams.start();

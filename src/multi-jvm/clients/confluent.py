@@ -1,4 +1,4 @@
-"""confluent-kafka (librdkafka) against a node: confluent.py BOOTSTRAP. Status 0 when everything was as it should be."""
+"""confluent-kafka (librdkafka) against a node: confluent.py BOOTSTRAP. Exits with 0 if all checks pass."""
 
 import sys
 import threading

@@ -1,4 +1,4 @@
-"""Copies a topic to another one exactly once, with librdkafka: copier.py PROPERTIES INPUT OUTPUT NAME. Never ends by itself."""
+"""Copies a topic to another one exactly once, with librdkafka: copier.py PROPERTIES INPUT OUTPUT NAME. Runs until it is killed."""
 
 import re
 import sys
@@ -9,7 +9,7 @@ PROPERTIES, INPUT, OUTPUT, NAME = sys.argv[1:]
 
 
 def access():
-    """How to get in, from the properties of a Java client. By PLAIN, as Debian's librdkafka is too old for SCRAM."""
+    """Returns the connection settings from Java client properties. Uses PLAIN, because Debian's librdkafka is too old for SCRAM."""
     with open(PROPERTIES) as file:
         java = dict(line.strip().replace("\\", "").split("=", 1) for line in file if not line.startswith("#"))
     settings = {"bootstrap.servers": java["bootstrap.servers"]}
@@ -22,8 +22,8 @@ def access():
     return settings
 
 
-def go_back(reader):
-    """Reads again what the transaction that did not count had read."""
+def rewind(reader):
+    """Seeks back to the committed offsets after an aborted transaction."""
     for each in reader.committed(reader.assignment(), 20):
         reader.seek(TopicPartition(each.topic, each.partition, max(each.offset, 0)))
 
@@ -45,11 +45,11 @@ def copy(reader, producer):
             if not failure.args[0].txn_requires_abort():
                 raise
             producer.abort_transaction(20)
-            go_back(reader)
+            rewind(reader)
 
 
 def commit(producer):
-    """Who did not hear in time whether it counts asks again."""
+    """Commits the transaction, and retries if the outcome is unknown after a timeout."""
     while True:
         try:
             producer.commit_transaction(20)
@@ -57,14 +57,14 @@ def commit(producer):
         except KafkaException as failure:
             if not failure.args[0].retriable():
                 raise
-            print("asks again:", failure, flush=True)
+            print("retrying the commit:", failure, flush=True)
 
 
 while True:
     reader = Consumer({
         **access(),
         "group.id": "copiers-of-" + INPUT,
-        "group.instance.id": NAME,  # one that is started again goes on at once
+        "group.instance.id": NAME,  # lets a restarted process resume without waiting for a session timeout
         "session.timeout.ms": 6000,
         "enable.auto.commit": False,
         "auto.offset.reset": "earliest",
@@ -82,6 +82,6 @@ while True:
         writer.init_transactions(30)
         copy(reader, writer)
     except KafkaException as failure:
-        print("begins anew:", failure, flush=True)
+        print("restarting:", failure, flush=True)
     finally:
         reader.close()

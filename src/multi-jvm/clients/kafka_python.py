@@ -1,4 +1,4 @@
-"""kafka-python against a node: kafka_python.py BOOTSTRAP. Ends with status 0 when everything was as it should be."""
+"""kafka-python against a node: kafka_python.py BOOTSTRAP. Exits with 0 if all checks pass."""
 
 import sys
 import time

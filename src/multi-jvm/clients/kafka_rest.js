@@ -1,4 +1,4 @@
-// The npm package kafka-rest against a node: node kafka_rest.js URL. Ends with status 0 when everything was as it should be.
+// The npm package kafka-rest against a node: node kafka_rest.js URL. Exits with 0 if all checks pass.
 const assert = require('node:assert')
 const { promisify } = require('node:util')
 const KafkaRest = require('kafka-rest')
@@ -27,7 +27,7 @@ async function main() {
   })
   assert.deepStrictEqual(read, ['a', 'b', 'c'])
   await call(consumer, 'commit')
-  // Its streams end only with the answer to a request, which comes after a second without records.
+  // A stream ends only when its pending request completes, which takes a second if there are no records.
   await call(consumer, 'shutdown')
 }
 

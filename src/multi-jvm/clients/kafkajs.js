@@ -1,4 +1,4 @@
-// KafkaJS against a node: node kafkajs.js BOOTSTRAP. Ends with status 0 when everything was as it should be.
+// KafkaJS against a node: node kafkajs.js BOOTSTRAP. Exits with 0 if all checks pass.
 const assert = require('node:assert')
 const { Kafka, CompressionTypes, CompressionCodecs, ConfigResourceTypes, logLevel } = require('kafkajs')
 CompressionCodecs[CompressionTypes.Snappy] = require('kafkajs-snappy')

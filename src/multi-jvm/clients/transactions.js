@@ -1,4 +1,4 @@
-// KafkaJS's transactions against a node: node transactions.js BOOTSTRAP. Ends with status 0 when everything was as it should be.
+// KafkaJS's transactions against a node: node transactions.js BOOTSTRAP. Exits with 0 if all checks pass.
 const assert = require('node:assert')
 const { Kafka, Partitioners, logLevel } = require('kafkajs')
 
@@ -18,7 +18,7 @@ async function transactional(transactionalId) {
 
 const messages = (name, count) => Array.from({ length: count }, (_, i) => ({ key: `${i}`, value: `${name}-${i}`, partition: i % 2 }))
 
-// What a consumer of committed records reads until there are so many of them.
+// Reads the given number of records with read_committed isolation.
 async function read(topic, groupId, count, eachRecord = async () => {}) {
   const values = []
   const consumer = kafka.consumer({ groupId, readUncommitted: false, maxWaitTimeInMs: 100 })
@@ -70,10 +70,10 @@ async function main() {
   })
   assert.deepStrictEqual((await read(OUTPUT, 'kafkajs-judge', COUNT)).sort(), kept)
   const [{ partitions }] = await admin.fetchOffsets({ groupId: GROUP, topics: [INPUT] })
-  // Behind the marker of what was aborted first and the records that were kept.
+  // This offset follows the first abort marker and the committed records.
   assert.deepStrictEqual(partitions.map(({ offset }) => Number(offset)), [COUNT + 1, COUNT + 1])
 
-  // Who comes later with the same id ends the transaction of who was there before, for good.
+  // A new producer with the same transactional ID fences the old one and aborts its transaction.
   const zombie = await writer.transaction()
   await zombie.send({ topic: INPUT, messages: messages('zombie', 2) })
   const next = await transactional('kafkajs-writer')

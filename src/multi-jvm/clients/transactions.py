@@ -1,4 +1,4 @@
-"""librdkafka's transactions against a node: transactions.py BOOTSTRAP. Status 0 when everything was as it should be."""
+"""librdkafka's transactions against a node: transactions.py BOOTSTRAP. Exits with 0 if all checks pass."""
 
 import sys
 import time
@@ -37,7 +37,7 @@ def consumer(group):
 
 
 def read(topic, count):
-    """What a consumer of committed records reads until there are so many of them, and what comes right after them."""
+    """Reads the given number of records with read_committed isolation, and any that follow immediately."""
     reader = consumer("librdkafka-judge")
     reader.assign([TopicPartition(topic, partition, 0) for partition in (0, 1)])
     values = []
@@ -95,15 +95,15 @@ def main():
     copy()
     assert read(OUTPUT, COUNT) == kept
 
-    # Who comes later with the same id ends the transaction of who was there before, for good.
+    # A new producer with the same transactional ID fences the old one and aborts its transaction.
     write(writer, "zombie", 2)
     writer.flush()
     successor = transactional("librdkafka-writer")
     try:
         writer.commit_transaction(30)
         raise AssertionError("a producer that was replaced could commit")
-    except KafkaException as refusal:
-        assert refusal.args[0].fatal(), refusal
+    except KafkaException as rejection:
+        assert rejection.args[0].fatal(), rejection
     write(successor, "next", 2)
     successor.commit_transaction()
     assert read(INPUT, COUNT + 2) == sorted(kept + ["next-0", "next-1"])

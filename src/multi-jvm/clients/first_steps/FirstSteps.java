@@ -19,8 +19,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * The first steps with a Java client of any release from 2.1 on: FirstSteps.java BOOTSTRAP, run
- * from source with that release on the class path. Only what all of them have is called. Ends with
- * an exception where something was not as it should be.
+ * from source with that release on the class path. It calls only APIs that all releases have.
+ * Throws an exception if a check fails.
  */
 final class FirstSteps {
 

@@ -1,4 +1,4 @@
-"""The first steps with kafka-python: kafka_python.py BOOTSTRAP. Status 0 when everything was as it should be."""
+"""The first steps with kafka-python: kafka_python.py BOOTSTRAP. Exits with 0 if all checks pass."""
 
 import sys
 

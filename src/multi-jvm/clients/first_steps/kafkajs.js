@@ -1,4 +1,4 @@
-// The first steps with KafkaJS: kafkajs.js BOOTSTRAP. Status 0 when everything was as it should be.
+// The first steps with KafkaJS: kafkajs.js BOOTSTRAP. Exits with 0 if all checks pass.
 'use strict'
 
 const assert = require('assert')

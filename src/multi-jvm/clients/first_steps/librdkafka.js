@@ -1,5 +1,5 @@
 // The first steps with librdkafka, as npm packages build it: librdkafka.js BOOTSTRAP PACKAGE, where PACKAGE is node-rdkafka or
-// @confluentinc/kafka-javascript, which keeps the same interface. Status 0 when everything was as it should be.
+// @confluentinc/kafka-javascript, which keeps the same interface. Exits with 0 if all checks pass.
 'use strict'
 
 const assert = require('assert')
@@ -33,7 +33,7 @@ async function createTopic() {
 
 async function produce() {
   const producer = new rdkafka.Producer({ ...common, dr_cb: true, 'enable.idempotence': true })
-  await within('connect', call(producer, 'connect', {})) // asks for all topics
+  await within('connect', call(producer, 'connect', {})) // requests the metadata of all topics
   const { topics } = await call(producer, 'getMetadata', { allTopics: true, timeout: TIMEOUT_MS })
   assert(topics.some(found => found.name === topic), 'all topics: ' + JSON.stringify(topics))
   const named = await call(producer, 'getMetadata', { topic, allTopics: false, timeout: TIMEOUT_MS })
@@ -73,7 +73,7 @@ async function consume(group, subscription) {
   await call(consumer, 'disconnect')
 }
 
-/** Only Confluent's package has these. */
+/** Tests the APIs that only Confluent's package provides. */
 async function administer(admin, group) {
   if (admin.listGroups) {
     const { groups } = await call(admin, 'listGroups', {})

@@ -1,4 +1,4 @@
-"""kafka-python logs in and produces. Arguments and status: see SaslClientsIT."""
+"""kafka-python authenticates and produces. For the arguments and the exit status: see SaslClientsIT."""
 
 import sys
 from types import SimpleNamespace
@@ -23,7 +23,7 @@ def produce(secret, patience_ms):
 
 produce(RIGHT, 30_000)
 try:
-    produce(WRONG, 1_000)  # it tells its application nothing, and tries until its time is over
+    produce(WRONG, 1_000)  # kafka-python does not report the failure, and retries until the timeout
     raise AssertionError("a wrong secret was taken")
 except KafkaError:
     pass

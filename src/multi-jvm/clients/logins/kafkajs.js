@@ -1,4 +1,4 @@
-// KafkaJS logs in and produces. Arguments and status: see SaslClientsIT.
+// KafkaJS authenticates and produces. For the arguments and the exit status: see SaslClientsIT.
 const assert = require('node:assert')
 const fs = require('node:fs')
 const { Kafka, Partitioners, logLevel } = require('kafkajs')
@@ -19,10 +19,10 @@ async function main() {
   await accepted.connect()
   await accepted.send({ topic: 'sasl', messages: [{ value: 'of KafkaJS' }] })
   await accepted.disconnect()
-  // It does not read the answer that refuses a token (RFC 7628, 3.2.2), and goes on until the connection is closed.
-  const refusal = mechanism === 'OAUTHBEARER' ? /Closed connection|Connection error/ : { name: 'KafkaJSSASLAuthenticationError' }
-  const refused = producer(wrong)
-  await assert.rejects(refused.connect().then(() => refused.send({ topic: 'sasl', messages: [{ value: 'of nobody' }] })), refusal)
+  // KafkaJS ignores the error response for a rejected token (RFC 7628, 3.2.2), and continues until the connection is closed.
+  const rejection = mechanism === 'OAUTHBEARER' ? /Closed connection|Connection error/ : { name: 'KafkaJSSASLAuthenticationError' }
+  const rejected = producer(wrong)
+  await assert.rejects(rejected.connect().then(() => rejected.send({ topic: 'sasl', messages: [{ value: 'of nobody' }] })), rejection)
 }
 
 main().then(() => process.exit(0), failure => {

@@ -1,4 +1,4 @@
-// librdkafka logs in and produces. Arguments and status: see SaslClientsIT.
+// librdkafka authenticates and produces. For the arguments and the exit status: see SaslClientsIT.
 #include <librdkafka/rdkafka.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-// Sarama logs in and produces. Arguments and status: see SaslClientsIT.
+// Sarama authenticates and produces. For the arguments and the exit status: see SaslClientsIT.
 package main
 
 import (
@@ -17,7 +17,7 @@ func (t token) Token() (*sarama.AccessToken, error) {
 	return &sarama.AccessToken{Token: string(t)}, nil
 }
 
-// Sarama leaves SCRAM itself to its application.
+// Sarama requires the application to implement SCRAM.
 type conversation struct {
 	hash scram.HashGeneratorFcn
 	*scram.ClientConversation

@@ -6,7 +6,7 @@ import org.apache.flink.formats.avro.registry.confluent.ConfluentSchemaRegistryC
 
 /**
  * Confluent's Java client, as Flink's jar has it, against the registry at the URL given; run with
- * assertions. Prints what SchemaClientsIT reads. Only for Avro is there a serializer in that jar.
+ * assertions. SchemaClientsIT checks the output. That jar has only an Avro serializer.
  */
 void main(String[] arguments) throws Exception {
   String url = arguments[0];

@@ -1,11 +1,11 @@
-// Confluent's JavaScript serializers against the registry at the URL given. Prints what SchemaClientsIT reads.
+// Confluent's JavaScript serializers against the registry at the URL given. SchemaClientsIT checks the output.
 const assert = require('node:assert');
 const { create, createFileRegistry, fromBinary } = require('@bufbuild/protobuf');
 const { FileDescriptorProtoSchema } = require('@bufbuild/protobuf/wkt');
 const confluent = require('@confluentinc/schemaregistry');
 
 const { VALUE } = confluent.SerdeType;
-// A new one each time: what it has not cached it has to ask for.
+// Creates a new client each time, so that no schema is served from its cache.
 const client = () => new confluent.SchemaRegistryClient({ baseURLs: [process.argv[2]] });
 
 async function check(topic, serializer, Deserializer, value) {
@@ -19,7 +19,7 @@ async function main() {
   await check('npm-avro', new confluent.AvroSerializer(client(), VALUE, registering()), confluent.AvroDeserializer, { name: 'tea' });
   await check('npm-jsonschema', new confluent.JsonSerializer(client(), VALUE, registering()), confluent.JsonDeserializer, { name: 'tea' });
 
-  // Registered as text, as Java does; fetched, and looked up, as a descriptor.
+  // The schema is registered as text, as the Java client does, but fetched and looked up as a descriptor.
   const subject = 'npm-protobuf-value';
   const schema = 'syntax = "proto3"; package shop; message Item { string name = 1; map<string, int32> counts = 2; }';
   const id = await client().register(subject, { schemaType: 'PROTOBUF', schema });

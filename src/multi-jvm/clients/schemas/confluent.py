@@ -1,4 +1,4 @@
-"""Confluent's Python serializers against the registry at the URL given. Prints what SchemaClientsIT reads."""
+"""Confluent's Python serializers against the registry at the URL given. SchemaClientsIT checks the output."""
 import base64
 import json
 import sys
@@ -23,7 +23,7 @@ Order = message_factory.GetMessages([text_format.Parse(each, descriptor_pb2.File
 
 
 def client():
-    """A new one each time: what it has not cached it has to ask for."""
+    """Creates a new client each time, so that no schema is served from its cache."""
     return SchemaRegistryClient({"url": sys.argv[1]})
 
 

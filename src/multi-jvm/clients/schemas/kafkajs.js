@@ -1,4 +1,4 @@
-// KafkaJS's registry client against the registry at the URL given. Prints what SchemaClientsIT reads.
+// KafkaJS's registry client against the registry at the URL given. SchemaClientsIT checks the output.
 const assert = require('node:assert');
 const { SchemaRegistry } = require('@kafkajs/confluent-schema-registry');
 
@@ -17,7 +17,7 @@ async function main() {
   const record = { type: 'record', namespace: 'shop', name: 'Item', fields: [{ name: 'name', type: 'string' }] };
   console.log(await written('kafkajs-avro', 'AVRO', JSON.stringify(record)));
   console.log(await written('kafkajs-jsonschema', 'JSON', '{"type":"object","properties":{"name":{"type":"string"}}}'));
-  // Not printed: it leaves the message indexes of the wire format out.
+  // This record is not printed, because the client omits the message indexes of the wire format.
   await written('kafkajs-protobuf', 'PROTOBUF', 'syntax = "proto3"; package shop; message Item { string name = 1; }');
 }
 

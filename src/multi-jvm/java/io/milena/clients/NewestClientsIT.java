@@ -66,7 +66,7 @@ class NewestClientsIT {
 
   @Test
   void whatNobodyUsesIsSaidToBeUnused() throws Exception {
-    runSource("Questions.java", INSTALLED.resolve("kafka/*"));
+    runSource("FeatureProbes.java", INSTALLED.resolve("kafka/*"));
   }
 
   private static void runSource(String source, Path client) throws Exception {

@@ -158,7 +158,8 @@ class StreamsIT {
   private void produceLines() {
     try (KafkaProducer<String, String> producer = producer()) {
       for (int i = 0; i < LINES; i++) {
-        producer.send(new ProducerRecord<>("lines-test", Integer.toString(i), "all words count"));
+        producer.send(
+            new ProducerRecord<>("lines-test", Integer.toString(i), "all words are counted"));
       }
     }
   }

@@ -237,7 +237,7 @@ class ConnectChainIT {
         () ->
             chain.status("strict").path("state").asText().equals("RUNNING")
                 && chain.status("strict").path("records").asInt() > 0,
-        "the mended sink goes on");
+        "the corrected sink resumes");
     Files.delete(file);
     assertThat(chain.milena(0, "connect apply " + strict)).isEqualTo("strict: removed\n");
 

@@ -155,8 +155,8 @@ class StandaloneWorkerIT {
   @Test
   void workerErrorsReachTheCaller() throws Exception {
     assertThat(put("wrong", "connector.class = Nothing").statusCode()).isEqualTo(422);
-    assertThat(put("wrong?group=nobody", "a = b").body())
-        .contains("no worker of group 'nobody' is running");
+    assertThat(put("wrong?group=unknown", "a = b").body())
+        .contains("no worker of group 'unknown' is running");
     assertThat(connect(ExitCode.NOT_FOUND, "pause wrong")).contains("there is no pipeline 'wrong'");
   }
 

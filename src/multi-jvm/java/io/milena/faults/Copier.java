@@ -72,7 +72,7 @@ final class Copier {
         copier.producer.initTransactions();
         copier.copy();
       } catch (KafkaException failure) {
-        System.out.println("begins anew: " + failure);
+        System.out.println("restarting: " + failure);
       } finally {
         copier.producer.close(Duration.ZERO);
         copier.consumer.close();
@@ -115,7 +115,7 @@ final class Copier {
         producer.commitTransaction();
         return;
       } catch (TimeoutException late) {
-        System.out.println("asks again: " + late);
+        System.out.println("retrying the commit: " + late);
       }
     }
   }

@@ -117,7 +117,7 @@ final class ExactlyOnceCase implements AutoCloseable {
     awaitReadToEnd(input);
     Await.until(
         () -> partitions(output).allMatch(each -> reader.values(each).size() >= read(each).size()),
-        "all that is committed was copied");
+        "all committed records are copied");
     for (CopierProcess copier : copiers) {
       copier.close();
     }

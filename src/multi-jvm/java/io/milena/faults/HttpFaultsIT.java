@@ -209,7 +209,7 @@ class HttpFaultsIT {
                 http.send(list.build(), HttpResponse.BodyHandlers.ofString())
                     .body()
                     .contains("\"high_watermark\":" + end + ","),
-            "every node knows that all is committed");
+            "every node knows that all records are committed");
       }
     }
     return end;

@@ -74,7 +74,7 @@ final class HttpTransactions implements AutoCloseable {
         } else if (response.statusCode() == 503) {
           rejected.add(number);
         } else if (response.statusCode() != 504) {
-          violations.add(prefix + number + " was answered with " + response.body());
+          violations.add(prefix + number + " received the response " + response.body());
         }
       } catch (IOException e) {
         // The node was killed, so the outcome is unknown.

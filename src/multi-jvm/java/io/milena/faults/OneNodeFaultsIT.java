@@ -129,7 +129,7 @@ class OneNodeFaultsIT {
       AcknowledgedRecords load = faults.load();
       disk.fill();
       // The free space in the files' allocated pages is used up first.
-      Await.until(() -> load.retries() > 0, "the producer is refused");
+      Await.until(() -> load.retries() > 0, "the producer receives errors and retries");
       cluster.node(NODE).kill();
       disk.free();
       cluster.start(NODE);
@@ -145,7 +145,7 @@ class OneNodeFaultsIT {
     try (FaultCase faults = FaultCase.begin("one node: disk full for 3 s", cluster, NODE)) {
       AcknowledgedRecords load = faults.load();
       disk.fill();
-      Await.until(() -> load.retries() > 0, "the producer is refused");
+      Await.until(() -> load.retries() > 0, "the producer receives errors and retries");
       TimeUnit.SECONDS.sleep(3);
       disk.free();
       faults.finish(Duration.ofSeconds(3));
@@ -229,7 +229,7 @@ class OneNodeFaultsIT {
           },
           "the rest of the partition is read");
     }
-    assertThat(rejected[0]).as("the damaged batch is refused").isTrue();
+    assertThat(rejected[0]).as("the corrupt batch is rejected").isTrue();
     return seen;
   }
 }

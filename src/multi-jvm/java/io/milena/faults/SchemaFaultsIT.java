@@ -155,7 +155,7 @@ class SchemaFaultsIT {
             return false;
           }
         },
-        "the registry answers");
+        "the registry responds");
     assertThat(response.get().statusCode()).as(response.get().body()).isEqualTo(200);
     return response.get().body();
   }

@@ -66,7 +66,7 @@ final class TransactionalFeed implements AutoCloseable {
         }
       } catch (KafkaException failure) {
         restarts++;
-        System.out.println("the feed begins anew after transaction " + number + ": " + failure);
+        System.out.println("restarting the feed after transaction " + number + ": " + failure);
       } finally {
         producer.close(Duration.ofSeconds(stopped ? 5 : 0));
       }

@@ -102,7 +102,7 @@ public final class TestConnection {
   public <R extends ApiMessage> R send(ApiHandler handler, int version, ApiMessage request) {
     CompletionStage<R> stage = sendAsync(handler, version, request);
     if (!stage.toCompletableFuture().isDone()) {
-      throw new AssertionError("no answer yet to " + request);
+      throw new AssertionError("no response yet to " + request);
     }
     return stage.toCompletableFuture().join();
   }

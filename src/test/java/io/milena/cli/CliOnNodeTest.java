@@ -74,7 +74,7 @@ class CliOnNodeTest {
     "3, consume nowhere",
     "3, consume known --partition 5",
     "3, consume known --offset 4",
-    "3, groups describe nobody",
+    "3, groups describe unknown",
     "5, topics create known",
   })
   void rejectedCommandsExitWithDocumentedCode(int exitCode, String arguments) {

@@ -28,10 +28,10 @@ class TransactionsCommandTest {
       HangingTransaction.begin(node);
       assertThat(run(node, "transactions list")).isEqualTo(ExitCode.OK);
       assertThat(out.toString()).containsPattern("pay +0 +Ongoing +till +127.0.0.1");
-      assertThat(run(node, "transactions describe pay nobody")).isEqualTo(ExitCode.NOT_FOUND);
+      assertThat(run(node, "transactions describe pay unknown")).isEqualTo(ExitCode.NOT_FOUND);
       assertThat(out.toString())
           .contains("pay: Ongoing since 2", "in epoch 0, client 'till' at 127.0.0.1", "t-0");
-      assertThat(err.toString()).contains("'nobody': it does not exist");
+      assertThat(err.toString()).contains("'unknown': it does not exist");
       assertThat(run(node, "cluster")).isEqualTo(ExitCode.OK);
       assertThat(out.toString()).as("a transaction that has just begun").doesNotContain("wait in");
       assertThat(run(node, "transactions find-hanging")).isEqualTo(ExitCode.OK);

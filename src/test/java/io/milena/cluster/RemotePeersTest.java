@@ -127,7 +127,7 @@ class RemotePeersTest {
                 || List.copyOf(logged.list).stream()
                     .anyMatch(event -> event.getFormattedMessage().contains("Dropping Handshake"));
           },
-          "it is refused, or taken for one of the cluster");
+          "the peer is either rejected or accepted as a cluster member");
     } finally {
       logger.detachAppender(logged);
     }
@@ -167,7 +167,7 @@ class RemotePeersTest {
               .send(1, new MetadataQuorum.Receive(2, new Message.Heartbeat(5, 0, 0, 0)));
           return status(member).epoch() > 1;
         },
-        "what is said to it itself arrives");
+        "a message addressed to this node arrives");
     assertThat(status(member).epoch()).isEqualTo(5);
   }
 

@@ -224,7 +224,7 @@ class AnyNodeTest {
           reported.addAll(lags("milena_group_lag_records"));
           return reported.size() >= expected.size();
         },
-        "every lag is told");
+        "the lag of every partition is reported");
     assertThat(reported).containsExactlyInAnyOrderElementsOf(expected);
     assertThat(lags("milena_group_lag_seconds"))
         .hasSize(expected.size())

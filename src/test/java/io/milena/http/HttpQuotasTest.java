@@ -144,7 +144,7 @@ class HttpQuotasTest {
     limit("producer_byte_rate", 1000.0);
     assertThat(produce("sent", LARGE).statusCode()).isEqualTo(200);
 
-    HttpResponse<String> rejected = produce("sent", "refused");
+    HttpResponse<String> rejected = produce("sent", "rejected");
 
     assertThat(rejected.statusCode()).isEqualTo(429);
     assertThat(rejected.body()).contains("producer_byte_rate");
@@ -202,7 +202,8 @@ class HttpQuotasTest {
   void servesHealthToAddressOverConnectionQuota() throws Exception {
     limit("connection_creation_rate", 1.0);
     Await.until(
-        () -> getOnNewConnection("/topics").contains("connection_creation_rate"), "it is refused");
+        () -> getOnNewConnection("/topics").contains("connection_creation_rate"),
+        "the connection is rejected");
 
     assertThat(getOnNewConnection("/health")).startsWith("HTTP/1.1 200");
     limit("connection_creation_rate", null);

@@ -41,7 +41,7 @@ class HttpsTest {
   private static TestCertificates authority;
   private static TestNode node;
   private static HttpClients ana;
-  private static HttpClients nobody;
+  private static HttpClients anonymous;
 
   @BeforeAll
   static void start() throws Exception {
@@ -55,13 +55,13 @@ class HttpsTest {
     settings.put("super.users", "User:ana");
     node = TestNode.start(directory.resolve("node"), settings);
     ana = new HttpClients(node.http(), context(authority.keyStore("ana")));
-    nobody = new HttpClients(node.http(), context(null));
+    anonymous = new HttpClients(node.http(), context(null));
   }
 
   @AfterAll
   static void stop() {
     ana.close();
-    nobody.close();
+    anonymous.close();
     node.close();
   }
 
@@ -94,8 +94,8 @@ class HttpsTest {
   @Test
   void certificateIdentifiesClient() throws Exception {
     assertThat(ana.get("/cluster").statusCode()).isEqualTo(200);
-    assertThat(nobody.get("/cluster").statusCode()).isEqualTo(401);
-    assertThat(nobody.get("/health/live").statusCode()).isEqualTo(200);
+    assertThat(anonymous.get("/cluster").statusCode()).isEqualTo(401);
+    assertThat(anonymous.get("/health/live").statusCode()).isEqualTo(200);
   }
 
   /** Sends the request as a browser would, with its client certificate for the port. */

@@ -64,7 +64,7 @@ class LiveViewsTest {
     "groups?, /groups/rows/0/topics/0, orders",
     "groups/billing?, /partitions/rows/0/end_offset, 2",
     "changes?, /schemas_offset, 0",
-    "groups/nobody?, /error_code, 404",
+    "groups/unknown?, /error_code, 404",
     "topics?sort=colour&, /error_code, 400"
   })
   void eachViewMatchesOpenApiDocument(String view, String field, String value) throws Exception {

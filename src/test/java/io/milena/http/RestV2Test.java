@@ -582,26 +582,26 @@ class RestV2Test {
 
   @Test
   void readsRecreatedTopicFromFirstRecord() throws Exception {
-    create("anew", 1);
+    create("recreated", 1);
     String latest = "{\"format\":\"json\",\"auto.offset.reset\":\"latest\"}";
-    String assigned = consumer("anew-assigned", latest);
-    post(assigned + "/assignments", "{\"partitions\":[{\"topic\":\"anew\",\"partition\":0}]}");
-    String subscribed = consumer("anew-subscribed", latest);
-    post(subscribed + "/subscription", "{\"topics\":[\"anew\"]}");
+    String assigned = consumer("recreated-assigned", latest);
+    post(assigned + "/assignments", "{\"partitions\":[{\"topic\":\"recreated\",\"partition\":0}]}");
+    String subscribed = consumer("recreated-subscribed", latest);
+    post(subscribed + "/subscription", "{\"topics\":[\"recreated\"]}");
     assertThat(http.get(subscribed + "/records").body()).isEqualTo("[]");
     String two = "{\"records\":[{\"value\":1},{\"value\":2}]}";
-    http.send("POST", "/topics/anew", JSON, two);
+    http.send("POST", "/topics/recreated", JSON, two);
     for (String consumer : List.of(assigned, subscribed)) {
       assertThat(records(consumer, JSON, 2)).hasSize(2);
     }
     try (var admin = node.admin()) {
-      admin.deleteTopics(List.of("anew")).all().get();
+      admin.deleteTopics(List.of("recreated")).all().get();
     }
     Await.until(
         () -> json(http.get(subscribed + "/assignments")).path("partitions").isEmpty(),
-        "the group knows that the topic is gone");
-    create("anew", 1);
-    http.send("POST", "/topics/anew", JSON, "{\"records\":[{\"value\":3}]}");
+        "the group knows that the topic was deleted");
+    create("recreated", 1);
+    http.send("POST", "/topics/recreated", JSON, "{\"records\":[{\"value\":3}]}");
     for (String consumer : List.of(assigned, subscribed)) {
       assertThat(records(consumer, JSON, 1).getFirst().path("value").asInt()).isEqualTo(3);
     }

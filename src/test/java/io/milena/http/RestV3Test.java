@@ -316,8 +316,8 @@ class RestV3Test {
 
   @Test
   void rejectsInvalidRecordsAndWritesOthers() throws Exception {
-    create("refused", 1);
-    String records = cluster + "/topics/refused/records";
+    create("rejected", 1);
+    String records = cluster + "/topics/rejected/records";
     HttpResponse<String> response =
         http.send(
             "POST",
@@ -333,7 +333,7 @@ class RestV3Test {
       codes.add(Responses.JSON.readTree(line).path("error_code").asInt());
     }
     assertThat(codes).containsExactly(400, 40403, 40401, 200);
-    ConsumerRecord<String, String> record = read("refused", 1).getFirst();
+    ConsumerRecord<String, String> record = read("rejected", 1).getFirst();
     assertThat(record.value()).isEqualTo("b");
     assertThat(record.timestamp()).isEqualTo(1767225600000L);
     assertThat(new String(record.headers().lastHeader("h").value(), StandardCharsets.UTF_8))
@@ -418,7 +418,7 @@ class RestV3Test {
     assertThat(lag.path("lag").asLong()).isEqualTo(6);
     assertThat(json(http.get(group + "/lag-summary")).path("total_lag").asLong()).isEqualTo(6);
     assertThat(json(http.get(group + "/consumers")).path("data").size()).isZero();
-    assertThat(http.get(cluster + "/consumer-groups/nobody").statusCode()).isEqualTo(404);
+    assertThat(http.get(cluster + "/consumer-groups/unknown").statusCode()).isEqualTo(404);
   }
 
   @Test

@@ -207,7 +207,7 @@ class SegmentsTest {
                         .header("If-None-Match", "\"other\"")
                         .header("If-Modified-Since", date))
                 .statusCode())
-        .as("an ETag says more")
+        .as("the ETag takes precedence")
         .isEqualTo(200);
     assertThat(
             http.bytes(

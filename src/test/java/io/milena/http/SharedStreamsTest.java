@@ -228,7 +228,7 @@ class SharedStreamsTest {
         .doesNotContain("value-3");
     Await.until(
         () -> http.get("/metrics").body().contains("milena_groups{state=\"empty\"}"),
-        "the group has nobody left");
+        "the group has no members");
     assertThat(http.get("/metrics").body()).contains("milena_group_lag_seconds{group=\"batch\"");
   }
 

@@ -237,24 +237,24 @@ class StreamsTest {
 
   @Test
   void readsRecreatedTopicFromBeginning() throws Exception {
-    create("anew", 1);
-    send("anew", 0, 8);
-    String stream = "/stream?topics=anew&follow=false";
+    create("recreated", 1);
+    send("recreated", 0, 8);
+    String stream = "/stream?topics=recreated&follow=false";
     String events = http.get(stream + "&from=earliest&as=sse").body();
     String lastId = events.substring(events.lastIndexOf("id:") + 3, events.lastIndexOf("\ndata:"));
-    assertThat(lastId).matches("anew@....:0=8");
+    assertThat(lastId).matches("recreated@....:0=8");
     assertThat(http.get(stream + "&position=" + lastId).body()).isEmpty();
     try (var admin = node.admin()) {
-      admin.deleteTopics(List.of("anew")).all().get();
+      admin.deleteTopics(List.of("recreated")).all().get();
     }
-    create("anew", 1);
-    send("anew", 0, 4);
+    create("recreated", 1);
+    send("recreated", 0, 4);
     // Without the topic ID, only a position beyond the end reveals the recreation.
-    assertThat(values(lines(http.get(stream + "&position=anew:0=8").body())))
+    assertThat(values(lines(http.get(stream + "&position=recreated:0=8").body())))
         .isEqualTo(expected(0, 4));
-    assertThat(values(lines(http.get(stream + "&position=anew:0=3").body())))
+    assertThat(values(lines(http.get(stream + "&position=recreated:0=3").body())))
         .isEqualTo(expected(3, 4));
-    send("anew", 4, 15);
+    send("recreated", 4, 15);
     assertThat(values(lines(http.get(stream + "&position=" + lastId).body())))
         .isEqualTo(expected(0, 15));
   }

@@ -151,11 +151,11 @@ class TransactionsByHttpTest {
         post(
             "{\"records\": [{\"topic\": \"a\", \"partition\": 0, \"value\": \"lost\"}, %s],"
                     .formatted(record.formatted("x".repeat(2_000)))
-                + "\"group\": \"refused\", \"position\": \"source:0=1\"}");
+                + "\"group\": \"rejected\", \"position\": \"source:0=1\"}");
     assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
     assertThat(response.body()).contains(reason);
     assertThat(committed("a", 0)).doesNotContain("lost");
-    assertThat(groupOffset("refused")).isEqualTo(-1);
+    assertThat(groupOffset("rejected")).isEqualTo(-1);
   }
 
   @ParameterizedTest
@@ -163,7 +163,8 @@ class TransactionsByHttpTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "source:0=1 | , \"member\": \"nobody\", \"generation\": 1 | offset of source-0 for group x",
+        "source:0=1 | , \"member\": \"unknown\", \"generation\": 1 | offset of source-0 for group"
+            + " x",
         "source:1=1 | | no partition source-1",
         "source@xxxx:0=1 | | no partition source-0",
         "source | | is not a valid position"

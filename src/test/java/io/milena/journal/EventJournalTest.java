@@ -38,7 +38,7 @@ class EventJournalTest {
       assertThat(replayed(journal, "a", 1, Long.MAX_VALUE, 100)).containsExactly(1L, 2L, 3L);
       assertThat(replayed(journal, "a", 2, 3, 1)).containsExactly(2L);
       assertThat(journal.highest("b").join()).isEqualTo(1);
-      assertThat(journal.highest("nobody").join()).isZero();
+      assertThat(journal.highest("unknown").join()).isZero();
     }
   }
 

@@ -230,7 +230,7 @@ class PartitionLogRecoveryTest {
     }
   }
 
-  /** Simulates a lost disk sector: several batches are gone, and no header shows where they end. */
+  /** Simulates a lost disk sector: several batches are lost, and no header shows where they end. */
   @Test
   void findsBatchesAfterLostSectorDespiteBatchesEmbeddedInRecords() throws Exception {
     Path directory = root.resolve("nested");
@@ -251,7 +251,7 @@ class PartitionLogRecoveryTest {
     Files.write(file, bytes);
     PartitionLog healed = open(directory, 0, false).log();
     assertThat(LogFixtures.readAll(healed.view(), 0, 4, 10_000))
-        .as("its own checksum says where the batch ends")
+        .as("the batch's checksum determines where it ends")
         .usingElementComparator(java.util.Arrays::compare)
         .containsExactlyElementsOf(written);
 

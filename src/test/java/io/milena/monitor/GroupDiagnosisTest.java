@@ -46,14 +46,14 @@ class GroupDiagnosisTest {
     assertThat(at(10_000, group))
         .isEqualTo(
             "CRITICAL Group billing is stuck in a rebalance since 0: The rebalance began because"
-                + " somebody left, and is waiting for billing-1 at 10.0.0.7 to rejoin.");
+                + " billing-2 left, and is waiting for billing-1 at 10.0.0.7 to rejoin.");
   }
 
   @Test
   void frequentRebalancesAreReportedTemporarily() {
     assertThat(at(1_000, group(GroupState.STABLE, 4, 1_214, 0))).isEmpty();
     assertThat(at(1_000, group(GroupState.STABLE, 5, 1_214, 0)))
-        .contains("rebalancing repeatedly", "somebody left");
+        .contains("rebalancing repeatedly", "billing-2 left");
     assertThat(at(300_001, group(GroupState.STABLE, 5, 1_214, 0))).isEmpty();
   }
 
@@ -95,7 +95,7 @@ class GroupDiagnosisTest {
   @Test
   void emptyGroupIsReportedUnlessItCommitsOrHasNoLag() {
     assertThat(at(2_000, group(GroupState.EMPTY, 1, 10, 0)))
-        .contains("NOTE", "1,204 waiting records: somebody left.");
+        .contains("NOTE", "1,204 waiting records: billing-2 left.");
     assertThat(at(2_000, group(GroupState.EMPTY, 1, 10, 1_000))).isEmpty();
     assertThat(at(2_000, group(GroupState.EMPTY, 1, 1_214, 0))).isEmpty();
   }

@@ -66,7 +66,7 @@ final class Reports {
             : List.of(
                 new GroupStatus.MemberStatus(
                     "id", "billing-1", "/10.0.0.7", state != GroupState.STABLE, assignment)),
-        Collections.nCopies(rebalances, new GroupStatus.Cause(0, "somebody left")),
+        Collections.nCopies(rebalances, new GroupStatus.Cause(0, "billing-2 left")),
         Map.of(
             "orders",
             Map.of(

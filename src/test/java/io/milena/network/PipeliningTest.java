@@ -185,7 +185,7 @@ class PipeliningTest {
             ApiKeys.PRODUCE,
             (context, _) -> {
               if (context.header().correlationId() == 3) {
-                context.closeConnection("the topic is gone");
+                context.closeConnection("the topic was deleted");
               }
               return CompletableFuture.completedFuture(null);
             });

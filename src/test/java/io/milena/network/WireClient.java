@@ -115,14 +115,14 @@ public final class WireClient implements Closeable {
     ByteBuffer response = receive();
     int received = response.getInt();
     if (received != correlationId) {
-      throw new AssertionError("answer to " + received + " instead of " + correlationId);
+      throw new AssertionError("response to " + received + " instead of " + correlationId);
     }
     if (api.responseHeaderVersion((short) version) >= 1) {
       response.get();
     }
     body.read(new ByteBufferAccessor(response), (short) version);
     if (response.hasRemaining()) {
-      throw new AssertionError(response.remaining() + " bytes follow the answer");
+      throw new AssertionError(response.remaining() + " bytes follow the response");
     }
     return body;
   }

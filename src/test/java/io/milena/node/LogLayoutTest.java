@@ -27,10 +27,10 @@ class LogLayoutTest {
   @Test
   void escapesLineBreaksInMessages() {
     for (String lineBreak : new String[] {"\n", "\r", "\r\n", "\u0085", "\u2028", "\u001b[1G"}) {
-      assertThat(logged("refused zz" + lineBreak + FORGED, null))
-          .matches("\\S+ \\S+ INFO  authorizer refused zz\\\\\\p{Print}+\n");
+      assertThat(logged("denied zz" + lineBreak + FORGED, null))
+          .matches("\\S+ \\S+ INFO  authorizer denied zz\\\\\\p{Print}+\n");
     }
-    assertThat(logged("refused zz\n" + FORGED, null)).endsWith("refused zz\\n" + FORGED + "\n");
+    assertThat(logged("denied zz\n" + FORGED, null)).endsWith("denied zz\\n" + FORGED + "\n");
   }
 
   @Test
@@ -47,7 +47,8 @@ class LogLayoutTest {
   @Test
   void theNameOfTheActorSystemIsLeftOut() {
     String name = new ClusterSecret("of the test", Uuid.ONE_UUID).systemName();
-    assertThat(logged("no answer of akka://" + name + "@10.0.0.7:9093/user", new Exception(name)))
+    assertThat(
+            logged("no response from akka://" + name + "@10.0.0.7:9093/user", new Exception(name)))
         .doesNotContain(name)
         .contains("akka://milena@10.0.0.7:9093/user", "Exception: milena\n");
   }

@@ -151,7 +151,7 @@ class LogMaintenanceTest {
               return entries.noneMatch(entry -> entry.toString().endsWith("-delete"));
             }
           },
-          "leftovers are gone");
+          "the leftover files are deleted");
       try (Stream<Path> entries = Files.list(data.resolve("partitions"))) {
         assertThat(
                 entries.map(entry -> entry.getFileName().toString().replaceFirst("\\w{32}", "ID")))

@@ -273,7 +273,7 @@ class SecuredNodesTest {
    */
   @Test
   void unauthenticatedInputLeaksNothingAndCausesNoHarm() throws Exception {
-    String topic = "not-for-strangers";
+    String topic = "confidential";
     try (Admin admin = access.admin()) {
       admin
           .createTopics(List.of(new NewTopic(topic, 1, (short) 1)))

@@ -23,9 +23,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
  *
  * @param connection the client connection, numbered from 1
  * @param frame the request header and body, as received
- * @param answer the response, as reduced by {@link ComparableResponse}
+ * @param response the response, as reduced by {@link ComparableResponse}
  */
-public record Exchange(int connection, ApiKeys api, int version, byte[] frame, JsonNode answer) {
+public record Exchange(int connection, ApiKeys api, int version, byte[] frame, JsonNode response) {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -55,7 +55,7 @@ public record Exchange(int connection, ApiKeys api, int version, byte[] frame, J
             api,
             version,
             Base64.getEncoder().withoutPadding().encodeToString(frame),
-            JSON.writeValueAsString(answer));
+            JSON.writeValueAsString(response));
   }
 
   @Override

@@ -93,10 +93,10 @@ class RecordedClientsTest {
           connections.put(exchange.connection(), client);
         }
         JsonNode response = roundTrip(client, exchange, ids);
-        ids.learn(exchange.answer(), response);
+        ids.learn(exchange.response(), response);
         assertThat(response.toPrettyString())
             .as("response to %s", exchange)
-            .isEqualTo(ids.inText(exchange.answer().toPrettyString()));
+            .isEqualTo(ids.inText(exchange.response().toPrettyString()));
       }
     } finally {
       for (WireClient client : connections.values()) {

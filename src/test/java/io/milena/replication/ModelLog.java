@@ -173,7 +173,7 @@ final class ModelLog implements ReplicatedLog, LogView {
     long base = logEndOffset;
     for (MutableRecordBatch batch : records.batches()) {
       if (!batch.isValid()) {
-        return new AppendOutcome.Rejected(Errors.CORRUPT_MESSAGE, "damaged");
+        return new AppendOutcome.Rejected(Errors.CORRUPT_MESSAGE, "corrupt");
       }
       if (batch.baseOffset() < logEndOffset) {
         return new AppendOutcome.Rejected(

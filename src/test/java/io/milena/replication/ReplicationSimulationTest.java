@@ -90,7 +90,7 @@ class ReplicationSimulationTest {
         return;
       }
     }
-    throw new AssertionError("nobody noticed " + bug);
+    throw new AssertionError("no invariant detected " + bug);
   }
 
   private static SimulatedReplication.EventCounts simulate(long seed, ReplicationFault fault) {

@@ -489,7 +489,8 @@ final class SimulatedReplication {
       if (set.isr().isEmpty() && set.elr().isEmpty()) {
         // Every machine with all committed records crashed, so data may be lost from here on.
         if (fsync && !isCorrupt) {
-          throw new AssertionError("nobody has everything, though crashes cost nothing: " + set);
+          throw new AssertionError(
+              "no replica has all records, although no crash lost data: " + set);
         }
         lossAllowed = true;
         return;
@@ -607,7 +608,7 @@ final class SimulatedReplication {
           List.copyOf(node.replicas()).get(random.nextInt(node.replicas().size()));
       if (corruptions && node.isUp() && !replica.isOffline() && replica.log.logEndOffset() > 0) {
         long from = random.nextInt((int) replica.log.logEndOffset());
-        trace("damaged", node.id, replica.key, from);
+        trace("corrupted", node.id, replica.key, from);
         isCorrupt = true;
         node.corrupt(replica, from);
       } else {

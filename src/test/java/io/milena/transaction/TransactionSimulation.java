@@ -673,7 +673,8 @@ final class TransactionSimulation {
           }
         }
       }
-      require(open.isEmpty(), partition.name + " has transactions that nobody ends: " + open);
+      require(
+          open.isEmpty(), partition.name + " has transactions that are never completed: " + open);
     }
     committed.forEach((transaction, batches) -> {
       require(!aborted.containsKey(transaction), transaction + " counts in part: " + batches);

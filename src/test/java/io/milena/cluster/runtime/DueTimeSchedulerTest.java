@@ -100,10 +100,10 @@ class DueTimeSchedulerTest {
             SHORT,
             SHORT,
             () -> {
-              throw new IllegalStateException("its actor is gone");
+              throw new IllegalStateException("its actor has stopped");
             },
             executor);
-    assertThatThrownBy(first.get(10, TimeUnit.SECONDS)::run).hasMessage("its actor is gone");
+    assertThatThrownBy(first.get(10, TimeUnit.SECONDS)::run).hasMessage("its actor has stopped");
     // A task that is due several intervals later runs after the periodic task's next run would
     // have.
     scheduler.scheduleOnce(SHORT.multipliedBy(5), () -> done.add("later"), here);

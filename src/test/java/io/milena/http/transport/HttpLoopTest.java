@@ -102,7 +102,7 @@ class HttpLoopTest {
 
     clock.advanceMs(6_000);
 
-    Await.until(() -> loop.connections() <= 10 + 100 / 4, "strangers are closed");
+    Await.until(() -> loop.connections() <= 10 + 100 / 4, "unauthenticated connections are closed");
     assertThat(loop.connections()).isEqualTo(35);
     for (HttpSocket admitted : started.subList(0, 10)) {
       assertThat(admitted.read()).containsExactly('G');

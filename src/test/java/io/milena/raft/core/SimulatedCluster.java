@@ -178,7 +178,7 @@ final class SimulatedCluster {
   void onRead(SimulatedServer server, ReadOutcome outcome) {
     Long before = committedAtRequest.remove(outcome.readId());
     if (before == null) {
-      throw new SafetyChecker.SafetyViolation("Nobody asked for " + outcome);
+      throw new SafetyChecker.SafetyViolation("No request matches the outcome " + outcome);
     }
     if (outcome instanceof ReadOutcome.Ready) {
       readCount++;
@@ -186,7 +186,7 @@ final class SimulatedCluster {
     if (outcome instanceof ReadOutcome.Ready(_, long index)
         && (index < before || server.appliedIndex() < index)) {
       throw new SafetyChecker.SafetyViolation(
-          "Linearizable reads: node %d reads at %d, applied %d, committed when asked %d"
+          "Linearizable reads: node %d reads at %d, applied %d, committed at request time %d"
               .formatted(server.nodeId, index, server.appliedIndex(), before));
     }
   }
@@ -327,7 +327,7 @@ final class SimulatedCluster {
 
   private void cutOrHeal() {
     if (chance(400)) {
-      note("all links are mended");
+      note("all links are restored");
       cuts.clear();
       return;
     }

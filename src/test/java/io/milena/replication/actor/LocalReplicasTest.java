@@ -271,7 +271,7 @@ class LocalReplicasTest {
   @Test
   void logThatHasLostRecordsIsClosedUntilItIsRepaired() throws Exception {
     Path open = Path.of("/proc/self/fd");
-    assumeTrue(Files.isDirectory(open), "nothing says here which files are open");
+    assumeTrue(Files.isDirectory(open), "this system does not list open files");
     assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
     Path log = directory.resolve("t-0").toRealPath();
     restart(() -> Utils.delete(log.toFile()));
@@ -325,7 +325,7 @@ class LocalReplicasTest {
     @SuppressWarnings("unchecked")
     public <R extends MetadataReply> CompletionStage<R> submit(MetadataCommand<R> command) {
       if (!deciding) {
-        return CompletableFuture.failedFuture(new TimeoutException("nobody decides"));
+        return CompletableFuture.failedFuture(new TimeoutException("no controller is available"));
       }
       synchronized (LocalReplicasTest.this) {
         if (command instanceof MetadataCommand.ChangeInSyncReplicas proposal) {

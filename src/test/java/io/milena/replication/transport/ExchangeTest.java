@@ -157,7 +157,7 @@ class ExchangeTest {
     @Override
     public CompletionStage<? extends PrivateResponse> handle(
         ConnectionContext context, short version, ByteBuffer body) {
-      throw new AssertionError("nobody asks in this version");
+      throw new AssertionError("no request uses this version");
     }
   }
 

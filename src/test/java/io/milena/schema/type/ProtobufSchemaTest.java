@@ -141,7 +141,7 @@ class ProtobufSchemaTest {
         import "google/protobuf/timestamp.proto";
         option java_package = "org.shop";
         option java_multiple_files = true;
-        // What somebody buys.
+        // A customer's order.
         message Order {
           reserved 4;
           reserved 6 to 8;

@@ -23,15 +23,15 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * What programs ask to find out whether somebody uses a feature, with a client of 4.4:
- * Questions.java BOOTSTRAP. Nobody does here, and the answers must say just that. Ends with an
- * exception where something was not as it should be.
+ * Sends the requests with which tools detect whether a feature is in use, and checks that each
+ * response reports it as unused. Needs a 4.4 client. Usage: FeatureProbes.java BOOTSTRAP. Throws an
+ * exception if a check fails.
  */
-final class Questions {
+final class FeatureProbes {
 
   private static final String TOPIC = "steps-questions";
 
-  private Questions() {}
+  private FeatureProbes() {}
 
   public static void main(String[] args) throws Exception {
     Properties common = new Properties();
