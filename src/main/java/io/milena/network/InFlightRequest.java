@@ -94,7 +94,7 @@ abstract sealed class InFlightRequest<R>
 
   @Override
   public final InetSocketAddress clientAddress() {
-    return connection.client;
+    return connection.identity.client();
   }
 
   @Override

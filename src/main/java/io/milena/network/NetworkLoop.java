@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The task queue has no explicit bound. Each task belongs to a connection, an in-flight request
  * or its timer, and each of those queues only a few. The queue length is therefore proportional to
- * {@link Connection#IN_FLIGHT_MAX} times {@code max.connections} at most.
+ * {@link RequestPipeline#IN_FLIGHT_MAX} times {@code max.connections} at most.
  */
 public final class NetworkLoop implements Executor {
   /** The size of the read buffer that all connections of the loop share. */
@@ -310,7 +310,7 @@ public final class NetworkLoop implements Executor {
     if (draining) {
       connection.drain();
     } else if (transport instanceof TlsTransport encrypted) {
-      connection.handshake(encrypted);
+      connection.identity.handshake(encrypted, key);
     }
   }
 

@@ -22,8 +22,8 @@ final class PrivateRequest extends InFlightRequest<PrivateResponse> implements C
     this.api = api;
     this.version = version;
     this.correlationId = correlationId;
-    this.principal = connection.principal;
-    this.authorizer = connection.authorizer;
+    this.principal = connection.identity.principal();
+    this.authorizer = connection.identity.authorizer();
   }
 
   @Override

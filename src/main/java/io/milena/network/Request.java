@@ -43,8 +43,8 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
     this.header = header;
     this.body = body;
     this.sizeBytes = sizeBytes;
-    this.principal = connection.principal;
-    this.authorizer = connection.authorizer.forRequest(header);
+    this.principal = connection.identity.principal();
+    this.authorizer = connection.identity.authorizer().forRequest(header);
     this.readNanos = connection.loop.nowNanos();
     this.round = connection.loop.round();
   }
@@ -96,7 +96,7 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
 
   @Override
   public @Nullable SaslAuthentication saslAuthentication() {
-    return connection.authentication;
+    return connection.identity.sasl();
   }
 
   @Override

@@ -161,9 +161,7 @@ final class Throttle {
   }
 
   private boolean isLimited() {
-    return quotas.isLimited()
-        && !isExempt
-        && (connection.authentication == null || connection.authentication.isDone());
+    return quotas.isLimited() && !isExempt && !connection.identity.isAuthenticating();
   }
 
   private ClientUsage usage(Request request, long nowMs) {

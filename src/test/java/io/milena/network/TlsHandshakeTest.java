@@ -202,7 +202,7 @@ class TlsHandshakeTest {
       started.send(new byte[] {0x16, 3, 1, 0, 100, 1});
       WireServer.await("accepted", () -> server.metrics().connectionsAccepted() == 3);
       exchange(server, trusting(authority.trusting()));
-      clock.advanceMs(Connection.HANDSHAKE_MS_MAX + 1);
+      clock.advanceMs(ConnectionIdentity.HANDSHAKE_MS_MAX + 1);
       server.server.loops().forEach(loop -> loop.execute(() -> {}));
       assertEnded(idle);
       assertEnded(started);
