@@ -216,11 +216,15 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
       roundsLeft = 0;
     }
     if (roundsLeft > 0) {
-      akka.actor.ActorRef core = classicCluster.clusterCore();
-      for (Object round : ROUNDS) {
-        core.tell(round, akka.actor.ActorRef.noSender());
-      }
+      sendTicks(classicCluster);
       timers.startSingleTimer(Check.EXPEDITE, ROUND_INTERVAL);
+    }
+  }
+
+  /** Runs one round of Akka's failure detection, gossip and leader actions now. */
+  static void sendTicks(akka.cluster.Cluster cluster) {
+    for (Object round : ROUNDS) {
+      cluster.clusterCore().tell(round, akka.actor.ActorRef.noSender());
     }
   }
 }

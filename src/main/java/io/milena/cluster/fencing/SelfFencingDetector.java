@@ -44,8 +44,7 @@ public final class SelfFencingDetector {
     return givenUp;
   }
 
-  private static Behavior<ThisActorSystemQuarantinedEvent> quarantine(
-      CompletableFuture<String> givenUp) {
+  static Behavior<ThisActorSystemQuarantinedEvent> quarantine(CompletableFuture<String> givenUp) {
     return Behaviors.setup(context -> {
       context
           .getSystem()

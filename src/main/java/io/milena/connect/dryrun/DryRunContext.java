@@ -59,14 +59,18 @@ public record DryRunContext(
   Future<ConnectorOffsets> offsets(String name, Map<String, String> connectorSettings) {
     FutureCallback<ConnectorOffsets> offsets = new FutureCallback<>();
     try {
-      // The herder reads the offsets only of existing connectors, and does not expose its worker.
-      Field field = AbstractHerder.class.getDeclaredField("worker");
-      field.setAccessible(true);
-      ((Worker) field.get(herder)).connectorOffsets(name, connectorSettings, offsets);
+      ((Worker) workerField().get(herder)).connectorOffsets(name, connectorSettings, offsets);
     } catch (ReflectiveOperationException failure) {
       offsets.onCompletion(failure, null);
     }
     return offsets;
+  }
+
+  /** The herder reads the offsets only of existing connectors, and does not expose its worker. */
+  static Field workerField() throws NoSuchFieldException {
+    Field field = AbstractHerder.class.getDeclaredField("worker");
+    field.setAccessible(true);
+    return field;
   }
 
   Plugins plugins() {

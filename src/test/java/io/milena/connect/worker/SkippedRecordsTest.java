@@ -28,7 +28,6 @@ import org.apache.kafka.connect.runtime.errors.ProcessingContext;
 import org.apache.kafka.connect.runtime.errors.RetryWithToleranceOperator;
 import org.apache.kafka.connect.runtime.errors.Stage;
 import org.apache.kafka.connect.runtime.errors.ToleranceType;
-import org.apache.kafka.connect.runtime.standalone.StandaloneConfig;
 import org.apache.kafka.connect.util.ConnectorTaskId;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -41,18 +40,7 @@ class SkippedRecordsTest {
 
   @TempDir Path directory;
 
-  private final ConnectMetrics metrics =
-      new ConnectMetrics(
-          "skipped-records-test",
-          new StandaloneConfig(
-              Map.of(
-                  "bootstrap.servers", "127.0.0.1:1",
-                  "key.converter", JsonConverter.class.getName(),
-                  "value.converter", JsonConverter.class.getName(),
-                  "offset.storage.file.filename", "unused",
-                  "metric.reporters", "")),
-          Time.SYSTEM,
-          "cluster");
+  private final ConnectMetrics metrics = WorkerMetrics.create("skipped-records-test");
 
   @AfterEach
   void stop() {
