@@ -4,7 +4,6 @@ import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.RequestContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
@@ -60,11 +59,7 @@ public final class Stages {
 
   /** Returns the Kafka error that corresponds to a stage's failure. */
   public static Errors errorOf(Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException wrapped && wrapped.getCause() != null
-            ? wrapped.getCause()
-            : failure;
-    return Errors.forException(cause);
+    return Errors.forException(failure);
   }
 
   /**

@@ -67,16 +67,7 @@ final class IsrRules {
               + "; the leader is node "
               + set.leader());
     }
-    if (command.partitionEpoch() != set.partitionEpoch()) {
-      throw new Rejection(
-          Errors.INVALID_UPDATE_VERSION,
-          "Replica set "
-              + set.id()
-              + " has partition epoch "
-              + set.partitionEpoch()
-              + ", but the request has "
-              + command.partitionEpoch());
-    }
+    LeadershipRules.checkPartitionEpoch(set, command.partitionEpoch());
   }
 
   private static void checkIsr(ReplicaSetImage set, List<Integer> isr) {

@@ -92,16 +92,7 @@ final class LeadershipRules {
     try {
       ReplicaSetImage set = existing(image, command.setId());
       checkLeaderEpoch(set, command.leaderEpoch());
-      if (command.partitionEpoch() != set.partitionEpoch()) {
-        throw new Rejection(
-            Errors.INVALID_UPDATE_VERSION,
-            "Replica set "
-                + set.id()
-                + " has partition epoch "
-                + set.partitionEpoch()
-                + ", but the request has "
-                + command.partitionEpoch());
-      }
+      checkPartitionEpoch(set, command.partitionEpoch());
       checkCanBePlaced(image, set, command.nodeId());
       ReplicaSetImage placed = Leadership.withPlacedLeader(set, command.nodeId());
       if (placed.placedLeader() != set.placedLeader()) {
@@ -185,6 +176,19 @@ final class LeadershipRules {
               + set.leaderEpoch()
               + ", but the request has the newer epoch "
               + leaderEpoch);
+    }
+  }
+
+  static void checkPartitionEpoch(ReplicaSetImage set, int partitionEpoch) {
+    if (partitionEpoch != set.partitionEpoch()) {
+      throw new Rejection(
+          Errors.INVALID_UPDATE_VERSION,
+          "Replica set "
+              + set.id()
+              + " has partition epoch "
+              + set.partitionEpoch()
+              + ", but the request has "
+              + partitionEpoch);
     }
   }
 

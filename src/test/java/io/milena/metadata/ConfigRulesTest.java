@@ -232,12 +232,11 @@ class ConfigRulesTest {
     MetadataFixture group = MetadataFixture.withNodes(1);
     ConfigResource resource = new ConfigResource(ConfigResource.Type.GROUP, "g");
     group.alter(resource, set("consumer.session.timeout.ms", "50000"));
-    Map<String, String> effective =
-        EffectiveConfigs.effectiveGroupConfig(
-            group.image(), Map.of("group.consumer.heartbeat.interval.ms", "7000"), "g");
-    assertThat(effective)
-        .containsEntry("consumer.session.timeout.ms", "50000")
-        .containsEntry("consumer.heartbeat.interval.ms", "7000");
+    assertThat(
+            EffectiveConfigs.describeGroup(
+                group.image(), Map.of("group.consumer.heartbeat.interval.ms", "7000"), "g"))
+        .map(config -> config.name() + "=" + config.value())
+        .contains("consumer.session.timeout.ms=50000", "consumer.heartbeat.interval.ms=7000");
   }
 
   @Test

@@ -58,7 +58,6 @@ public final class BatchLayout {
   public static final int LOG_APPEND_TIME_FLAG = 0x08;
   public static final int TRANSACTIONAL_FLAG = 0x10;
   public static final int CONTROL_FLAG = 0x20;
-  static final int DELETE_HORIZON_FLAG = 0x40;
 
   /**
    * Marks a batch that every replica must flush before it acknowledges the batch, regardless of the

@@ -56,10 +56,6 @@ final class ProducerStateEntry {
     return batchCount;
   }
 
-  boolean hasNoBatches() {
-    return batchCount == 0;
-  }
-
   /** Sets the epoch. If it changes, the cached batches are discarded. */
   void enterEpoch(short newEpoch) {
     if (newEpoch != epoch) {

@@ -495,15 +495,6 @@ public final class ProducerStates {
   }
 
   /**
-   * Returns the last batch of a producer, which compaction retains even if it is empty, or null if
-   * the producer is unknown.
-   */
-  public @Nullable LastBatch lastBatch(long producerId) {
-    ProducerStateEntry entry = producers.get(producerId);
-    return entry == null ? null : new LastBatch(entry.epoch, entry.lastDataOffset());
-  }
-
-  /**
    * The last batch of a producer.
    *
    * @param epoch the producer's epoch
@@ -511,7 +502,7 @@ public final class ProducerStates {
    */
   public record LastBatch(short epoch, long lastOffset) {}
 
-  /** Returns the last batch of every known producer, as a copy for the compaction thread. */
+  /** Returns a copy of the last batch of every producer, which compaction retains even if empty. */
   public Map<Long, LastBatch> lastBatches() {
     Map<Long, LastBatch> copy = new java.util.HashMap<>();
     producers.forEach(

@@ -498,10 +498,6 @@ public final class Segment {
     return maxTimestamp;
   }
 
-  long offsetOfMaxTimestampSoFar() {
-    return offsetOfMaxTimestamp;
-  }
-
   /** Returns the largest record timestamp, or the file's modification time if no record has one. */
   public long largestTimestamp() throws IOException {
     if (maxTimestamp < 0 && sealed) {

@@ -145,18 +145,6 @@ public final class EffectiveConfigs {
     return set;
   }
 
-  /** Returns the effective configuration of a group on this node. */
-  public static Map<String, String> effectiveGroupConfig(
-      MetadataImage image, Map<String, String> staticNodeConfig, String group) {
-    Map<String, String> effective = new HashMap<>();
-    for (EffectiveConfig config : describeGroup(image, staticNodeConfig, group)) {
-      if (config.value() != null) {
-        effective.put(config.name(), config.value());
-      }
-    }
-    return effective;
-  }
-
   /** Returns the DescribeConfigs entries of a topic, sorted by name. */
   public static List<EffectiveConfig> describeTopic(
       MetadataImage image, Map<String, String> staticNodeConfig, String topic) {

@@ -134,11 +134,6 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     return InetSocketAddress.createUnresolved(first.host(), first.port());
   }
 
-  /** Returns the number of nodes that this node fetches from or has fetched from. */
-  public int linkCount() {
-    return byLeader.size();
-  }
-
   @Override
   public void onImage(MetadataDelta delta, MetadataImage image) {
     synchronized (this) {

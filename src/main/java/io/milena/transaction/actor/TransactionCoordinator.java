@@ -11,7 +11,6 @@ import io.milena.transaction.TransactionRecord;
 import io.milena.transaction.TransactionRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongFunction;
 import org.apache.kafka.common.message.EndTxnRequestData;
@@ -99,12 +98,8 @@ public final class TransactionCoordinator {
           if (failure == null) {
             return submit(request.apply(producerId));
           }
-          Throwable cause =
-              failure instanceof CompletionException && failure.getCause() != null
-                  ? failure.getCause()
-                  : failure;
           return CompletableFuture.completedFuture(
-              request.apply(NO_PRODUCER_ID).errorResponse(Errors.forException(cause)));
+              request.apply(NO_PRODUCER_ID).errorResponse(Errors.forException(failure)));
         })
         .thenCompose(response -> response);
   }

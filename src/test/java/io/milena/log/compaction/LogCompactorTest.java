@@ -375,7 +375,7 @@ class LogCompactorTest {
     for (RecordBatch batch : CompactionLog.batches(log.directory)) {
       assertThat(replayed.update(batch)).isNull();
     }
-    assertThat(replayed.lastBatch(7)).isEqualTo(log.producers.lastBatch(7));
+    assertThat(replayed.lastBatches().get(7L)).isEqualTo(log.producers.lastBatches().get(7L));
   }
 
   @Test
