@@ -1,6 +1,7 @@
 package io.milena.cli;
 
 import io.milena.log.DirectoryOwnership;
+import io.milena.node.Banner;
 import io.milena.node.certificates.ClientProperties;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +28,7 @@ import java.util.stream.Collectors;
  * on the directory and reads the node's status files:
  *
  * <ul>
- *   <li>{@code milena.pid}: the process ID, written by bin/milena before it execs the node;
+ *   <li>{@code milena.pid}: the process ID, written by {@code milena start};
  *   <li>{@code milena.ready}: {@code key=value} lines ({@code pid}, {@code kafka}, {@code http},
  *       ...), written by the node once it is ready;
  *   <li>{@code milena.starting}: the current startup step, if startup is slow.
@@ -67,12 +68,12 @@ public final class DataDirectory {
   }
 
   /** Returns the log file that the node uses in daemon mode. */
-  Path log() {
+  public Path log() {
     return directory.resolve("logs").resolve("milena.log");
   }
 
   /** Returns the process of the node that is running on this directory, if any. */
-  Optional<ProcessHandle> runningNode() {
+  public Optional<ProcessHandle> runningNode() {
     return read("milena.pid")
         .map(String::strip)
         .filter(text -> text.matches("\\d{1,18}"))
@@ -85,11 +86,31 @@ public final class DataDirectory {
    * starting.
    */
   Map<String, String> readiness(ProcessHandle node) {
-    return readStatusFile("milena.ready", node);
+    Map<String, String> entries = new LinkedHashMap<>(readStatusFile("milena.ready", node));
+    entries.keySet().removeIf(key -> key.startsWith(Banner.ENTRY_PREFIX));
+    return entries;
+  }
+
+  /** Returns the node's banner, or empty unless the node is ready. */
+  public Optional<Banner> banner(ProcessHandle node) {
+    Map<String, String> entries = readStatusFile("milena.ready", node);
+    return entries.isEmpty()
+        ? Optional.empty()
+        : Optional.of(Banner.fromEntries(directory, entries));
+  }
+
+  /** Returns whether the node cannot finish its startup until other nodes are running. */
+  public boolean isWaitingForPeers(ProcessHandle node) {
+    return "others".equals(readStatusFile("milena.starting", node).get("awaits"));
+  }
+
+  /** Records the process ID of a node that is being started. */
+  public void writePid(long pid) throws IOException {
+    Files.write(directory.resolve("milena.pid"), List.of(Long.toString(pid)));
   }
 
   /** Returns the node's current startup step, if it has reported one. */
-  Optional<String> startupStep(ProcessHandle node) {
+  public Optional<String> startupStep(ProcessHandle node) {
     return Optional.ofNullable(readStatusFile("milena.starting", node).get("doing"));
   }
 
@@ -101,7 +122,7 @@ public final class DataDirectory {
   /**
    * Deletes the status files of a stopped node so that they cannot refer to an unrelated process.
    */
-  void deleteStatusFiles() {
+  public void deleteStatusFiles() {
     try {
       Files.deleteIfExists(directory.resolve("milena.pid"));
       Files.deleteIfExists(directory.resolve("milena.ready"));

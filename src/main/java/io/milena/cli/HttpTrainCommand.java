@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Sends typical HTTP requests to a node so that its JVM can record loaded classes and method
- * profiles in the AOT cache. bin/milena runs this command while it creates that cache.
+ * profiles in the AOT cache. {@code milena prepare} runs this command while it creates that cache.
  */
 @Command(name = "train-http", hidden = true, mixinStandardHelpOptions = true)
 final class HttpTrainCommand implements Callable<Integer> {

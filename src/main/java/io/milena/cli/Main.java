@@ -34,8 +34,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 
 /**
- * The entry point of the {@code milena} command. bin/milena handles {@code start} and {@code
- * prepare} itself.
+ * The entry point of the {@code milena} command, except for {@code start}, which {@link
+ * io.milena.cli.launch.Launcher} implements.
  */
 @Command(
     name = "milena",

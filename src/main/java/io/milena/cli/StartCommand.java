@@ -10,8 +10,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Declares the options of {@code start} for help and tab completion. bin/milena parses these
- * options itself and execs the node, which avoids starting a second JVM.
+ * Declares the options of {@code start} for help and tab completion. {@link
+ * io.milena.cli.launch.Launcher} implements the command without picocli, which would delay every
+ * start.
  */
 @Command(
     name = "start",
@@ -36,7 +37,7 @@ import picocli.CommandLine.Option;
       "  bin/milena start --secure                         # authentication, ACLs and TLS",
       "",
       "Environment: MILENA_HEAP (512m), MILENA_OPTS (more JVM flags), MILENA_AOT=off (no",
-      "start-up cache), MILENA_TOKEN, JAVA_HOME. The JVM's own flags are in config/jvm.options."
+      "startup cache), MILENA_TOKEN, JAVA_HOME. The JVM's own flags are in config/jvm.options."
     })
 @SuppressWarnings("UnusedVariable") // the fields only declare the options
 final class StartCommand implements Callable<Integer> {

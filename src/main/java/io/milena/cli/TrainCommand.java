@@ -11,8 +11,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * Runs the most common commands so that the JVM can record their classes in its AOT cache.
- * bin/milena runs this command with {@code -XX:AOTCacheOutput}. If no broker is reachable, the
+ * Runs the most common commands so that the JVM can record their classes in its AOT cache. {@code
+ * milena prepare} runs this command with {@code -XX:AOTCacheOutput}. If no broker is reachable, the
  * commands fail but still load most of their classes.
  */
 @Command(name = "train", hidden = true, mixinStandardHelpOptions = true)

@@ -27,7 +27,7 @@ public final class DirectoryOwnership {
 
   private static final String KAFKA_METADATA_LOG = "__cluster_metadata-0";
 
-  /** Entries that identify a broker's log directory. bin/milena has the same list. */
+  /** Entries that identify a broker's log directory. */
   private static final List<String> BROKER_FILES =
       List.of(LogDirectory.META_PROPERTIES, LogDirectory.RECOVERY_POINTS, KAFKA_METADATA_LOG);
 

@@ -3,74 +3,133 @@ package io.milena.node;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.SecuredDefaults;
-import java.util.stream.Collectors;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * The banner that a node prints when it is ready: its addresses, its data directory and commands to
- * try. {@code bin/milena start --daemon} locates it in the node's log by its first line and its
- * last two lines.
+ * try. The node also writes these values to {@code milena.ready}, so that {@code milena start} can
+ * print the banner of a node that runs in the background.
+ *
+ * @param startMs the startup time in milliseconds
+ * @param kafkaAddresses the {@code HOST:PORT} of each Kafka listener
+ * @param data the absolute path of the data directory
  */
-public final class Banner {
+public record Banner(
+    int nodeId,
+    long pid,
+    long startMs,
+    List<String> kafkaAddresses,
+    Optional<String> httpUrl,
+    Path data,
+    boolean isEncrypted,
+    boolean isSecured) {
+
+  /** The prefix of the entries in {@code milena.ready} that only the banner uses. */
+  public static final String ENTRY_PREFIX = "banner.";
 
   private static final String DEFAULT_BOOTSTRAP = "127.0.0.1:" + ListenerSettings.DEFAULT_PORT;
 
-  private Banner() {}
+  static Banner of(Node node, long startMs) {
+    return new Banner(
+        node.nodeId(),
+        ProcessHandle.current().pid(),
+        startMs,
+        node.kafkaAddresses().stream().map(HostPort::toString).toList(),
+        node.httpUrl(),
+        node.dataDirectory().toAbsolutePath(),
+        node.isEncrypted(),
+        node.isSecured());
+  }
 
-  /**
-   * Returns the text of the banner.
-   *
-   * @param startMs the startup time
-   * @param log the file that receives the node's output; empty if it goes to the terminal
-   */
-  static String of(Node node, long startMs, String log) {
-    String listener = node.kafkaAddresses().getFirst().toString();
-    String bootstrap = listener.replaceFirst("^(0\\.0\\.0\\.0|\\[::]|localhost):", "127.0.0.1:");
-    String option = bootstrap.equals(DEFAULT_BOOTSTRAP) ? "" : " --bootstrap " + bootstrap;
-    if (node.isEncrypted() && !node.isSecured()) {
-      option += " --command-config client.properties";
-    }
+  /** Returns the banner of the node that wrote these entries to its {@code milena.ready} file. */
+  public static Banner fromEntries(Path data, Map<String, String> entries) {
+    String kafka = entries.getOrDefault(ENTRY_PREFIX + "kafka", entries.getOrDefault("kafka", ""));
+    return new Banner(
+        Integer.parseInt(entries.getOrDefault("node.id", "-1")),
+        Long.parseLong(entries.getOrDefault("pid", "-1")),
+        Long.parseLong(entries.getOrDefault(ENTRY_PREFIX + "start.ms", "0")),
+        List.of(kafka.split(",", -1)),
+        Optional.ofNullable(entries.get(ENTRY_PREFIX + "http")),
+        data,
+        Boolean.parseBoolean(entries.get(ENTRY_PREFIX + "encrypted")),
+        Boolean.parseBoolean(entries.get(ENTRY_PREFIX + "secured")));
+  }
+
+  /** Returns the lines that the banner adds to {@code milena.ready}. */
+  String entries() {
     StringBuilder text = new StringBuilder();
-    text.append(
-        "Milena node %d is ready after %d ms (pid %d)\n"
-            .formatted(node.nodeId(), startMs, ProcessHandle.current().pid()));
-    text.append("  Kafka  ")
-        .append(
-            node.kafkaAddresses().stream()
-                .map(HostPort::toString)
-                .collect(Collectors.joining(", ")))
-        .append('\n');
-    text.append("  HTTP   ").append(node.httpUrl().orElse("off")).append('\n');
-    text.append("  data   ").append(node.dataDirectory().toAbsolutePath()).append('\n');
-    if (!log.isEmpty()) {
-      text.append("  log    ").append(log).append('\n');
-    }
-    if (node.isSecured()) {
-      text.append(
-          clientSettings(bootstrap, SecuredDefaults.directory(node.dataDirectory()).toString()));
-    }
-    text.append(log.isEmpty() ? "Try, in another terminal:\n" : "Try next:\n");
-    text.append("  bin/milena topics create hello --partitions 3").append(option).append('\n');
-    text.append("  echo 'hello, world' | bin/milena produce hello").append(option).append('\n');
-    text.append("  bin/milena consume hello").append(option).append('\n');
-    text.append("Stop it with: ")
-        .append(
-            log.isEmpty()
-                ? "Ctrl-C"
-                : "bin/milena stop --data " + node.dataDirectory().toAbsolutePath())
-        .append('\n');
-    node.httpUrl()
-        .map(url -> url.replaceFirst("//(0\\.0\\.0\\.0|\\[[0:]+]):", "//127.0.0.1:"))
-        .ifPresent(url -> text.append("Console: ").append(url).append("/console/\n"));
+    text.append(ENTRY_PREFIX + "start.ms=").append(startMs).append('\n');
+    text.append(ENTRY_PREFIX + "kafka=").append(String.join(",", kafkaAddresses)).append('\n');
+    httpUrl.ifPresent(url -> text.append(ENTRY_PREFIX + "http=").append(url).append('\n'));
+    text.append(ENTRY_PREFIX + "encrypted=").append(isEncrypted).append('\n');
+    text.append(ENTRY_PREFIX + "secured=").append(isSecured).append('\n');
     return text.toString();
   }
 
   /**
-   * Returns the client settings for a secured node. They contain placeholders for the user name and
-   * password, because credentials must not appear in a log.
+   * Returns the text of the banner.
    *
-   * @param directory the directory of the certificates
+   * @param log the file that receives the node's output; empty if it goes to the terminal
    */
-  private static String clientSettings(String bootstrap, String directory) {
+  public String text(String log) {
+    StringBuilder text = new StringBuilder();
+    text.append("Milena node %d is ready after %d ms (pid %d)\n".formatted(nodeId, startMs, pid));
+    text.append("  Kafka  ").append(String.join(", ", kafkaAddresses)).append('\n');
+    text.append("  HTTP   ").append(httpUrl.orElse("off")).append('\n');
+    text.append("  data   ").append(data).append('\n');
+    if (!log.isEmpty()) {
+      text.append("  log    ").append(log).append('\n');
+    }
+    text.append(clientSettings());
+    text.append(log.isEmpty() ? "Try, in another terminal:\n" : "Try next:\n").append(examples());
+    text.append("Stop it with: ")
+        .append(log.isEmpty() ? "Ctrl-C" : "bin/milena stop --data " + data)
+        .append('\n');
+    return text.append(console()).toString();
+  }
+
+  /** Returns the lines with the commands to try. */
+  public String examples() {
+    return example("bin/milena topics create hello --partitions 3")
+        + example("echo 'hello, world' | bin/milena produce hello")
+        + example("bin/milena consume hello");
+  }
+
+  /** Returns a line with a command and the options that connect it to this node. */
+  public String example(String command) {
+    String bootstrap = bootstrap();
+    return "  "
+        + command
+        + (bootstrap.equals(DEFAULT_BOOTSTRAP) ? "" : " --bootstrap " + bootstrap)
+        + (isEncrypted && !isSecured ? " --command-config client.properties\n" : "\n");
+  }
+
+  /** Returns the line with the console's URL, or an empty string if HTTP is off. */
+  public String console() {
+    return httpUrl
+        .map(url -> url.replaceFirst("//(0\\.0\\.0\\.0|\\[[0:]+]):", "//127.0.0.1:"))
+        .map(url -> "Console: " + url + "/console/\n")
+        .orElse("");
+  }
+
+  private String bootstrap() {
+    return kafkaAddresses
+        .getFirst()
+        .replaceFirst("^(0\\.0\\.0\\.0|\\[::]|localhost):", "127.0.0.1:");
+  }
+
+  /**
+   * Returns the client settings for a secured node, or an empty string. They contain placeholders
+   * for the user name and password, because credentials must not appear in a log.
+   */
+  public String clientSettings() {
+    if (!isSecured) {
+      return "";
+    }
+    Path trusted = SecuredDefaults.directory(data).resolve(SecuredDefaults.TRUSTED);
     return """
     Clients authenticate over TLS: 'bin/milena users create NAME' adds a user, 'acls add' grants access.
       bin/milena  authenticates as %s automatically, using client.properties in the data directory
@@ -84,8 +143,7 @@ public final class Banner {
                   ssl: { ca: fs.readFileSync('%2$s') },
                   sasl: { mechanism: 'scram-sha-512', username: 'NAME', password: '...' }
     """
-        .formatted(
-            SecuredDefaults.ADMINISTRATOR, directory + "/" + SecuredDefaults.TRUSTED, bootstrap);
+        .formatted(SecuredDefaults.ADMINISTRATOR, trusted, bootstrap());
   }
 
   /**

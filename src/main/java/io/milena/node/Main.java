@@ -67,8 +67,8 @@ public final class Main {
                   files.remove();
                 },
                 "milena-stop"));
-    System.out.print(
-        Banner.of(node, millisSinceStart(startNanos), System.getProperty("milena.log", "")));
+    Banner banner = Banner.of(node, millisSinceStart(startNanos));
+    System.out.print(banner.text(System.getProperty("milena.log", "")));
     if (Boolean.getBoolean("milena.container")) {
       System.out.print(Banner.kafkaStartupMessages(node.nodeId()));
     }
@@ -79,7 +79,7 @@ public final class Main {
                 Thread.ofPlatform().name("milena-fatal-exit").start(() -> exit(node, reason)));
     first.ifPresent(FirstStart::save);
     try {
-      files.writeReady(node);
+      files.writeReady(node, banner);
     } catch (IOException failure) {
       System.err.println("milena: cannot write milena.ready: " + failure);
     }

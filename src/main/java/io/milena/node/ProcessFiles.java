@@ -38,12 +38,13 @@ final class ProcessFiles {
   }
 
   /** Writes {@code milena.ready}. */
-  void writeReady(Node node) throws IOException {
+  void writeReady(Node node, Banner banner) throws IOException {
     StringBuilder text = new StringBuilder();
     text.append("pid=").append(ProcessHandle.current().pid()).append('\n');
     text.append("node.id=").append(node.nodeId()).append('\n');
     text.append("kafka=").append(node.kafkaAddresses().getFirst()).append('\n');
     node.httpAddress().ifPresent(http -> text.append("http=").append(http).append('\n'));
+    text.append(banner.entries());
     AtomicFileWriter.writeWithoutSync(directory.resolve(READY), text.toString());
   }
 

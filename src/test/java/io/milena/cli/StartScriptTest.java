@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@code bin/milena start} with a stub script in place of Java. The stub writes its arguments
- * to its data directory, reports that it is ready and runs until it is stopped.
+ * Tests {@code bin/milena start} with a stub script in place of each node's JVM. The stub writes
+ * its arguments to its data directory, reports that it is ready and runs until it is stopped.
  */
 @Timeout(180)
 @Tag("slow")
@@ -30,12 +30,14 @@ class StartScriptTest {
   private static final String NODE =
       """
       #!/usr/bin/env bash
+      if [[ $* == *io.milena.cli.* ]]; then
+        exec "$TEST_JAVA" "${@/#*milena-0.jar*/$TEST_CLASS_PATH}"
+      fi
       arguments=$*
       [[ $arguments != *AOTCacheOutput* ]] || { touch trained; exit 1; }
-      [[ $arguments != *DataLocation* ]] || exit 0
       while [[ $1 != --data ]]; do shift; done
       echo "$arguments" > "$2/arguments"
-      [[ ! -e $2/refused ]] || exit 3
+      [[ ! -e $2/rejected ]] || exit 3
       if [[ $arguments == *nowhere:1* ]]; then
         printf 'pid=%s\\nawaits=others\\ndoing=waiting for nowhere:1\\n' "$$" > "$2/milena.starting"
       else
@@ -44,8 +46,9 @@ class StartScriptTest {
           sleep 7
         fi
         mkdir -p "$2/partitions"
-        touch "$2/partitions/meta.properties"
-        echo "pid=$$" > "$2/milena.ready"
+        touch "$2/partitions/"{milena.marker,meta.properties}
+        printf 'pid=%s\\nnode.id=7\\nkafka=127.0.0.1:7001\\n' "$$" > "$2/ready.tmp"
+        mv "$2/ready.tmp" "$2/milena.ready"
       fi
       trap 'exit 143' TERM
       for ((i = 0; i < 600; i++)); do sleep 0.1; done
@@ -113,6 +116,10 @@ class StartScriptTest {
             Map.of(
                 "JAVA_HOME",
                 directory.resolve("jdk").toString(),
+                "TEST_JAVA",
+                Installation.java().toString(),
+                "TEST_CLASS_PATH",
+                System.getProperty("java.class.path"),
                 "MILENA_BUILD",
                 "off",
                 "MILENA_AOT",
@@ -163,8 +170,41 @@ class StartScriptTest {
   }
 
   @Test
+  void daemonPrintsBannerAndSecondStartIsRejected() throws Exception {
+    assertThat(run(0, "start"))
+        .contains("Milena node 7 is ready", "consume hello --bootstrap 127.0.0.1:7001");
+    assertThat(run(5, "start")).contains("a node is already running");
+  }
+
+  @Test
+  void foregroundNodeReplacesScript() throws Exception {
+    run(
+        143,
+        """
+        bin/milena start --data data -o 'name=two words' &
+        until [[ -s data/milena.ready ]]; do kill -0 $! || exit; sleep 0.05; done
+        grep -qx pid=$! data/milena.ready && grep -qx $! data/milena.pid || exit 1
+        kill $!; wait $!
+        """);
+    assertThat(data.resolve("arguments")).content().endsWith("-o name=two words\n");
+    assertThat(run(2, "bin/milena start --kafka nowhere")).contains("expected HOST:PORT");
+  }
+
+  @Test
+  void signalStopsForegroundCluster() throws Exception {
+    run(
+        0,
+        """
+        bin/milena start --data data --nodes 2 > banner &
+        until grep -qs Ctrl-C banner; do kill -0 $! || exit; sleep 0.05; done
+        nodes=$(cat data/node-*/milena.pid)
+        kill $!; wait $! && ! kill -0 $nodes
+        """);
+  }
+
+  @Test
   void failedBootstrapStopsAllNodes() throws Exception {
-    run(3, "mkdir -p data/node-2; touch data/node-2/refused; start --nodes 3");
+    run(3, "mkdir -p data/node-2; touch data/node-2/rejected; start --nodes 3");
     assertThat(running()).isEmpty();
   }
 
@@ -175,7 +215,8 @@ class StartScriptTest {
     assertThat(
             run(
                 3,
-                "rm -r data/node-1; mkdir data/node-1; touch data/node-1/refused; start --nodes 3"))
+                "rm -r data/node-1; mkdir data/node-1; touch data/node-1/rejected; start --nodes"
+                    + " 3"))
         .contains("started and are still running: 2 3");
     assertThat(running()).hasSize(2);
     assertThat(data.resolve("node-1/milena.conf")).doesNotExist();
@@ -201,7 +242,7 @@ class StartScriptTest {
     assertThat(running()).hasSize(1);
   }
 
-  /** The node takes longer to start than the script would wait for other nodes. */
+  /** The node takes longer to start than the launcher would wait for other nodes. */
   @Test
   void waitsForSlowNode() throws Exception {
     assertThat(run(0, "start -o slow=1; test -s data/milena.ready"))

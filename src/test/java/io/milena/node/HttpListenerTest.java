@@ -56,7 +56,7 @@ class HttpListenerTest {
         TestNode unused = start(taken.getLocalPort())) {
       port = URI.create(unused.http()).getPort();
       assertThat(port).isNotEqualTo(taken.getLocalPort());
-      assertThat(Banner.of(unused.node(), 0, ""))
+      assertThat(Banner.of(unused.node(), 0).text(""))
           .endsWith(" http://127.0.0.1:" + port + "/console/\n");
     }
     try (TestNode node = start(port)) {

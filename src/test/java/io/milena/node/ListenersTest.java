@@ -231,7 +231,7 @@ class ListenersTest {
 
   @Test
   void theBannerNamesAllListeners() {
-    assertThat(Banner.of(first.node(), 0, ""))
+    assertThat(Banner.of(first.node(), 0).text(""))
         .contains(
             first.node().kafkaAddresses().getFirst() + ", " + first.node().kafkaAddresses().get(1));
   }

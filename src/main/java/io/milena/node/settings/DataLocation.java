@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /**
  * Determines the data directory of a node that is started with a {@code server.properties} file. It
  * is Kafka's metadata directory: {@code metadata.log.dir} or, by default, the first of {@code
- * log.dirs}. {@code bin/milena} needs it before it starts the node.
+ * log.dirs}. {@code milena start} needs it before it starts the node.
  */
 public final class DataLocation {
 
@@ -23,24 +23,18 @@ public final class DataLocation {
   private DataLocation() {}
 
   /**
-   * Prints the data directory, or nothing if the arguments do not specify one. Exits with code 2 if
-   * the node must not write to one of its directories. The arguments are those of a node.
+   * Returns the data directory of a node with these arguments, or empty if they do not specify one.
+   *
+   * @throws StartupException if a file is unreadable, or as {@link #checkOwnership} does
    */
-  public static void main(String[] arguments) {
-    try {
-      StartOptions options = StartOptions.parse(arguments);
-      Optional<Path> data =
-          List.of(arguments).contains("--data")
-              ? Optional.of(options.dataDirectory())
-              : of(options, System.getenv());
-      if (data.isPresent()) {
-        checkOwnership(data.get(), Sources.of(options, System.getenv()).kafka());
-        System.out.println(data.get());
-      }
-    } catch (StartupException wrong) {
-      System.err.println("milena: " + wrong.getMessage());
-      System.exit(wrong.exitCode());
-    }
+  public static Optional<Path> checked(List<String> arguments) {
+    StartOptions options = StartOptions.parse(arguments.toArray(String[]::new));
+    Optional<Path> data =
+        arguments.contains("--data")
+            ? Optional.of(options.dataDirectory())
+            : of(options, System.getenv());
+    data.ifPresent(path -> checkOwnership(path, Sources.of(options, System.getenv()).kafka()));
+    return data;
   }
 
   /**

@@ -4,6 +4,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
+import io.milena.cli.launch.ProcessReplacement;
 import io.milena.connect.pipeline.PipelineFile;
 import io.milena.connect.pipeline.WorkerDirectory;
 import java.io.IOException;
@@ -108,12 +109,7 @@ public final class StartCommand implements Callable<Integer> {
     if (isDaemon) {
       return spawn(command, directory);
     }
-    String handOver = System.getenv("MILENA_BECOME");
-    if (handOver == null) {
-      throw CliException.usage(
-          "only 'bin/milena connect start' runs a worker in the foreground: add --daemon");
-    }
-    Files.writeString(Path.of(handOver), String.join("\0", command) + "\0");
+    ProcessReplacement.execute(command);
     return ExitCode.OK;
   }
 
