@@ -49,10 +49,10 @@ class ContainerIT {
 
   @TempDir Path directory;
 
-  private String rehearse(String... arguments) throws IOException, InterruptedException {
+  private String simulate(String... arguments) throws IOException, InterruptedException {
     List<String> command =
         new ArrayList<>(
-            List.of("deploy/docker/rehearse.sh", directory.resolve("container").toString()));
+            List.of("deploy/docker/simulate.sh", directory.resolve("container").toString()));
     command.addAll(List.of(arguments));
     File output = directory.resolve("output").toFile();
     Process process =
@@ -67,11 +67,11 @@ class ContainerIT {
 
   @Test
   void supportsStartupAndToolsOfKafkaImage() throws Exception {
-    String trial = rehearse("true");
+    String trial = simulate("true");
     assumeTrue(trial.startsWith("exit code 0"), "no tree like the image's can be made: " + trial);
 
     assertThat(
-            rehearse(
+            simulate(
                 "CLUSTER_ID=4L6g3nShT-eMCtK--X86sw",
                 "KAFKA_NODE_ID=1",
                 "KAFKA_PROCESS_ROLES=broker,controller",

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a command in a simulated container of the image, without a container engine: rehearse.sh DIR [VARIABLE=VALUE...] COMMAND...
+# Runs a command in a simulated container of the image, without a container engine: simulate.sh DIR [VARIABLE=VALUE...] COMMAND...
 # The command sees this machine's files with the layout of install.sh, and has its own network, processes and host name ("broker").
 # File changes are stored in DIR. HOSTS can list additional host names. Requires root, Linux and a built Milena (mvn package).
 set -euo pipefail
@@ -9,7 +9,7 @@ mkdir -p -- "$1"
 dir=$(cd -- "$1" && pwd)
 shift
 
-inside() {  # inside DIR HOME COMMAND...: runs inside the new namespaces
+run_in_namespaces() {  # run_in_namespaces DIR HOME COMMAND...: runs in the new namespaces
   local dir=$1 home=$2 root=$1/root
   shift 2
   mkdir -p "$dir"/{changes,work,root}
@@ -28,5 +28,5 @@ inside() {  # inside DIR HOME COMMAND...: runs inside the new namespaces
   exec chroot --userspec=1000:0 "$root" env -i "PATH=/opt/milena/bin:/opt/kafka/bin:/usr/local/bin:/usr/bin:/bin:/sbin:/usr/sbin" \
     HOME=/tmp MILENA_DATA=/var/lib/kafka/data MILENA_BUILD=off MILENA_AOT=off "$@"
 }
-export -f inside
-exec unshare --mount --pid --fork --kill-child --uts --net --ipc bash -c 'inside "$@"' rehearse "$dir" "$home" "$@"
+export -f run_in_namespaces
+exec unshare --mount --pid --fork --kill-child --uts --net --ipc bash -c 'run_in_namespaces "$@"' simulate "$dir" "$home" "$@"
