@@ -52,6 +52,7 @@
     <re2j.version>1.8</re2j.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jspecify.version>1.0.0</jspecify.version>
+    <kafka.former.version>4.3.1</kafka.former.version>
     <jsdiff.version>5.1.0</jsdiff.version>
     <preact.version>10.28.0</preact.version>
     <htm.version>3.1.1</htm.version>
@@ -745,7 +746,7 @@
             <phase>package</phase>
             <goals><goal>copy</goal></goals>
             <configuration>
-              <artifact>org.apache.kafka:kafka-clients:4.3.1</artifact>
+              <artifact>org.apache.kafka:kafka-clients:${kafka.former.version}</artifact>
               <outputDirectory>${project.build.directory}/connect/former</outputDirectory>
             </configuration>
           </execution>
@@ -1057,12 +1058,49 @@
                 <goals><goal>run</goal></goals>
                 <configuration>
                   <target>
+                    <!-- The SBOM plugin lists only Maven dependencies. -->
+                    <exec executable="bash" dir="${project.basedir}" failonerror="true">
+                      <arg value="-c"/>
+                      <arg value='. bin/java-home.sh; exec "$JAVA_HOME/bin/java" -cp "target/lib/*" "$0" "$@"'/>
+                      <arg value="src/release/CompleteSbom.java"/>
+                      <arg value="${project.build.directory}/${project.build.finalName}.cdx.json"/>
+                      <arg value="pkg:maven/org.apache.kafka/kafka-clients@${kafka.former.version}=Apache-2.0"/>
+                      <arg value="pkg:npm/preact@${preact.version}=MIT"/>
+                      <arg value="pkg:npm/htm@${htm.version}=Apache-2.0"/>
+                      <arg value="pkg:npm/uplot@${uplot.version}=MIT"/>
+                      <arg value="pkg:npm/diff@${jsdiff.version}=BSD-3-Clause"/>
+                    </exec>
                     <exec executable="sha256sum" dir="${project.build.directory}" output="${project.build.directory}/${project.build.finalName}.sha256" logError="true" failonerror="true">
                       <arg value="${project.build.finalName}.tar.gz"/>
                       <arg value="${project.build.finalName}-${release.platform}.tar.gz"/>
                       <arg value="${project.build.finalName}.cdx.json"/>
                     </exec>
                   </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn -Prelease,startup-caches verify: trains the startup caches of the Linux archive. This takes several minutes. -->
+      <id>startup-caches</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>startup-caches</id>
+                <phase>integration-test</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${project.basedir}/src/release/package-caches</executable>
+                  <arguments>
+                    <argument>${project.build.directory}/${project.build.finalName}-${release.platform}.tar.gz</argument>
+                  </arguments>
                 </configuration>
               </execution>
             </executions>

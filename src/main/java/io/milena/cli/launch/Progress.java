@@ -7,7 +7,7 @@ import java.time.Duration;
  */
 final class Progress {
 
-  /** Set by {@code bin/milena}, because Java cannot tell whether standard error is a terminal. */
+  /** Set by {@code bin/milena}, because Java cannot detect whether standard error is a terminal. */
   private static final boolean IS_TERMINAL = Boolean.getBoolean("milena.terminal");
 
   private static final String CLEAR_LINE = "\r\033[K";
