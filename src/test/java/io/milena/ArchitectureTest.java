@@ -153,7 +153,7 @@ class ArchitectureTest {
           .whereLayer("edges")
           .mayOnlyBeAccessedByLayers("node", "cli")
           .whereLayer("notation")
-          .mayOnlyBeAccessedByLayers("edges", "node", "cli")
+          .mayOnlyBeAccessedByLayers("actors", "edges", "node", "cli")
           .whereLayer("security")
           .mayOnlyBeAccessedByLayers("network", "edges", "node", "cli")
           .whereLayer("schema")

@@ -4,7 +4,10 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import io.milena.http.HttpFailure;
 import io.milena.notation.DataFormat;
+import io.milena.notation.FieldCondition;
+import io.milena.notation.FieldFilterParser;
 import io.milena.notation.InputException;
+import io.milena.notation.JsonEscapes;
 import io.milena.notation.JsonKey;
 import io.milena.notation.StrictJson;
 import java.io.ByteArrayOutputStream;
@@ -86,10 +89,14 @@ public final class RecordFilter {
             .filter(text -> !text.isEmpty())
             .map(RecordFilter::folded)
             .toList();
-    fields =
-        query.apply("field").stream()
-            .flatMap(each -> FieldFilterParser.parse(each).stream())
-            .toList();
+    try {
+      fields =
+          query.apply("field").stream()
+              .flatMap(each -> FieldFilterParser.parse(each).stream())
+              .toList();
+    } catch (InputException invalid) {
+      throw HttpFailure.of(invalid);
+    }
   }
 
   /**

@@ -1,8 +1,6 @@
-package io.milena.http.view;
+package io.milena.notation;
 
-import io.milena.http.HttpFailure;
-import io.milena.http.view.FieldCondition.Operator;
-import io.milena.notation.StrictJson;
+import io.milena.notation.FieldCondition.Operator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,9 +20,9 @@ import java.util.regex.Pattern;
  * Anything that looks like another query language is rejected, because an empty result would
  * wrongly suggest that no record matches.
  */
-final class FieldFilterParser {
+public final class FieldFilterParser {
 
-  private static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"|'(?:[^'\\\\]++|\\\\.)*+'";
+  static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"|'(?:[^'\\\\]++|\\\\.)*+'";
   private static final String NAME = "[\\p{L}\\p{N}\\p{M}_$@#/:-]++";
   private static final int LENGTH_MAX = 4_000;
 
@@ -67,9 +65,9 @@ final class FieldFilterParser {
   /**
    * Returns the conditions of a filter, all of which must match.
    *
-   * @throws HttpFailure with status 400 if the filter is not understood
+   * @throws InputException if the filter is not understood
    */
-  static List<FieldCondition> parse(String filter) {
+  public static List<FieldCondition> parse(String filter) {
     FieldFilterParser parser = new FieldFilterParser(filter.strip());
     if (filter.length() > LENGTH_MAX) {
       throw parser.invalid("it is longer than " + LENGTH_MAX + " characters");
@@ -138,7 +136,7 @@ final class FieldFilterParser {
     return String.join(".", names);
   }
 
-  private static String unquote(String quoted) {
+  static String unquote(String quoted) {
     return JsonEscapes.resolve(quoted.substring(1, quoted.length() - 1));
   }
 
@@ -149,8 +147,8 @@ final class FieldFilterParser {
     return isNext;
   }
 
-  private HttpFailure invalid(String problem) {
-    return HttpFailure.badRequest(
+  private InputException invalid(String problem) {
+    return new InputException(
         ("Invalid field filter '%s': %s. The operators are =, !=, <, <=, > and >=, as in:"
                 + " items[0].sku = X and total > 498 and ['first name'] = \"Ann\"")
             .formatted(StrictJson.abbreviate(filter), problem));

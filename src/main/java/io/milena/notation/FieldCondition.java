@@ -1,15 +1,15 @@
-package io.milena.http.view;
+package io.milena.notation;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.milena.http.Responses;
-import io.milena.notation.TimeText;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalTime;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -23,13 +23,17 @@ import org.jspecify.annotations.Nullable;
  * @param text the operand without its quotes
  * @param number the operand as a number, if it is one
  * @param time the operand as a date or time, if it is one
+ * @param pattern the test that replaces the comparison with the operand, or null
  */
-record FieldCondition(
+public record FieldCondition(
     String path,
     Operator operator,
     String text,
     @Nullable BigDecimal number,
-    @Nullable Instant time) {
+    @Nullable Instant time,
+    @Nullable Predicate<String> pattern) {
+
+  private static final JsonFactory JSON = new JsonFactory();
 
   /** Parsing a number takes more than linear time. */
   private static final int NUMBER_LENGTH_MAX = 1_000;
@@ -38,7 +42,7 @@ record FieldCondition(
   private static final Pattern TIME = Pattern.compile("\\d{4}-\\d\\d-|\\d\\d:\\d\\d");
 
   /** How the field is compared with the operand. */
-  enum Operator {
+  public enum Operator {
     EXISTS,
     EQUAL,
     NOT_EQUAL,
@@ -49,7 +53,12 @@ record FieldCondition(
   }
 
   FieldCondition(String path, Operator operator, String text) {
-    this(path, operator, text, numberOf(text), timeOf(text));
+    this(path, operator, text, numberOf(text), timeOf(text), null);
+  }
+
+  /** Returns a condition on the same field that tests the field's text instead. */
+  FieldCondition matching(Predicate<String> test) {
+    return new FieldCondition(path, Operator.EQUAL, "", null, null, test);
   }
 
   private static @Nullable BigDecimal numberOf(String text) {
@@ -75,11 +84,11 @@ record FieldCondition(
   }
 
   /** Checks a value without building a tree, and stops reading at the first match. */
-  boolean matches(@Nullable ByteBuffer value) {
+  public boolean matches(@Nullable ByteBuffer value) {
     if (value == null) {
       return false;
     }
-    try (JsonParser json = Responses.JSON.createParser(Utils.toArray(value))) {
+    try (JsonParser json = JSON.createParser(Utils.toArray(value))) {
       return json.nextToken() != null && matches(json, path.isEmpty() ? 1 : 0);
     } catch (IOException _) {
       return false; // A value that is not JSON has no fields.
@@ -131,6 +140,9 @@ record FieldCondition(
   }
 
   private boolean compare(JsonToken token, String present) {
+    if (pattern != null) {
+      return pattern.test(present);
+    }
     if (operator == Operator.EQUAL || operator == Operator.NOT_EQUAL) {
       // The string "007" is not the number 7, so only ordering treats strings as numbers.
       boolean isByValue = token.isNumeric() || time != null;

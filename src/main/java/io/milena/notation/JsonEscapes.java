@@ -1,16 +1,16 @@
-package io.milena.http.view;
+package io.milena.notation;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Resolves JSON's escape sequences in text that may or may not be JSON. */
-final class JsonEscapes {
+public final class JsonEscapes {
 
   private static final Pattern ESCAPE = Pattern.compile("\\\\(u\\p{XDigit}{4}|[\"'\\\\/nrt])");
 
   private JsonEscapes() {}
 
-  static String resolve(String text) {
+  public static String resolve(String text) {
     return ESCAPE
         .matcher(text)
         .replaceAll(escape -> Matcher.quoteReplacement(character(escape.group(1))));
