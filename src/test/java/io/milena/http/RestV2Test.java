@@ -25,7 +25,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -390,14 +389,16 @@ class RestV2Test {
   }
 
   @Test
-  @Tag("extended")
   void consumerWaitsForAnOffsetThatAnOpenTransactionCommits() throws Exception {
     create("pending", 1);
-    http.send(
-        "POST",
-        "/topics/pending",
-        BINARY,
-        "{\"records\":[{\"value\":\"YQ==\"},{\"value\":\"Yg==\"}]}");
+    create("stable", 1);
+    for (String topic : List.of("pending", "stable")) {
+      http.send(
+          "POST",
+          "/topics/" + topic,
+          BINARY,
+          "{\"records\":[{\"value\":\"YQ==\"},{\"value\":\"Yg==\"}]}");
+    }
     String consumer = consumer("pending-group", "{\"auto.offset.reset\":\"earliest\"}");
     try (var producer = node.producer(Map.of("transactional.id", "pending"));
         var member = node.consumer(Map.of("group.id", "pending-group"))) {
@@ -406,7 +407,14 @@ class RestV2Test {
       producer.sendOffsetsToTransaction(
           Map.of(new TopicPartition("pending", 0), new OffsetAndMetadata(1)),
           member.groupMetadata());
-      post(consumer + "/assignments", "{\"partitions\":[{\"topic\":\"pending\",\"partition\":0}]}");
+      String both =
+          """
+          {"partitions": [{"topic": "pending", "partition": 0}, {"topic": "stable", "partition": 0}]}
+          """;
+      assertThat(post(consumer + "/assignments", both)).isEqualTo(204);
+      assertThat(records(consumer, BINARY, 2))
+          .extracting(record -> record.path("topic").asText())
+          .containsExactly("stable", "stable");
       var poll = http.request(consumer + "/records?timeout=200").header("Accept", BINARY);
       assertThat(http.bytes(poll).body()).asString().isEqualTo("[]");
       producer.commitTransaction();

@@ -4,9 +4,11 @@ import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -150,7 +152,7 @@ public final class Groups {
    */
   public CompletionStage<Map<TopicPartition, Committed>> committed(
       String group, @Nullable List<TopicPartition> partitions) {
-    return committed(group, partitions, false);
+    return apis.retrying(() -> fetch(group, partitions, false)).thenApply(Offsets::committed);
   }
 
   /**
@@ -160,10 +162,32 @@ public final class Groups {
    */
   public CompletionStage<Map<TopicPartition, Committed>> stableCommitted(
       String group, @Nullable List<TopicPartition> partitions) {
-    return committed(group, partitions, true);
+    return apis.retrying(() ->
+        fetch(group, partitions, true)
+            .thenApply(offsets -> {
+              if (!offsets.pending().isEmpty()) {
+                throw Errors.UNSTABLE_OFFSET_COMMIT.exception();
+              }
+              return offsets.committed();
+            }));
   }
 
-  private CompletionStage<Map<TopicPartition, Committed>> committed(
+  /**
+   * Works like {@link #stableCommitted}, but reports the partitions with offsets in an open
+   * transaction instead of waiting for them.
+   */
+  public CompletionStage<Offsets> stableOrPending(String group, List<TopicPartition> partitions) {
+    return apis.retrying(() -> fetch(group, partitions, true));
+  }
+
+  /**
+   * The result of an offset lookup. A partition without a committed offset is in neither component.
+   *
+   * @param pending the partitions for which an open transaction has committed an offset
+   */
+  public record Offsets(Map<TopicPartition, Committed> committed, Set<TopicPartition> pending) {}
+
+  private CompletionStage<Offsets> fetch(
       String group, @Nullable List<TopicPartition> partitions, boolean requireStable) {
     OffsetFetchRequestData.OffsetFetchRequestGroup requested =
         new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId(group).setTopics(null);
@@ -179,20 +203,20 @@ public final class Groups {
       }
       requested.setTopics(List.copyOf(topics.values()));
     }
-    return apis.retrying(() ->
-        apis.coordinator(group)
-            .thenCompose(coordinator -> fetch(coordinator, requested, requireStable)));
+    return apis.coordinator(group)
+        .thenCompose(coordinator -> fetch(coordinator, requested, requireStable));
   }
 
   /** Returns all committed offsets. Fails immediately if this node is not the coordinator. */
   public CompletionStage<Map<TopicPartition, Committed>> committedHere(String group) {
     return fetch(
-        apis.nodeId(),
-        new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId(group).setTopics(null),
-        false);
+            apis.nodeId(),
+            new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId(group).setTopics(null),
+            false)
+        .thenApply(Offsets::committed);
   }
 
-  private CompletionStage<Map<TopicPartition, Committed>> fetch(
+  private CompletionStage<Offsets> fetch(
       int coordinator,
       OffsetFetchRequestData.OffsetFetchRequestGroup requested,
       boolean requireStable) {
@@ -208,26 +232,23 @@ public final class Groups {
           var result = response.groups().getFirst();
           check(Errors.forCode(result.errorCode()), "");
           Map<TopicPartition, Committed> committed = new TreeMap<>(ORDER);
-          result
-              .topics()
-              .forEach(topic ->
-                  topic
-                      .partitions()
-                      .forEach(each -> {
-                        if (requireStable) {
-                          // An error must not be taken for a missing offset, which would reset the
-                          // consumer.
-                          Errors.forCode(each.errorCode()).maybeThrow();
-                        }
-                        if (each.committedOffset() >= 0) {
-                          committed.put(
-                              new TopicPartition(topic.name(), each.partitionIndex()),
-                              new Committed(
-                                  each.committedOffset(),
-                                  each.metadata() == null ? "" : each.metadata()));
-                        }
-                      }));
-          return committed;
+          Set<TopicPartition> pending = new HashSet<>();
+          for (var topic : result.topics()) {
+            for (var each : topic.partitions()) {
+              TopicPartition partition = new TopicPartition(topic.name(), each.partitionIndex());
+              Errors error = Errors.forCode(each.errorCode());
+              if (error == Errors.UNSTABLE_OFFSET_COMMIT) {
+                pending.add(partition);
+              } else if (requireStable && error != Errors.NONE) {
+                // An error must not be taken for a missing offset, which would reset the consumer.
+                throw error.exception();
+              } else if (each.committedOffset() >= 0) {
+                String metadata = each.metadata() == null ? "" : each.metadata();
+                committed.put(partition, new Committed(each.committedOffset(), metadata));
+              }
+            }
+          }
+          return new Offsets(committed, pending);
         });
   }
 

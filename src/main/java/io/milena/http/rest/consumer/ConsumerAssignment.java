@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The partitions assigned to a consumer and its position in each. A partition becomes readable as
- * soon as its start offset is known. The lookup is retried while a partition has no leader, without
- * delaying the others. If a topic is deleted and recreated, it is read from its first record.
+ * soon as its start offset is known. The lookup is retried while a partition has no leader or has a
+ * pending transactional offset, without delaying the others. If a topic is deleted and recreated,
+ * it is read from its first record.
  */
 final class ConsumerAssignment {
 

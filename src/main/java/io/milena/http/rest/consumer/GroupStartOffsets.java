@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Determines the start offsets of a group's consumer: the committed offsets, or the log start or
  * end for partitions without one. A topic that was recreated after the consumer started to read it
- * contains only new records, so it is read from the beginning.
+ * contains only new records, so it is read from the beginning. A partition whose offset is being
+ * committed by an open transaction has no start offset until that transaction ends (KIP-447).
  */
 final class GroupStartOffsets implements ConsumerAssignment.StartOffsetLookup {
 
@@ -53,16 +54,16 @@ final class GroupStartOffsets implements ConsumerAssignment.StartOffsetLookup {
   public CompletionStage<Void> find(
       List<TopicPartition> partitions, Consumer<Map<TopicPartition, Long>> found) {
     return groups
-        .stableCommitted(group, partitions)
-        .thenCompose(committed -> {
+        .stableOrPending(group, partitions)
+        .thenCompose(fetched -> {
           Map<TopicPartition, Long> begin = new HashMap<>();
-          committed.forEach((partition, offset) -> begin.put(partition, offset.offset()));
+          fetched.committed().forEach((partition, offset) -> begin.put(partition, offset.offset()));
           found.accept(begin);
           List<TopicPartition> first = new ArrayList<>();
           List<TopicPartition> last = new ArrayList<>();
           for (TopicPartition each : partitions) {
             boolean recreated = isRecreated(each.topic());
-            if (!begin.containsKey(each)) {
+            if (!begin.containsKey(each) && !fetched.pending().contains(each)) {
               (recreated || fromEarliest ? first : last).add(each);
             }
           }
