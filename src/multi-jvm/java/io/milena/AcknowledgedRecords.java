@@ -1,7 +1,6 @@
 package io.milena;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.milena.node.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,6 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -22,6 +22,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * A load generator that numbers its records and remembers the partition and offset at which each
@@ -175,19 +176,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
   /** Waits until {@code count} more records have been acknowledged. */
   public void awaitAnother(long count) {
     long target = acknowledgedCount.get() + count;
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (acknowledgedCount.get() < target) {
-      if (System.nanoTime() > deadline) {
-        throw new AssertionError(
-            "only "
-                + acknowledgedCount.get()
-                + " of "
-                + target
-                + " records acknowledged in time; failures: "
-                + failures.stream().limit(3).toList());
-      }
-      LockSupport.parkNanos(1_000_000);
-    }
+    awaitAcknowledged("all partitions", acknowledgedCount::get, target);
   }
 
   /** Waits until {@code count} more records have been acknowledged in each partition. */
@@ -196,20 +185,23 @@ public final class AcknowledgedRecords implements AutoCloseable {
     for (int partition = 0; partition < partitions; partition++) {
       targets.add(acknowledged.get(partition).count() + count);
     }
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     for (int partition = 0; partition < partitions; partition++) {
-      while (acknowledged.get(partition).count() < targets.get(partition)) {
-        if (System.nanoTime() > deadline) {
-          throw new AssertionError(
-              "partition %d: only %d of %d records acknowledged in time; failures: %s"
-                  .formatted(
-                      partition,
-                      acknowledged.get(partition).count(),
-                      targets.get(partition),
-                      failures.stream().limit(3).toList()));
-        }
-        LockSupport.parkNanos(1_000_000);
-      }
+      awaitAcknowledged(
+          "partition " + partition, acknowledged.get(partition)::count, targets.get(partition));
+    }
+  }
+
+  private void awaitAcknowledged(String scope, LongSupplier count, long target) {
+    try {
+      Await.await(scope)
+          .pollInterval(Duration.ofMillis(1))
+          .atMost(TIMEOUT)
+          .until(() -> count.getAsLong() >= target);
+    } catch (ConditionTimeoutException timeout) {
+      throw new AssertionError(
+          "%s: only %d of %d records acknowledged in time; failures: %s"
+              .formatted(scope, count.getAsLong(), target, failures.stream().limit(3).toList()),
+          timeout);
     }
   }
 
@@ -328,13 +320,16 @@ public final class AcknowledgedRecords implements AutoCloseable {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).get(partition);
-      long deadline = System.nanoTime() + TIMEOUT.toNanos();
-      while (consumer.position(partition) < end) {
-        assertThat(System.nanoTime() - deadline).as("reading %s in time", partition).isNegative();
-        for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
-          records.see(record.offset(), numberOf(record.value()));
-        }
-      }
+      // The consumer's poll does the waiting.
+      Await.await("the end of " + partition)
+          .pollInterval(Duration.ZERO)
+          .atMost(TIMEOUT)
+          .until(() -> {
+            for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
+              records.see(record.offset(), numberOf(record.value()));
+            }
+            return consumer.position(partition) >= end;
+          });
     }
     return records;
   }

@@ -2,6 +2,7 @@ package io.milena;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.node.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -28,6 +29,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -124,12 +126,13 @@ class KillDuringCompactionIT {
    * progress; the node then keeps running, and the caller must write more to trigger the next one.
    */
   private boolean pauseDuringCompaction(NodeProcess node, Random random) throws Exception {
-    long deadline = System.nanoTime() + COMPACTION_WAIT.toNanos();
-    while (compactionFiles() == 0) {
-      if (System.nanoTime() > deadline) {
-        return false;
-      }
-      LockSupport.parkNanos(1_000_000);
+    try {
+      Await.await("a compaction")
+          .pollInterval(Duration.ofMillis(1))
+          .atMost(COMPACTION_WAIT)
+          .until(() -> compactionFiles() > 0);
+    } catch (ConditionTimeoutException _) {
+      return false;
     }
     LockSupport.parkNanos(random.nextLong(Duration.ofMillis(300).toNanos()));
     node.pause();

@@ -1,5 +1,6 @@
 package io.milena;
 
+import io.milena.node.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -8,7 +9,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
-import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.core.TerminalFailureException;
 
 /**
  * A real node process, started from the build output ({@link NodeJvm}), that tests can kill, pause
@@ -122,12 +124,14 @@ public final class NodeProcess implements AutoCloseable {
 
   /** Waits until the launched process is ready. */
   public void awaitReady() throws Exception {
-    long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-    while (!isReady()) {
-      if (process.waitFor(20, TimeUnit.MILLISECONDS) || System.nanoTime() > deadline) {
-        process.destroyForcibly();
-        throw new IllegalStateException("the node did not start:\n" + output());
-      }
+    try {
+      Await.await("the node is ready")
+          .atMost(START_TIMEOUT)
+          .failFast(() -> !process.isAlive())
+          .until(this::isReady);
+    } catch (ConditionTimeoutException | TerminalFailureException failure) {
+      process.destroyForcibly();
+      throw new IllegalStateException("the node did not start:\n" + output(), failure);
     }
   }
 

@@ -3,6 +3,7 @@ package io.milena.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.NodeProcess;
+import io.milena.node.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -210,22 +211,23 @@ class ForeignClientsIT {
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
       Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
-      long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-      while (partitions.stream().anyMatch(p -> consumer.position(p) < ends.get(p))) {
-        assertThat(System.nanoTime()).as("reading %s in time", topic).isLessThan(deadline);
-        for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
-          if (record.value() == null) {
-            assertThat(record.key()).isEqualTo("tombstone");
-            continue;
-          }
-          int number = Integer.parseInt(record.value().substring(1));
-          assertThat(record.key()).isEqualTo("k" + number);
-          Header header = record.headers().lastHeader("h");
-          assertThat(new String(header.value(), StandardCharsets.UTF_8))
-              .isEqualTo(Integer.toString(number));
-          assertThat(numbers.add(number)).as("%d once", number).isTrue();
-        }
-      }
+      Await.until(
+          () -> {
+            for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
+              if (record.value() == null) {
+                assertThat(record.key()).isEqualTo("tombstone");
+                continue;
+              }
+              int number = Integer.parseInt(record.value().substring(1));
+              assertThat(record.key()).isEqualTo("k" + number);
+              Header header = record.headers().lastHeader("h");
+              assertThat(new String(header.value(), StandardCharsets.UTF_8))
+                  .isEqualTo(Integer.toString(number));
+              assertThat(numbers.add(number)).as("%d once", number).isTrue();
+            }
+            return partitions.stream().allMatch(p -> consumer.position(p) >= ends.get(p));
+          },
+          "the end of " + topic);
     }
     return numbers;
   }
