@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
@@ -103,16 +104,23 @@ class HttpQuotasTest {
   }
 
   /**
-   * Returns the response to a request that was repeatedly throttled until its quota was removed.
+   * Asserts that a quota delays a request, and returns its response after removing the quota. The
+   * request is first sent without a quota, which shows how long it takes on this machine.
    */
   private static String heldBy(String quota, HttpRequest request) throws Exception {
+    long start = System.nanoTime();
+    assertThat(http.client().send(request, HttpResponse.BodyHandlers.discarding()).statusCode())
+        .isEqualTo(200);
+    long unthrottledNanos = System.nanoTime() - start;
     limit(quota, 1000.0);
     String before = waits(quota);
     CompletableFuture<HttpResponse<String>> response =
         http.client().sendAsync(request, HttpResponse.BodyHandlers.ofString());
-    Await.until(() -> !waits(quota).equals(before), "it waits");
-    assertThatThrownBy(() -> response.get(500, TimeUnit.MILLISECONDS))
-        .isInstanceOf(java.util.concurrent.TimeoutException.class);
+    Await.until(() -> !waits(quota).equals(before), "the request is throttled");
+    // At 1,000 bytes per second the request takes minutes, so a slow machine cannot fail this.
+    long heldNanos = Math.max(2 * unthrottledNanos, TimeUnit.MILLISECONDS.toNanos(500));
+    assertThatThrownBy(() -> response.get(heldNanos, TimeUnit.NANOSECONDS))
+        .isInstanceOf(TimeoutException.class);
     limit(quota, null);
     return response.get().body();
   }
@@ -136,7 +144,7 @@ class HttpQuotasTest {
             .POST(HttpRequest.BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(records)))
             .build();
 
-    assertThat(heldBy("producer_byte_rate", request)).contains("\"offset\":29");
+    assertThat(heldBy("producer_byte_rate", request)).contains("\"offset\":59");
   }
 
   @Test

@@ -470,6 +470,15 @@ class StreamsTest {
   void aWebSocketWithALimitClosesAtOnce() throws Exception {
     create("brief", 1);
     send("brief", 0, 1);
+    // If the server missed the client's Close frame, every attempt would take at least the 3 s for
+    // which Akka HTTP waits. A busy machine delays only some attempts.
+    Await.until(
+        () -> timeBriefWebSocket().compareTo(Duration.ofSeconds(3)) < 0,
+        "a WebSocket closes before its close timeout");
+  }
+
+  private static Duration timeBriefWebSocket() throws Exception {
+    long start = System.nanoTime();
     try (Socket client = http.raw()) {
       HttpClients.write(
           client,
@@ -482,14 +491,12 @@ class StreamsTest {
         received.append((char) in.read());
       }
       assertThat(received).contains("value-0");
-      long closing = System.nanoTime();
       String text = "\u0081\u0081\0\0\0\0x";
       String close = "\u0088\u0080\0\0\0\0";
       HttpClients.write(client, text + close);
       HttpClients.readAll(client);
-      // Akka HTTP waits 3 s for a closing frame.
-      assertThat(Duration.ofNanos(System.nanoTime() - closing)).isLessThan(Duration.ofSeconds(3));
     }
+    return Duration.ofNanos(System.nanoTime() - start);
   }
 
   @Test

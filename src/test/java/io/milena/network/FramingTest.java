@@ -297,12 +297,16 @@ class FramingTest {
                 ScriptedHandler.responding(
                     ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData()));
         LoggedWarnings warnings = new LoggedWarnings()) {
-      for (int sent : new int[] {3, 4, good.length - 1}) {
+      // A close between frames (0 bytes) is not logged.
+      for (int sent : new int[] {3, 4, good.length - 1, 0}) {
         try (WireClient client = server.connect()) {
+          // Without this round trip, the server could still be writing the end of a TLS handshake
+          // when the client closes, and would then see a reset instead of the partial frame.
+          client.send(good);
+          client.receive(ApiKeys.HEARTBEAT, 4, 1, new HeartbeatResponseData());
           client.send(good, 0, sent);
         }
       }
-      server.connect().close(); // a close between frames is not logged
       WireServer.await("all are closed", () -> server.metrics().connectionsClosed() == 4);
       assertThat(warnings.messages())
           .hasSize(3)
