@@ -33,42 +33,66 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests topics with three replicas on three complete nodes in this JVM. */
+/**
+ * Tests topics with three replicas on three complete nodes in this JVM. The tests share the nodes,
+ * and each has its own topic. Node 2 is never stopped.
+ */
 @Timeout(240)
 class ReplicatedTopicsTest {
-  private static final String TOPIC = "replicated";
   private static final int PARTITIONS = 6;
 
-  @TempDir Path directory;
+  @TempDir static Path directory;
 
-  private final Map<Integer, TestNode> nodes = new TreeMap<>();
+  private static final Map<Integer, TestNode> nodes = new TreeMap<>();
 
-  @BeforeEach
-  void startNodes() throws Exception {
+  private String topic;
+
+  @BeforeAll
+  static void startNodes() {
     start(1);
     start(2, nodes.get(1).bootstrap());
-    start(3, nodes.get(1).bootstrap());
-    Await.until(() -> live().equals(Set.of(1, 2, 3)), "three live nodes");
-    try (Admin admin = nodes.get(2).admin()) {
-      admin
-          .createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 3)))
-          .all()
-          .get(60, TimeUnit.SECONDS);
-    }
   }
 
-  @AfterEach
-  void stopNodes() {
+  @AfterAll
+  static void stopNodes() {
     TestNode.closeAll(nodes.values());
   }
 
-  private void start(int number, String... join) {
+  @BeforeEach
+  void createTopic(TestInfo test) throws Exception {
+    // A failed test may have left a node stopped.
+    for (int number : List.of(1, 3)) {
+      if (!nodes.containsKey(number)) {
+        start(number, nodes.get(2).bootstrap());
+      }
+    }
+    Await.until(() -> live().equals(Set.of(1, 2, 3)), "three live nodes");
+    topic = test.getTestMethod().orElseThrow().getName();
+    try (Admin admin = nodes.get(2).admin()) {
+      admin
+          .createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 3)))
+          .all()
+          .get(60, TimeUnit.SECONDS);
+    }
+    Await.until(() -> nodes.values().stream().allMatch(node -> node.knows(topic)), "the topic");
+    // After an earlier test's restart, leadership must not move back during this test.
+    Await.until(this::everyReplicaIsInSync, "every replica in sync");
+    Await.until(
+        () ->
+            partitions().stream()
+                .allMatch(each -> each.replicas().getFirst().equals(each.leader())),
+        "the preferred leaders");
+  }
+
+  private static void start(int number, String... join) {
     nodes.put(
         number,
         TestNode.start(
@@ -87,10 +111,10 @@ class ReplicatedTopicsTest {
   private List<TopicPartitionInfo> partitions() throws Exception {
     try (Admin admin = nodes.get(2).admin()) {
       return admin
-          .describeTopics(List.of(TOPIC))
+          .describeTopics(List.of(topic))
           .allTopicNames()
           .get(60, TimeUnit.SECONDS)
-          .get(TOPIC)
+          .get(topic)
           .partitions();
     }
   }
@@ -103,12 +127,12 @@ class ReplicatedTopicsTest {
     return nodes.get(2).producer(Map.of("acks", "all", "delivery.timeout.ms", "120000"));
   }
 
-  private static List<Future<RecordMetadata>> send(
+  private List<Future<RecordMetadata>> send(
       KafkaProducer<String, String> producer, int from, int to) {
     List<Future<RecordMetadata>> sent = new ArrayList<>();
     for (int i = from; i < to; i++) {
       String value = i + ":" + "x".repeat(i % 3_000);
-      sent.add(producer.send(new ProducerRecord<>(TOPIC, i % PARTITIONS, null, value)));
+      sent.add(producer.send(new ProducerRecord<>(topic, i % PARTITIONS, null, value)));
     }
     return sent;
   }
@@ -125,10 +149,10 @@ class ReplicatedTopicsTest {
    */
   private Map<String, byte[]> segments(int node) throws IOException {
     Map<String, byte[]> found = new TreeMap<>();
-    try (Stream<Path> files = Files.walk(directory.resolve("node-" + node))) {
+    try (Stream<Path> files = Files.walk(directory.resolve("node-" + node).resolve("partitions"))) {
       for (Path file : (Iterable<Path>) files::iterator) {
         String parent = String.valueOf(file.getParent().getFileName());
-        if (parent.startsWith(TOPIC + "-") && file.toString().endsWith(".log")) {
+        if (parent.startsWith(topic + "-") && file.toString().endsWith(".log")) {
           found.put(parent + "/" + file.getFileName(), Files.readAllBytes(file));
         }
       }
@@ -158,7 +182,7 @@ class ReplicatedTopicsTest {
     try (KafkaConsumer<String, String> consumer = nodes.get(2).consumer(Map.of())) {
       List<TopicPartition> all = new ArrayList<>();
       for (int p = 0; p < PARTITIONS; p++) {
-        all.add(new TopicPartition(TOPIC, p));
+        all.add(new TopicPartition(topic, p));
       }
       consumer.assign(all);
       consumer.seekToBeginning(all);
@@ -181,7 +205,7 @@ class ReplicatedTopicsTest {
     if (seen.size() != count) {
       violations.add("%d records instead of %d".formatted(seen.size(), count));
     }
-    InvariantViolation.assertNone(TOPIC, violations);
+    InvariantViolation.assertNone(topic, violations);
   }
 
   @Test
@@ -211,7 +235,7 @@ class ReplicatedTopicsTest {
 
   private Path log(int node, int partition) throws IOException {
     Path partitionDirectory =
-        directory.resolve("node-" + node).resolve("partitions").resolve(TOPIC + "-" + partition);
+        directory.resolve("node-" + node).resolve("partitions").resolve(topic + "-" + partition);
     try (Stream<Path> files = Files.list(partitionDirectory)) {
       return files
           .filter(file -> file.toString().endsWith(".log"))
@@ -291,10 +315,13 @@ class ReplicatedTopicsTest {
   @Test
   void corruptSealedSegmentIsRepairedOnReadWithoutConsumerErrors() throws Exception {
     try (Admin admin = nodes.get(2).admin()) {
-      ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, TOPIC);
+      ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
       AlterConfigOp small =
           new AlterConfigOp(new ConfigEntry("segment.bytes", "1048576"), AlterConfigOp.OpType.SET);
-      admin.incrementalAlterConfigs(Map.of(topic, List.of(small))).all().get(60, TimeUnit.SECONDS);
+      admin
+          .incrementalAlterConfigs(Map.of(resource, List.of(small)))
+          .all()
+          .get(60, TimeUnit.SECONDS);
     }
     try (KafkaProducer<String, String> producer = producer()) {
       acknowledged(send(producer, 0, 6_000));
@@ -354,7 +381,7 @@ class ReplicatedTopicsTest {
     move(partition, 2);
     move(partition, 1);
 
-    nodes.get(1).close();
+    nodes.remove(1).close();
     start(1);
 
     Await.until(() -> live().equals(Set.of(1, 2, 3)), "node 1 again");
