@@ -82,7 +82,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <googlejavaformat.version>2.0.0</googlejavaformat.version>
 
-    <!-- Every JVM that runs Milena needs milena.jvm.args, because Akka's off-heap code (apart from LMDB) still uses sun.misc.Unsafe. -->
+    <!-- Every JVM that runs Milena needs milena.jvm.args, because Akka's off-heap code still uses sun.misc.Unsafe. -->
     <formatter.jvm.args>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</formatter.jvm.args>
     <milena.jvm.args>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</milena.jvm.args>
     <!-- Most code in tests runs too rarely to benefit from the optimizing compiler. -->
@@ -104,6 +104,18 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe.akka</groupId>
+        <artifactId>akka-distributed-data_${scala.binary.version}</artifactId>
+        <version>${akka.version}</version>
+        <exclusions>
+          <!-- Only durable keys need LMDB and its native bindings, and milena-akka.conf configures none. -->
+          <exclusion>
+            <groupId>org.lmdbjava</groupId>
+            <artifactId>lmdbjava</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -131,7 +143,7 @@
     </dependency>
     <dependency>
       <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-stream-typed_${scala.binary.version}</artifactId>
+      <artifactId>akka-stream_${scala.binary.version}</artifactId>
       <version>${akka.version}</version>
     </dependency>
     <dependency>
@@ -143,6 +155,11 @@
         <exclusion>
           <groupId>org.lz4</groupId>
           <artifactId>lz4-java</artifactId>
+        </exclusion>
+        <!-- No message contains a Scala type, so reference.conf does not load this module. -->
+        <exclusion>
+          <groupId>com.fasterxml.jackson.module</groupId>
+          <artifactId>jackson-module-scala_${scala.binary.version}</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
