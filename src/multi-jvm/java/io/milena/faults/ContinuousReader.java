@@ -12,7 +12,6 @@ import java.util.Properties;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.consumer.OffsetResetStrategy;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
@@ -39,7 +38,7 @@ final class ContinuousReader implements AutoCloseable {
     }
     Properties properties = new Properties();
     properties.putAll(access.settings());
-    properties.put("auto.offset.reset", OffsetResetStrategy.NONE.toString());
+    properties.put("auto.offset.reset", "none");
     properties.put("request.timeout.ms", "2000");
     properties.put("reconnect.backoff.max.ms", "100");
     consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());

@@ -27,11 +27,6 @@ class ConnectBurstTest {
 
   private static final int CLIENTS = 1_000;
 
-  /**
-   * The server accepts nothing during the test, so the listener's backlog must hold all
-   * connections. A client that does not fit in the backlog gets no response and retries after a
-   * second or more.
-   */
   /** Otherwise any unauthenticated client that can reach the port could lock out all others. */
   @Test
   void evictsSilentConnectionsInFavorOfClientsThatSendRequests() throws Exception {
@@ -86,6 +81,11 @@ class ConnectBurstTest {
     client.receive(ApiKeys.HEARTBEAT, 4, 1, new HeartbeatResponseData());
   }
 
+  /**
+   * The server accepts nothing during the test, so the listener's backlog must hold all
+   * connections. A client that does not fit in the backlog gets no response and retries after a
+   * second or more.
+   */
   @Test
   void backlogHoldsAllConnectionsUntilAccepted() throws Exception {
     KafkaServer server =

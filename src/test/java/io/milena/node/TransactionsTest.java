@@ -158,7 +158,10 @@ class TransactionsTest {
   void offsetsCommitAndAbortWithTheirTransaction(short version) throws Exception {
     transactionVersion(version);
     TopicPartition partition = new TopicPartition("b", 0);
-    ConsumerGroupMetadata group = new ConsumerGroupMetadata("g");
+    ConsumerGroupMetadata group;
+    try (KafkaConsumer<String, String> consumer = node.consumer(Map.of("group.id", "g"))) {
+      group = consumer.groupMetadata();
+    }
     try (KafkaProducer<String, String> producer = producer("t", Map.of())) {
       producer.beginTransaction();
       send(producer, "v");

@@ -155,7 +155,7 @@ class MetadataQuorumTest {
         .isCompletedExceptionally()
         .failsWithin(DEADLINE)
         .withThrowableThat()
-        .withMessageContaining("upgrade --feature milena.formats.version=6");
+        .withMessageContainingAll("features --upgrade milena.formats.version", "level 6");
   }
 
   @Test

@@ -68,7 +68,7 @@ class RaftSerializerTest {
   }
 
   @ParameterizedTest
-  @MethodSource("kept")
+  @MethodSource("persisted")
   void roundTrips(Object object) {
     Serializer serializer = serialization.findSerializerFor(object);
 
@@ -77,7 +77,7 @@ class RaftSerializerTest {
   }
 
   @ParameterizedTest
-  @MethodSource("kept")
+  @MethodSource("persisted")
   void readsDataWrittenByJackson(Object object) {
     Serializer before = new JacksonCborSerializer((ExtendedActorSystem) system, "jackson-cbor");
 

@@ -24,10 +24,13 @@ class UnknownSettingsTest {
   }
 
   private static Set<String> settingsIn(Path sources) throws IOException {
-    try (Stream<Path> files = Files.list(sources)) {
+    try (Stream<Path> files = Files.walk(sources)) {
       StringBuilder text = new StringBuilder();
-      for (Path file : files.toList()) {
-        text.append(Files.readString(file));
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        // ObsoleteSettings lists the former names, which are no longer read.
+        if (!file.endsWith("ObsoleteSettings.java")) {
+          text.append(Files.readString(file));
+        }
       }
       Set<String> settings =
           SETTING

@@ -64,7 +64,7 @@ final class Relay implements AutoCloseable {
         long left = budgetBytes.addAndGet(-count);
         if (left <= 0) {
           // The forwarded bytes usually end in the middle of a frame.
-          out.write(bytes, 0, (int) Math.clamp(count + left, 0, count));
+          out.write(bytes, 0, Math.clamp(count + left, 0, count));
           budgetBytes.set(Long.MAX_VALUE);
           cut();
           return;
