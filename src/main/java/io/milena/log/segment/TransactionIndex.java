@@ -74,8 +74,8 @@ public final class TransactionIndex implements Closeable {
 
   /**
    * Opens an index, whose file need not exist. An incomplete or invalid tail is truncated. In that
-   * case {@link #wasCorrupt} returns true, and the caller must replay the segment to restore the
-   * missing entries.
+   * case {@link #wasCorrupt} returns true, and only a replay of the segment restores the missing
+   * entries.
    *
    * @param segmentBaseOffset the lowest valid offset of a marker
    */
