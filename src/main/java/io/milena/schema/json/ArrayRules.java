@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -56,10 +57,11 @@ final class ArrayRules {
       term.item(index)
           .ifPresent(each -> differences.addAll(comparison.check(item, each, location)));
       if (term.has("unevaluatedItems") && !evaluates(certain, term, index)) {
-        Facts unevaluated = item;
-        for (Term each : certain) {
-          unevaluated = each.child("contains").map(unevaluated::andNot).orElse(unevaluated);
-        }
+        Facts unmatched = matchingNoContains(item, certain);
+        Facts unevaluated =
+            matchingNoContains(
+                item(index, contains -> comparison.excludes(unmatched.exact(), contains, location)),
+                certain);
         differences.addAll(
             comparison.check(unevaluated, term.list("unevaluatedItems").getFirst(), location));
       }
@@ -70,6 +72,14 @@ final class ArrayRules {
               "contains", "arrays with another number of such items may have been written"));
     }
     return differences;
+  }
+
+  private static Facts matchingNoContains(Facts item, Set<Term> terms) {
+    Facts unmatched = item;
+    for (Term each : terms) {
+      unmatched = each.child("contains").map(unmatched::andNot).orElse(unmatched);
+    }
+    return unmatched;
   }
 
   private boolean containsEnough(Term term) {
@@ -133,16 +143,27 @@ final class ArrayRules {
   }
 
   private Facts item(int index) {
+    return item(index, _ -> false);
+  }
+
+  /**
+   * Returns the facts about an item.
+   *
+   * @param isUnmatched whether the item certainly does not match a {@code contains} schema, which
+   *     therefore does not evaluate it
+   */
+  private Facts item(int index, Predicate<Term> isUnmatched) {
     return facts.member(term ->
         Stream.concat(
             term.item(index).stream(),
-            term.list("unevaluatedItems").stream().filter(_ -> isUnevaluated(term, index))));
+            term.list("unevaluatedItems").stream()
+                .filter(_ -> isUnevaluated(term, index, isUnmatched))));
   }
 
-  private boolean isUnevaluated(Term root, int index) {
+  private boolean isUnevaluated(Term root, int index, Predicate<Term> isUnmatched) {
     Set<Term> possible = facts.possible(Stream.of(root));
     return !evaluates(possible, root, index)
-        && possible.stream().noneMatch(each -> each.has("contains"));
+        && possible.stream().flatMap(each -> each.child("contains").stream()).allMatch(isUnmatched);
   }
 
   private boolean evaluates(Set<Term> terms, Term root, int index) {
