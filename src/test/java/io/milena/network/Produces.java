@@ -2,6 +2,7 @@ package io.milena.network;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.zip.CRC32C;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -45,11 +46,9 @@ public final class Produces {
   }
 
   public static long hash(ByteBuffer bytes) {
-    long hash = bytes.remaining();
-    for (int i = bytes.position(); i < bytes.limit(); i++) {
-      hash = hash * 31 + bytes.get(i);
-    }
-    return hash;
+    CRC32C checksum = new CRC32C();
+    checksum.update(bytes.duplicate());
+    return ((long) bytes.remaining() << 32) | checksum.getValue();
   }
 
   public static ProduceResponseData response(long baseOffset) {
