@@ -643,8 +643,8 @@
         <configuration>
           <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args}</argLine>
           <properties>
-            <!-- These tests measure the timing of real processes, so they run one at a time. -->
-            <configurationParameters>junit.jupiter.execution.parallel.enabled = false</configurationParameters>
+            <!-- Classes that measure the timing of a cluster, or that need both cores, are @Isolated. -->
+            <configurationParameters>junit.jupiter.execution.parallel.config.fixed.parallelism = 2</configurationParameters>
           </properties>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Pipelines from real PostgreSQL and MariaDB servers into OpenSearch, in a secured cluster. Each
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("connect")
 @Timeout(600)
+@Isolated
 class ChangeCaptureIT {
 
   /** Separate, because ConnectChainIT expects these connectors to be missing. */

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests a pipeline from a real MariaDB server into a real OpenSearch server, on a worker that has
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(400)
 @Tag("extended")
+@Isolated
 class ConnectChainIT {
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -27,12 +27,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a standalone worker that watches a pipeline directory, with Kafka's file connectors. */
 @Tag("connect")
 @Timeout(300)
+@Isolated
 class StandaloneWorkerIT {
 
   @TempDir static Path directory;

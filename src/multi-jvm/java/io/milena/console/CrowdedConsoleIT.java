@@ -18,10 +18,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** The console with 10,000 topics and as many groups. */
 @Timeout(400)
 @Tag("whole-list") // Needs -Pconsole: the setup takes a minute.
+@Isolated
 class CrowdedConsoleIT {
 
   private static final int MANY = 10_000;

@@ -13,10 +13,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** The pages of pipelines, with a real worker. */
 @Tag("connect")
 @Timeout(300)
+@Isolated
 class PipelinesConsoleIT {
 
   @Test

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * -Pfaults}, which expects an otherwise idle machine, the cases also check the delay.
  */
 @Timeout(300)
+@Isolated
 class SlowDiskIT {
 
   private static final String WHOLE_LIST = "whole-list";

@@ -17,12 +17,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a three-node cluster under load in which one node has a full disk or corrupt files. */
 @Timeout(900)
 @Tag(WHOLE_LIST)
+@Isolated
 class CorruptionFaultsIT {
 
   private static final int FULL_SECONDS = 5;

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests a chain of transactional clients while nodes and clients are killed, stopped and paused.
  */
 @Timeout(600)
+@Isolated
 class ExactlyOnceIT {
 
   @RegisterExtension static final FaultExtension CLUSTER = FaultExtension.secured(3, Disks.REAL);

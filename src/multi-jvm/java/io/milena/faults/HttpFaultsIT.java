@@ -27,9 +27,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests HTTP consumers and producers while nodes are killed. */
 @Timeout(600)
+@Isolated
 class HttpFaultsIT {
 
   @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(3, Disks.REAL, true);

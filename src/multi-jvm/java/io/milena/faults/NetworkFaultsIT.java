@@ -12,12 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests silent network partitions under load, among three nodes and between nodes and clients. */
 @Timeout(900)
 @Tag(WHOLE_LIST)
+@Isolated
 class NetworkFaultsIT {
 
   private static final int CUT_SECONDS = 5;

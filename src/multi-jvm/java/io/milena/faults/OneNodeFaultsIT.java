@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests faults of a single-node cluster while an idempotent producer writes and a consumer reads.
  */
 @Timeout(900)
+@Isolated
 class OneNodeFaultsIT {
 
   private static final int NODE = 1;
@@ -48,6 +50,7 @@ class OneNodeFaultsIT {
   @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(1, Disks.SMALL);
 
   @Test
+  @Tag("extended")
   void pausedBriefly() throws Exception {
     paused(1);
   }
@@ -158,6 +161,7 @@ class OneNodeFaultsIT {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("extended")
   void aBitFlips(boolean inActiveSegment) throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
     String name =

@@ -34,12 +34,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * All nodes lose power while transactions are written to a topic with {@code durability=fsync}.
  * Each transaction writes its number to every partition and commits it as a group's offset.
  */
 @Timeout(600)
+@Isolated
 class PowerLossIT {
 
   private static final int PARTITIONS = 3;

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Registers schemas on every node and immediately uses them in a topic with schema validation,
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag(WHOLE_LIST)
 @Timeout(600)
+@Isolated
 class SchemaFaultsIT {
 
   @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(3, Disks.REAL, true);

@@ -15,11 +15,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a three-node cluster whose nodes are killed, paused, stopped and started under load. */
 @Timeout(900)
+@Isolated
 class ThreeNodeFaultsIT {
 
   @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(3, Disks.REAL);

@@ -16,7 +16,7 @@ class PhaseFilterTest {
     "io.milena.metadata.TopicRulesTest, test",
     "io.milena.ArchitectureTest, test",
     "io.milena.node.JavaClientTest, verify",
-    "io.milena.FormatTest, verify"
+    "io.milena.replication.ReplicationSimulationTest, verify"
   })
   void eachClassRunsInExactlyOnePhaseUnlessNoPhaseIsSelected(String testClass, String phase) {
     assertThat(isSelected(testClass, "test")).isEqualTo(phase.equals("test"));

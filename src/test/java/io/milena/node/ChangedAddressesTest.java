@@ -27,6 +27,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -170,6 +171,7 @@ class ChangedAddressesTest {
    * moved.
    */
   @Test
+  @Tag("extended")
   void unmovedNodeFindsMajorityAtNewAddresses() throws Exception {
     List<String> before = freeAddresses(3);
     begin(before);

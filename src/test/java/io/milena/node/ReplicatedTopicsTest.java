@@ -36,6 +36,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and each has its own topic. Node 2 is never stopped.
  */
 @Timeout(240)
+@Order(1)
 class ReplicatedTopicsTest {
   private static final int PARTITIONS = 6;
 

@@ -44,11 +44,14 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.DuplicateVoterException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Tests a cluster of complete nodes in this JVM. */
+@Order(1)
 class ThreeNodesTest {
 
   /** Starting a node blocks, and the common pool may have fewer threads than there are nodes. */
@@ -346,6 +349,7 @@ class ThreeNodesTest {
   }
 
   @Test
+  @Tag("extended")
   void nodeRestartedBeforeVotersLogsMissingVoters() throws Exception {
     int port = FreePorts.next();
     String clusterAddress = "127.0.0.1:" + (port + 10_000);

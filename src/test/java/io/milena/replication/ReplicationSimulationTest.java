@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>{@link Seeds} describes how to run more seeds and how to replay one.
  */
 @Tag("slow")
+@Order(1)
 class ReplicationSimulationTest {
 
   private static final List<Long> SEEDS = Seeds.range(3_000);
@@ -50,6 +52,7 @@ class ReplicationSimulationTest {
 
   /** The iteration order of {@link java.util.Set#of} differs between JVMs. */
   @Test
+  @Tag("extended")
   void aSeedReplaysInAnotherJvm() throws Exception {
     Process other =
         new ProcessBuilder(

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -390,6 +391,7 @@ class RegistryTest {
   /** Each of these schemas used to take gigabytes of memory or hours of time. */
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Tag("extended")
   void frequentlyReferencedNamesAreCheap() {
     String name = "n".repeat(300_000);
     assertThatThrownBy(() ->

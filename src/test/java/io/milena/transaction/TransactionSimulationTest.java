@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.milena.Seeds;
 import io.milena.transaction.TransactionSimulation.Bug;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -19,6 +20,7 @@ class TransactionSimulationTest {
   private static final List<Long> SEEDS = Seeds.range(400);
 
   @Test
+  @Tag("slow")
   void everyTransactionIsAtomic() {
     int committed = 0;
     int aborted = 0;

@@ -35,6 +35,7 @@ import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssi
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and duplicates messages. The coordinator restarts from its records and may lose the most recent
  * ones. The seed determines the entire run.
  */
+@Tag("slow")
 class GroupSimulationTest {
 
   private static final int PARTITIONS = 6;

@@ -40,6 +40,7 @@ class LoadBalanceSimulationTest {
   private static final int REST_ROUNDS = 200;
 
   @Test
+  @Tag("extended")
   void leadersFollowLoadAndConverge() {
     int moves = 0;
     int accepted = 0;

@@ -9,11 +9,13 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code bin/milena} creates neither a PID file nor a log file if a directory is Kafka's. */
 @Timeout(120)
+@Isolated
 class ForeignDirectoryIT {
 
   @TempDir Path root;

@@ -8,6 +8,7 @@ import io.milena.Seeds;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the compatibility verdicts for random JSON Schemas against the validator. */
@@ -45,6 +46,7 @@ class JsonSchemaPropertyTest {
   }
 
   @Test
+  @Tag("slow")
   void anAcceptedChangeKeepsEveryValidRecordValid() throws Exception {
     int harmful = 0;
     int harmless = 0;

@@ -24,10 +24,12 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the registry's understanding of random Protobuf files with that of protoc. */
+@Tag("extended")
 class ProtocDifferentialTest {
 
   private static final Path PROTOC = Path.of("/usr/bin/protoc");
