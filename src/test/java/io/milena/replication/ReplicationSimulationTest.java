@@ -7,10 +7,12 @@ import io.milena.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -26,6 +28,9 @@ class ReplicationSimulationTest {
 
   private static final List<Long> SEEDS = Seeds.range(3_000);
 
+  /** The default build runs a third of the seeds, and {@code -Pextended} runs the rest. */
+  private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 3);
+
   private static final int REPLAYED_SEEDS = 200;
 
   /** The number of seeds within which an injected bug must be detected. */
@@ -33,13 +38,24 @@ class ReplicationSimulationTest {
 
   @Test
   void everySeedPreservesInvariantsAndRecovers() {
+    assertInvariantsAndRecovery(SEEDS.subList(0, DEFAULT_BUILD_SEEDS));
+  }
+
+  @Test
+  @Tag("extended")
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void remainingSeedsPreserveInvariantsAndRecover() {
+    assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
+  }
+
+  private static void assertInvariantsAndRecovery(List<Long> selected) {
     SimulatedReplication.EventCounts eventCounts = SimulatedReplication.EventCounts.NOTHING;
-    for (long seed : SEEDS) {
+    for (long seed : selected) {
       eventCounts = eventCounts.plus(simulate(seed, ReplicationFault.NONE));
     }
     if (!Seeds.isReplay()) {
       // Guards against a simulation so hostile, or so tame, that nothing happens in it.
-      long seeds = SEEDS.size();
+      long seeds = selected.size();
       assertThat(eventCounts.acknowledged()).as("%s", eventCounts).isGreaterThan(10 * seeds);
       assertThat(eventCounts.leaderEpochs()).as("%s", eventCounts).isGreaterThan(2 * seeds);
       assertThat(eventCounts.isrChanges()).as("%s", eventCounts).isGreaterThan(4 * seeds);

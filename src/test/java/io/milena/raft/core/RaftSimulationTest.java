@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.InvariantViolation;
 import io.milena.Seeds;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -19,6 +21,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RaftSimulationTest {
   private static final List<Long> SEEDS = Seeds.range(6_000);
 
+  /** The default build runs a third of the seeds, and {@code -Pextended} runs the rest. */
+  private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 3);
+
   /**
    * The maximum number of seeds that an injected bug may survive. Each is found within a few dozen.
    */
@@ -27,13 +32,24 @@ class RaftSimulationTest {
   @Test
   @Tag("slow")
   void everySeedPreservesInvariantsAndRecovers() {
+    assertInvariantsAndRecovery(SEEDS.subList(0, DEFAULT_BUILD_SEEDS));
+  }
+
+  @Test
+  @Tag("extended")
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void remainingSeedsPreserveInvariantsAndRecover() {
+    assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
+  }
+
+  private static void assertInvariantsAndRecovery(List<Long> selected) {
     var eventCounts = SimulatedCluster.EventCounts.NOTHING;
-    for (long seed : SEEDS) {
+    for (long seed : selected) {
       eventCounts = eventCounts.plus(simulate(seed, ShellFault.NONE));
     }
     if (!Seeds.isReplay()) {
       // Guards against a simulation so hostile, or so tame, that nothing happens in it.
-      long seeds = SEEDS.size();
+      long seeds = selected.size();
       assertThat(eventCounts.commits()).as("%s", eventCounts).isGreaterThan(20 * seeds);
       assertThat(eventCounts.leaders()).as("%s", eventCounts).isGreaterThan(2 * seeds);
       assertThat(eventCounts.membershipChanges()).as("%s", eventCounts).isGreaterThan(seeds / 2);

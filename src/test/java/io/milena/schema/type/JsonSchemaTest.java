@@ -118,6 +118,18 @@ class JsonSchemaTest {
     }
   }
 
+  @Test
+  void itemThatMatchesNoContainsSchemaIsUnevaluated() throws Exception {
+    String schema =
+        "{'$schema':'https://json-schema.org/draft/2020-12/schema','unevaluatedItems':false,%s}";
+    ParsedSchema reader = parse(schema.formatted("'contains':{'type':'string'},'minContains':0"));
+    ParsedSchema narrower = parse(schema.formatted("'contains':{'type':'string','minLength':1}"));
+    ParsedSchema wider = parse(schema.formatted("'contains':{'type':['string','null']}"));
+
+    assertThat(reader.incompatibilities(narrower)).isEmpty();
+    assertThat(reader.incompatibilities(wider)).isNotEmpty();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "http://json-schema.org/draft-07/schema#",
