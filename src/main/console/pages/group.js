@@ -59,11 +59,13 @@ const partitionColumns = nowMs => [
   ...lagColumns(nowMs),
 ];
 
+const awaitedText = member => (member.revoking ? `revoking ${count(member.revoking, 'partition')}` : 'waiting for this member');
+
 const MEMBERS = [
   {
     label: 'Client',
     cell: row =>
-      html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaiting_rejoin && html`<${Badge} tone="warning">waiting for this member<//>`}`,
+      html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaiting_rejoin && html`<${Badge} tone="warning">${awaitedText(row)}<//>`}`,
   },
   { label: 'Host', cell: row => row.host },
   {
@@ -83,7 +85,7 @@ function Details({ view, query }) {
   return html`
     <${Findings} of=${group.finding ? [group.finding] : []} nowMs=${at_ms} />
     <${Figures} of=${[
-      ['State', words(group.state), group.protocol_type],
+      ['State', words(group.state), view.epoch === undefined ? group.protocol_type : `${group.type} protocol, epoch ${view.epoch}`],
       ['Members', number(group.members)],
       [
         'Lag',

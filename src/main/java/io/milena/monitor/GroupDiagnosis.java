@@ -67,12 +67,16 @@ public record GroupDiagnosis(
         "is stuck in a rebalance",
         "The rebalance began because %s, and is waiting for %s%s to %s."
             .formatted(
-                group.rebalances().getFirst().what(),
+                group.rebalances().isEmpty()
+                    ? "of a change under the previous coordinator"
+                    : group.rebalances().getFirst().what(),
                 awaited.getFirst().name(),
                 andMore(awaited.size()),
-                group.state() == GroupState.PREPARING_REBALANCE
-                    ? "rejoin"
-                    : "assign the partitions"),
+                switch (group.state()) {
+                  case PREPARING_REBALANCE -> "rejoin";
+                  case COMPLETING_REBALANCE -> "assign the partitions";
+                  default -> "give up partitions";
+                }),
         "A member does that in its next poll. Check what is blocking it, or stop it. After"
             + " `max.poll.interval.ms`, the group continues without it.",
         group.sinceMs());

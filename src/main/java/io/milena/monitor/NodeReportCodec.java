@@ -6,20 +6,26 @@ import io.milena.group.CommittedOffset;
 import io.milena.group.GroupState;
 import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;
+import io.milena.group.GroupType;
 import io.milena.monitor.NodeReport.Disk;
 import io.milena.monitor.NodeReport.Machine;
 import io.milena.monitor.NodeReport.Partition;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
  * Encodes a {@link NodeReport} as the NODE_REPORT response, version 0. The components of each
  * record are written in order with {@link BytesWriter}. A committed offset is reduced to its offset
  * and commit time.
+ *
+ * <p>A group that is not classic has its type before its state ("CONSUMER:STABLE"), followed by
+ * epochs and pending revocations. Older nodes can therefore read reports until such groups exist.
  */
 public final class NodeReportCodec {
 
@@ -87,7 +93,11 @@ public final class NodeReportCodec {
   private static void write(BytesWriter out, GroupStatus group) {
     out.string(group.groupId());
     out.string(group.protocolType());
-    out.string(group.state().name());
+    boolean isClassic = group.type() == GroupType.CLASSIC;
+    out.string((isClassic ? "" : group.type().name() + ":") + group.state().name());
+    if (!isClassic) {
+      numbers(out, group.epoch(), group.assignmentEpoch());
+    }
     out.number(group.sinceMs());
     out.list(
         group.members(),
@@ -97,6 +107,15 @@ public final class NodeReportCodec {
           out.string(member.clientHost());
           out.bool(member.isAwaited());
           out.bytes(member.assignment());
+          if (!isClassic) {
+            out.number(member.epoch());
+            out.list(
+                member.pendingRevocation(),
+                partition -> {
+                  out.string(partition.topic());
+                  out.number(partition.partition());
+                });
+          }
         });
     out.list(
         group.rebalances(),
@@ -163,15 +182,33 @@ public final class NodeReportCodec {
   }
 
   private static GroupStatus group(BytesReader in) {
+    String groupId = in.string();
+    String protocolType = in.string();
+    String state = in.string();
+    int colon = state.indexOf(':');
+    boolean isClassic = colon < 0;
     return new GroupStatus(
-        in.string(),
-        in.string(),
-        GroupState.valueOf(in.string()),
+        groupId,
+        isClassic ? GroupType.CLASSIC : GroupType.valueOf(state.substring(0, colon)),
+        isClassic ? -1 : in.int32(),
+        isClassic ? -1 : in.int32(),
+        protocolType,
+        GroupState.valueOf(state.substring(colon + 1)),
         in.number(),
-        in.list(
-            () -> new MemberStatus(in.string(), in.string(), in.string(), in.bool(), in.bytes())),
+        in.list(() -> member(in, isClassic)),
         in.list(() -> new GroupStatus.Cause(in.number(), in.string())),
         offsets(in));
+  }
+
+  private static MemberStatus member(BytesReader in, boolean isClassic) {
+    return new MemberStatus(
+        in.string(),
+        in.string(),
+        in.string(),
+        in.bool(),
+        in.bytes(),
+        isClassic ? -1 : in.int32(),
+        isClassic ? List.of() : in.list(() -> new TopicPartition(in.string(), in.int32())));
   }
 
   private static Map<String, Map<Integer, CommittedOffset>> offsets(BytesReader in) {

@@ -78,8 +78,8 @@ class ClusterChangeHandlersTest {
   void advertisesOnlySupportedFeatures() {
     assertThat(features())
         .isEqualTo(
-            "transaction.version 0-2 2, eligible.leader.replicas.version 0-1 1, kraft.version 1-1"
-                + " 1, milena.formats.version 5-7 7");
+            "transaction.version 0-2 2, group.version 0-1 1, eligible.leader.replicas.version 0-1"
+                + " 1, kraft.version 1-1 1, milena.formats.version 5-7 7");
   }
 
   @Test
@@ -95,11 +95,12 @@ class ClusterChangeHandlersTest {
   @Test
   void rejectionAppliesToWholeRequest() {
     UpdateFeaturesResponseData rejected =
-        connection.send(update, 2, request("group.version", 1, 1));
+        connection.send(update, 2, request("unknown.version", 1, 1));
     assertThat(rejected.errorCode()).isEqualTo(Errors.INVALID_UPDATE_VERSION.code());
-    assertThat(rejected.errorMessage()).contains("group.version");
-    UpdateFeaturesResponseData before = connection.send(update, 1, request("group.version", 1, 1));
-    assertThat(before.results().find("group.version").errorCode())
+    assertThat(rejected.errorMessage()).contains("unknown.version");
+    UpdateFeaturesResponseData before =
+        connection.send(update, 1, request("unknown.version", 1, 1));
+    assertThat(before.results().find("unknown.version").errorCode())
         .isEqualTo(Errors.INVALID_UPDATE_VERSION.code());
     UpdateFeaturesResponseData unknownType = connection.send(update, 2, request(ELR, 0, 9));
     assertThat(unknownType.errorCode()).isEqualTo(Errors.INVALID_UPDATE_VERSION.code());

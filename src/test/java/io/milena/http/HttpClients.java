@@ -55,7 +55,7 @@ public final class HttpClients implements AutoCloseable {
         "Authorization", "Basic " + Base64.getEncoder().encodeToString(credentials));
   }
 
-  HttpResponse<String> get(String path) throws Exception {
+  public HttpResponse<String> get(String path) throws Exception {
     HttpResponse<String> response =
         client.send(request(path).build(), HttpResponse.BodyHandlers.ofString());
     DOCUMENT.check("GET", null, response);

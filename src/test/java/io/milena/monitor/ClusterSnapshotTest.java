@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.group.GroupState;
+import io.milena.group.GroupStatus;
+import io.milena.group.GroupType;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -56,6 +58,28 @@ class ClusterSnapshotTest {
   @Test
   void reportRoundTrips() {
     NodeReport sent = report(77, orders(1, 2, 3), group(GroupState.PREPARING_REBALANCE, 2, 10, 11));
+    assertThat(NodeReportCodec.decode(NodeReportCodec.encode(sent)))
+        .usingRecursiveComparison()
+        .isEqualTo(sent);
+  }
+
+  @Test
+  void reportCarriesEpochsAndRevocationsOfConsumerGroups() {
+    var member =
+        new GroupStatus.MemberStatus("m", "c", "/h", true, new byte[0], 6, List.of(Reports.ORDERS));
+    GroupStatus group =
+        new GroupStatus(
+            "g",
+            GroupType.CONSUMER,
+            8,
+            7,
+            "consumer",
+            GroupState.ASSIGNING,
+            5,
+            List.of(member),
+            List.of(),
+            Map.of());
+    NodeReport sent = report(77, orders(1, 2, 3), group);
     assertThat(NodeReportCodec.decode(NodeReportCodec.encode(sent)))
         .usingRecursiveComparison()
         .isEqualTo(sent);

@@ -11,16 +11,13 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -37,12 +34,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(60)
 class RecordedClientsTest {
-
-  /**
-   * APIs that Kafka advertises but a node does not. Clients do not call APIs that are not
-   * advertised.
-   */
-  private static final Set<ApiKeys> NOT_SERVED = EnumSet.of(ApiKeys.CONSUMER_GROUP_DESCRIBE);
 
   @TempDir static Path data;
   private static TestNode node;
@@ -84,9 +75,6 @@ class RecordedClientsTest {
     Ids ids = new Ids();
     try {
       for (Exchange exchange : Exchange.read(recording)) {
-        if (NOT_SERVED.contains(exchange.api())) {
-          continue;
-        }
         WireClient client = connections.get(exchange.connection());
         if (client == null) {
           client = new WireClient(URI.create("kafka://" + node.bootstrap()).getPort());

@@ -17,6 +17,8 @@ public final class GroupHandlers {
         new SyncGroupHandler(coordinator),
         new HeartbeatHandler(coordinator),
         new LeaveGroupHandler(coordinator),
+        new ConsumerGroupHeartbeatHandler(coordinator, metadata),
+        new ConsumerGroupDescribeHandler(coordinator),
         new OffsetCommitHandler(coordinator, new OffsetCommits(metadata)),
         new OffsetFetchHandler(coordinator, metadata),
         new OffsetDeleteHandler(coordinator, metadata),

@@ -37,6 +37,7 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
   private static final short FIRST_VERSION_WITH_ABORTABLE = 4;
   private static final short FIRST_VERSION_THAT_ADDS = 5;
   private static final short FIRST_VERSION_WITH_TOPIC_IDS = 6;
+  private static final short FIRST_VERSION_WITH_STALE_EPOCH = 6;
 
   /** The OffsetCommit version that determines which error codes the group coordinator returns. */
   private static final short OFFSET_COMMIT_VERSION = 8;
@@ -84,7 +85,7 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
             commitOf(request),
             version >= FIRST_VERSION_WITH_TOPIC_IDS,
             commit -> commit(request, commit, version))
-        .thenApply(TxnOffsetCommitHandler::toResponse);
+        .thenApply(committed -> toResponse(committed, version));
   }
 
   private CompletionStage<OffsetCommitResponseData> commit(
@@ -131,6 +132,13 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
     return new GroupRequest.CommitOffsets(commit, OFFSET_COMMIT_VERSION).errorResponse(error);
   }
 
+  /** Older versions report a stale member epoch as an illegal generation. */
+  private static short toClientCode(short errorCode, short version) {
+    return errorCode == Errors.STALE_MEMBER_EPOCH.code() && version < FIRST_VERSION_WITH_STALE_EPOCH
+        ? Errors.ILLEGAL_GENERATION.code()
+        : errorCode;
+  }
+
   /** Translates a transaction verification error for the client. */
   private static Errors toClient(Errors error, short version) {
     return switch (error) {
@@ -170,7 +178,8 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
     return commit;
   }
 
-  private static TxnOffsetCommitResponseData toResponse(OffsetCommitResponseData committed) {
+  private static TxnOffsetCommitResponseData toResponse(
+      OffsetCommitResponseData committed, short version) {
     TxnOffsetCommitResponseData response = new TxnOffsetCommitResponseData();
     for (OffsetCommitResponseTopic topic : committed.topics()) {
       TxnOffsetCommitResponseTopic copy =
@@ -182,7 +191,7 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
                   .add(
                       new TxnOffsetCommitResponsePartition()
                           .setPartitionIndex(each.partitionIndex())
-                          .setErrorCode(each.errorCode())));
+                          .setErrorCode(toClientCode(each.errorCode(), version))));
       response.topics().add(copy);
     }
     return response;

@@ -207,7 +207,10 @@ final class DescribeCommand implements Callable<Integer> {
         .put("knownLag", total.known())
         .put("unknownLagPartitions", total.unknownPartitions());
     report.set("partitions", rows);
-    show(group.groupId(), report, describe(total), table);
+    group.groupEpoch().ifPresent(epoch -> report.put("epoch", epoch));
+    group.targetAssignmentEpoch().ifPresent(epoch -> report.put("assignmentEpoch", epoch));
+    String epoch = group.groupEpoch().map(it -> "epoch " + it + ", ").orElse("");
+    show(group.groupId(), report, epoch + describe(total), table);
     ends.warnAboutMissing(output);
   }
 

@@ -12,6 +12,7 @@ import io.milena.group.GroupProtocol;
 import io.milena.group.GroupRequest;
 import io.milena.group.GroupStatus;
 import io.milena.group.classic.ClassicGroup;
+import io.milena.group.consumer.ConsumerGroup;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.replication.ReplicaDirectory;
@@ -30,7 +31,8 @@ import org.apache.kafka.common.protocol.Message;
 public final class GroupCoordinator {
 
   /** The supported types of groups. */
-  public static final List<GroupProtocol.Factory> TYPES = List.of(ClassicGroup.FACTORY);
+  public static final List<GroupProtocol.Factory> TYPES =
+      List.of(ClassicGroup.FACTORY, ConsumerGroup.FACTORY);
 
   private final GroupConfig config;
   private final Coordinator coordinator;

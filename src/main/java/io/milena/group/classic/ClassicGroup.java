@@ -18,8 +18,10 @@ import io.milena.group.classic.ClassicRequest.Heartbeat;
 import io.milena.group.classic.ClassicRequest.Join;
 import io.milena.group.classic.ClassicRequest.Leave;
 import io.milena.group.classic.ClassicRequest.Sync;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
@@ -88,6 +90,23 @@ public final class ClassicGroup implements GroupProtocol {
   @Override
   public int epoch() {
     return rebalance.generation();
+  }
+
+  /** Returns whether the members are consumers rather than, for example, Connect workers. */
+  public boolean hasConsumers() {
+    return members.isConsumerGroup();
+  }
+
+  /** Returns the current members, including those that are not yet in a stored generation. */
+  public List<ClassicMember> members() {
+    return members.all().stream()
+        .map(member ->
+            new ClassicMember(
+                member.toStored(rebalance.protocol(), member.assignment),
+                member.protocols.stream()
+                    .map(it -> Map.entry(it.name(), ByteBuffer.wrap(it.metadata())))
+                    .toList()))
+        .toList();
   }
 
   // ---- lifecycle

@@ -13,7 +13,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
@@ -57,7 +60,7 @@ public final class Groups {
   public record Committed(long offset, String metadata) {}
 
   /** A group and the node that coordinates it. */
-  public record Coordinated(int node, DescribedGroup group) {}
+  public record Coordinated(int node, GroupDescription description) {}
 
   /** Returns all groups with their members. */
   public CompletionStage<List<Coordinated>> all() {
@@ -74,20 +77,44 @@ public final class Groups {
   private CompletionStage<List<Coordinated>> allAt(int node) {
     return listAt(node)
         .thenCompose(listed ->
-            listed.isEmpty()
-                ? CompletableFuture.completedFuture(new DescribeGroupsResponseData())
-                : apis.callAt(
-                    node,
-                    ApiKeys.DESCRIBE_GROUPS,
-                    new DescribeGroupsRequestData()
-                        .setGroups(listed.stream().map(ListedGroup::groupId).toList()),
-                    DescribeGroupsResponseData.class))
+            describeClassicAt(node, idsOf(listed, GroupType.CLASSIC))
+                .thenCombine(
+                    describeConsumerAt(node, idsOf(listed, GroupType.CONSUMER)), Stream::concat))
         .thenApply(described ->
-            described.groups().stream()
+            described
                 // Skip groups that were deleted or moved in the meantime.
-                .filter(group -> group.errorCode() == Errors.NONE.code())
-                .map(group -> new Coordinated(node, group))
+                .filter(each -> each.group().errorCode() == Errors.NONE.code())
+                .map(each -> new Coordinated(node, each))
                 .toList());
+  }
+
+  private static List<String> idsOf(List<ListedGroup> groups, GroupType type) {
+    return groups.stream()
+        .filter(group -> GroupType.parse(group.groupType()) == type)
+        .map(ListedGroup::groupId)
+        .toList();
+  }
+
+  private CompletionStage<Stream<GroupDescription>> describeClassicAt(int node, List<String> ids) {
+    return ids.isEmpty()
+        ? CompletableFuture.completedFuture(Stream.empty())
+        : apis.callAt(
+                node,
+                ApiKeys.DESCRIBE_GROUPS,
+                new DescribeGroupsRequestData().setGroups(ids),
+                DescribeGroupsResponseData.class)
+            .thenApply(response -> response.groups().stream().map(GroupDescription::ofClassic));
+  }
+
+  private CompletionStage<Stream<GroupDescription>> describeConsumerAt(int node, List<String> ids) {
+    return ids.isEmpty()
+        ? CompletableFuture.completedFuture(Stream.empty())
+        : apis.callAt(
+                node,
+                ApiKeys.CONSUMER_GROUP_DESCRIBE,
+                new ConsumerGroupDescribeRequestData().setGroupIds(ids),
+                ConsumerGroupDescribeResponseData.class)
+            .thenApply(response -> response.groups().stream().map(GroupDescription::ofConsumer));
   }
 
   /** Lists the groups that this node coordinates. */
@@ -110,11 +137,11 @@ public final class Groups {
   }
 
   /** Describes a group and its members. */
-  public CompletionStage<DescribedGroup> describe(String group) {
+  public CompletionStage<GroupDescription> describe(String group) {
     return apis.retrying(() -> describeOnce(group));
   }
 
-  private CompletionStage<DescribedGroup> describeOnce(String group) {
+  private CompletionStage<GroupDescription> describeOnce(String group) {
     return find(group)
         .thenApply(found ->
             found.orElseThrow(
@@ -124,24 +151,37 @@ public final class Groups {
   /** Returns the number of members, or 0 if the group does not exist. */
   public CompletionStage<Integer> memberCount(String group) {
     return apis.retrying(() -> find(group))
-        .thenApply(found -> found.map(each -> each.members().size()).orElse(0));
+        .thenApply(found -> found.map(each -> each.group().members().size()).orElse(0));
   }
 
-  private CompletionStage<Optional<DescribedGroup>> find(String group) {
+  private CompletionStage<Optional<GroupDescription>> find(String group) {
     return apis.callCoordinator(
             group,
             ApiKeys.DESCRIBE_GROUPS,
             new DescribeGroupsRequestData().setGroups(List.of(group)),
             DescribeGroupsResponseData.class)
-        .thenApply(response -> {
-          DescribedGroup described = response.groups().getFirst();
-          Errors error = Errors.forCode(described.errorCode());
-          if (error == Errors.GROUP_ID_NOT_FOUND || described.groupState().equals("Dead")) {
-            return Optional.empty();
-          }
-          check(error, described.errorMessage() == null ? "" : described.errorMessage());
-          return Optional.of(described);
-        });
+        .thenApply(response -> ifFound(GroupDescription.ofClassic(response.groups().getFirst())))
+        .thenCompose(classic ->
+            classic.isPresent() ? CompletableFuture.completedFuture(classic) : findConsumer(group));
+  }
+
+  private CompletionStage<Optional<GroupDescription>> findConsumer(String group) {
+    return apis.callCoordinator(
+            group,
+            ApiKeys.CONSUMER_GROUP_DESCRIBE,
+            new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group)),
+            ConsumerGroupDescribeResponseData.class)
+        .thenApply(response -> ifFound(GroupDescription.ofConsumer(response.groups().getFirst())));
+  }
+
+  private static Optional<GroupDescription> ifFound(GroupDescription description) {
+    DescribedGroup described = description.group();
+    Errors error = Errors.forCode(described.errorCode());
+    if (error == Errors.GROUP_ID_NOT_FOUND || described.groupState().equals("Dead")) {
+      return Optional.empty();
+    }
+    check(error, described.errorMessage() == null ? "" : described.errorMessage());
+    return Optional.of(description);
   }
 
   /**

@@ -67,6 +67,7 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
     ObjectNode json =
         Responses.object()
             .put("name", name())
+            .put("type", group.type().protocolName())
             .put("protocol_type", group.protocolType())
             .put("state", group.state().protocolName())
             .put("members", group.members().size())

@@ -88,6 +88,9 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
     ObjectNode view = Responses.object();
     view.set("group", GroupRow.json(observation, List.of(row)).apply(row));
     view.set("partitions", page.json(each -> each.json(snapshot, group, backlogs)));
+    if (group.epoch() >= 0) {
+      view.put("epoch", group.epoch()).put("assignment_epoch", group.assignmentEpoch());
+    }
     view.putArray("members").addAll(members(group, readings));
     ArrayNode rebalances = view.putArray("rebalances");
     group
@@ -148,6 +151,9 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
                   .put("client_id", member.clientId())
                   .put("host", member.clientHost().replace("/", ""))
                   .put("awaiting_rejoin", member.isAwaited());
+          if (member.epoch() >= 0) {
+            json.put("epoch", member.epoch()).put("revoking", member.pendingRevocation().size());
+          }
           ArrayNode reads = json.putArray("reads");
           byMember.getOrDefault(member.memberId(), Map.of()).entrySet().stream()
               .limit(LISTED_MAX)

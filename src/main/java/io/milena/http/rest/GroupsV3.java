@@ -10,6 +10,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
 import io.milena.http.Responses;
+import io.milena.http.group.GroupDescription;
 import io.milena.http.group.Groups;
 import io.milena.metadata.image.TopicImage;
 import io.milena.monitor.Backlog;
@@ -25,7 +26,6 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.GroupState;
-import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
@@ -88,9 +88,9 @@ public final class GroupsV3 {
                 "KafkaConsumerGroupList",
                 "/consumer-groups",
                 all.stream()
-                    .filter(each -> isOfConsumers(each.group()))
-                    .sorted(Comparator.comparing(each -> each.group().groupId()))
-                    .map(each -> group(resources, each.group(), each.node()))
+                    .filter(each -> isOfConsumers(each.description().group()))
+                    .sorted(Comparator.comparing(each -> each.description().group().groupId()))
+                    .map(each -> group(resources, each.description(), each.node()))
                     .toList()));
   }
 
@@ -101,18 +101,24 @@ public final class GroupsV3 {
   }
 
   private static CompletionStage<DescribedGroup> described(Exchange exchange) {
-    return new Groups(exchange.apis()).describe(groupOf(exchange));
+    return new Groups(exchange.apis())
+        .describe(groupOf(exchange))
+        .thenApply(GroupDescription::group);
   }
 
   private CompletionStage<HttpResponse> describe(Exchange exchange) {
     ResourcesV3 resources = in(exchange);
-    return described(exchange)
+    Groups groups = new Groups(exchange.apis());
+    return groups
+        .describe(groupOf(exchange))
         .thenCombine(
-            new Groups(exchange.apis()).coordinator(groupOf(exchange)),
+            groups.coordinator(groupOf(exchange)),
             (group, coordinator) -> Responses.json(200, group(resources, group, coordinator)));
   }
 
-  private static ObjectNode group(ResourcesV3 resources, DescribedGroup group, int coordinator) {
+  private static ObjectNode group(
+      ResourcesV3 resources, GroupDescription description, int coordinator) {
+    DescribedGroup group = description.group();
     String id = group.groupId();
     ObjectNode response =
         resources
@@ -121,8 +127,8 @@ public final class GroupsV3 {
             .put("is_simple", group.protocolType().isEmpty())
             .put("partition_assignor", group.protocolData())
             .put("state", GroupState.parse(group.groupState()).name())
-            .put("type", GroupType.CLASSIC.name())
-            .put("is_mixed_consumer_group", false);
+            .put("type", description.type().name())
+            .put("is_mixed_consumer_group", description.isMixed());
     if (!isOfConsumers(group)) {
       response.put("protocol_type", group.protocolType());
     }

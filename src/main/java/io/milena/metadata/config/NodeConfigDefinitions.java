@@ -34,6 +34,8 @@ final class NodeConfigDefinitions {
           TopicConfigDefinitions.gzipLevels(),
           "log.message.timestamp.type",
           TopicConfigDefinitions.timestampTypes(),
+          "group.consumer.assignors",
+          ValidList.in(false, "uniform", "range"),
           "group.consumer.migration.policy",
           ConfigDef.CaseInsensitiveValidString.in(
               "bidirectional", "upgrade", "downgrade", "disabled"),

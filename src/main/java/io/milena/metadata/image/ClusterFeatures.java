@@ -37,9 +37,13 @@ public final class ClusterFeatures {
   /** The highest transaction version, which new clusters start with. */
   public static final short TRANSACTION_VERSION_MAX = 2;
 
+  /** The feature that enables the consumer group protocol (KIP-848). */
+  public static final String GROUP_VERSION = "group.version";
+
   private static final List<Feature> SUPPORTED =
       List.of(
           new Feature(TRANSACTION_VERSION, (short) 0, TRANSACTION_VERSION_MAX, (short) 0),
+          new Feature(GROUP_VERSION, (short) 0, (short) 1, (short) 0),
           new Feature(ELIGIBLE_LEADER_REPLICAS, (short) 0, (short) 1, (short) 1),
           new Feature(DYNAMIC_QUORUM, (short) 1, (short) 1, (short) 1),
           new Feature(

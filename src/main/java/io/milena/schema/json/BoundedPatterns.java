@@ -1,12 +1,11 @@
 package io.milena.schema.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import com.networknt.schema.regex.RegularExpression;
 import com.networknt.schema.regex.RegularExpressionFactory;
-import java.util.ArrayDeque;
+import io.milena.common.RegexSize;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,16 +29,6 @@ public final class BoundedPatterns implements RegularExpressionFactory {
 
   /** Instructions times characters of one match: a second or two at worst. */
   private static final long WORK_MAX = 100_000_000;
-
-  /**
-   * Flags, a quotation, an escape, a class, a repetition with its counts, or any other character.
-   */
-  private static final Pattern TOKEN =
-      Pattern.compile(
-          "(?s)\\(\\?[imsU-]*\\)|\\\\Q.*?\\\\E|\\\\x\\{\\w*\\}|\\\\.|\\[\\^?\\]?(?:\\[:\\^?\\w+:\\]|\\\\.|[^\\]])*\\]?|\\{(\\d{1,4})(?:,(\\d{1,4})?)?\\}|.");
-
-  /** A repetition behind such a token repeats what stands before it. */
-  private static final Pattern NO_OPERAND = Pattern.compile("[*+?]|\\(\\?.*|\\\\Q\\\\E");
 
   private final Map<String, RegularExpression> compiled = new ConcurrentHashMap<>();
   private final AtomicLong size = new AtomicLong();
@@ -148,27 +137,7 @@ public final class BoundedPatterns implements RegularExpressionFactory {
     return Math.min(total, SIZE_MAX);
   }
 
-  /** About how many instructions a pattern has once its repetitions are written out. */
   private static long size(String regex) {
-    ArrayDeque<Long> groups = new ArrayDeque<>();
-    long total = 0;
-    long last = 0;
-    for (Matcher token = TOKEN.matcher(regex); total <= SIZE_MAX && token.find(); ) {
-      String count = token.group(2) == null ? token.group(1) : token.group(2);
-      if (count != null) {
-        total += last * Long.parseLong(count);
-        last += last * Long.parseLong(count);
-      } else if (NO_OPERAND.matches(token.group())) {
-        total++;
-      } else if (token.group().equals("(")) {
-        groups.push(total++);
-      } else if (token.group().equals(")") && !groups.isEmpty()) {
-        last = total - groups.pop();
-      } else {
-        last = token.group().startsWith("\\Q") ? token.group().length() : 1;
-        total += last;
-      }
-    }
-    return total;
+    return RegexSize.of(regex, SIZE_MAX);
   }
 }

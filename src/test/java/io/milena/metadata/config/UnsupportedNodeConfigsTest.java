@@ -90,8 +90,16 @@ class UnsupportedNodeConfigsTest {
     read.addAll(BrokerSecurityConfigs.CONFIG_DEF.names());
     assertThat(treated("ENFORCED"))
         .map(KafkaSetting::name)
-        .filteredOn(name -> !read.contains(name))
+        .filteredOn(name -> !read.contains(name) && !isReadWithPrefix(name, sources))
         .isEmpty();
+  }
+
+  /** The code that reads these settings appends the end of their names to a prefix. */
+  private static boolean isReadWithPrefix(String name, StringBuilder sources) {
+    String end =
+        name.replaceFirst(
+            "^(share\\.coordinator|group\\.(consumer|share)(\\.(min|max)(?!\\.size))?)\\.", "");
+    return !end.equals(name) && sources.indexOf(end + '"') >= 0;
   }
 
   @Test

@@ -1,0 +1,51 @@
+package io.milena.common;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import java.util.ArrayDeque;
+
+/**
+ * Estimates the size of an RE2 pattern without compiling it. RE2/J has no limit of its own, and
+ * {@code ((a{999}){999}){999}} compiles to a billion instructions.
+ */
+public final class RegexSize {
+
+  /**
+   * Flags, a quotation, an escape, a class, a repetition with its counts, or any other character.
+   */
+  private static final Pattern TOKEN =
+      Pattern.compile(
+          "(?s)\\(\\?[imsU-]*\\)|\\\\Q.*?\\\\E|\\\\x\\{\\w*\\}|\\\\.|\\[\\^?\\]?(?:\\[:\\^?\\w+:\\]|\\\\.|[^\\]])*\\]?|\\{(\\d{1,4})(?:,(\\d{1,4})?)?\\}|.");
+
+  /** A repetition behind such a token repeats what stands before it. */
+  private static final Pattern NO_OPERAND = Pattern.compile("[*+?]|\\(\\?.*|\\\\Q\\\\E");
+
+  private RegexSize() {}
+
+  /**
+   * Returns the approximate number of instructions of a pattern once its repetitions are expanded.
+   * Counting stops as soon as the limit is exceeded.
+   */
+  public static long of(String regex, long limit) {
+    ArrayDeque<Long> groups = new ArrayDeque<>();
+    long total = 0;
+    long last = 0;
+    for (Matcher token = TOKEN.matcher(regex); total <= limit && token.find(); ) {
+      String count = token.group(2) == null ? token.group(1) : token.group(2);
+      if (count != null) {
+        total += last * Long.parseLong(count);
+        last += last * Long.parseLong(count);
+      } else if (NO_OPERAND.matches(token.group())) {
+        total++;
+      } else if (token.group().equals("(")) {
+        groups.push(total++);
+      } else if (token.group().equals(")") && !groups.isEmpty()) {
+        last = total - groups.pop();
+      } else {
+        last = token.group().startsWith("\\Q") ? token.group().length() : 1;
+        total += last;
+      }
+    }
+    return total;
+  }
+}

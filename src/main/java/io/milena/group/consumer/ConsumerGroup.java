@@ -1,0 +1,359 @@
+package io.milena.group.consumer;
+
+import io.milena.coordinator.Effects;
+import io.milena.coordinator.Moment;
+import io.milena.group.CommittedOffset;
+import io.milena.group.GroupContext;
+import io.milena.group.GroupProtocol;
+import io.milena.group.GroupRequest.CommitOffsets;
+import io.milena.group.GroupRequest.FetchOffsets;
+import io.milena.group.GroupState;
+import io.milena.group.GroupStatus;
+import io.milena.group.GroupStatus.MemberStatus;
+import io.milena.group.GroupType;
+import io.milena.group.ProtocolRequest;
+import io.milena.group.RecordKey;
+import io.milena.group.RecordType;
+import io.milena.group.RecordValue;
+import io.milena.group.assignor.PartitionId;
+import io.milena.group.classic.ClassicGroup;
+import io.milena.group.classic.ClassicRequest;
+import io.milena.metadata.image.TopicImage;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Assignment;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Member;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPartitions;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The membership of a group that uses the consumer protocol (KIP-848). Everything except deadlines
+ * is durable, so a move of the coordinator causes no rebalance.
+ */
+public final class ConsumerGroup implements GroupProtocol {
+
+  public static final Factory FACTORY =
+      new Factory() {
+        @Override
+        public GroupType type() {
+          return GroupType.CONSUMER;
+        }
+
+        @Override
+        public List<RecordType> recordTypes() {
+          return ConsumerRecords.TYPES;
+        }
+
+        @Override
+        public GroupProtocol create(GroupContext context) {
+          return new ConsumerGroup(context);
+        }
+
+        @Override
+        public @Nullable String migrate(
+            GroupProtocol from, GroupContext context, Moment now, Effects out) {
+          return from instanceof ClassicGroup classic
+              ? Migration.upgrade(classic, context, now, out)
+              : context.wrongTypeMessage(type());
+        }
+      };
+
+  private static final short FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH = 9;
+  private static final byte CLASSIC_MEMBER_TYPE = 0;
+  private static final byte CONSUMER_MEMBER_TYPE = 1;
+
+  private final GroupContext context;
+  private final StoredState state = new StoredState();
+  private final Sessions sessions = new Sessions();
+  private final Rebalancer rebalancer;
+  private final HeartbeatRules heartbeats;
+  private final ClassicMemberRules classicMembers;
+
+  private GroupState groupState = GroupState.EMPTY;
+  private long groupStateSinceMs = -1;
+  private long groupStateVersion = -1;
+
+  /** The cached members of the status. Offset commits are frequent and do not change them. */
+  private List<MemberStatus> listedMembers = List.of();
+
+  private long listedVersion = -1;
+
+  private ConsumerGroup(GroupContext context) {
+    this.context = context;
+    rebalancer = new Rebalancer(context, state, sessions);
+    heartbeats = new HeartbeatRules(context, state, sessions, rebalancer);
+    classicMembers = new ClassicMemberRules(context, state, sessions, rebalancer);
+  }
+
+  @Override
+  public GroupType type() {
+    return GroupType.CONSUMER;
+  }
+
+  @Override
+  public GroupState state() {
+    return groupState;
+  }
+
+  @Override
+  public int epoch() {
+    return state.groupEpoch().epoch();
+  }
+
+  // ---- lifecycle
+
+  @Override
+  public void replay(RecordKey key, @Nullable RecordValue value) {
+    state.replay(key, value);
+  }
+
+  @Override
+  public void resume(Moment now, Effects out) {
+    for (String memberId : state.members().keySet()) {
+      rebalancer.renewSession(memberId, now);
+      rebalancer.restartRevocationTimeout(memberId, now);
+    }
+    groupState = state.groupState();
+    long assignedAtMs = state.targetEpoch().timestampMs();
+    groupStateSinceMs = assignedAtMs > 0 ? assignedAtMs : now.wallClockMs();
+  }
+
+  @Override
+  public boolean isEmpty() {
+    return state.members().isEmpty();
+  }
+
+  // ---- requests and timers
+
+  /**
+   * A classic member can join a group that has members. An empty group changes its type instead.
+   */
+  @Override
+  public boolean accepts(ProtocolRequest<?> request) {
+    return switch (request) {
+      case ClassicRequest.Describe _ -> false;
+      case ClassicRequest.Join _ -> !isEmpty();
+      default -> request instanceof ClassicRequest || request instanceof ConsumerRequest;
+    };
+  }
+
+  @Override
+  public void handle(long requestId, ProtocolRequest<?> request, Moment now, Effects out) {
+    switch (request) {
+      case ConsumerRequest.Heartbeat it -> context.reply(requestId, it, heartbeats.handle(it, now));
+      case ConsumerRequest.Describe it -> context.reply(requestId, it, describe(it));
+      case ClassicRequest.Join it -> context.reply(requestId, it, classicMembers.join(it, now));
+      case ClassicRequest.Sync it -> context.reply(requestId, it, classicMembers.sync(it, now));
+      case ClassicRequest.Heartbeat it ->
+          context.reply(requestId, it, it.errorResponse(classicMembers.heartbeat(it.data(), now)));
+      case ClassicRequest.Leave it ->
+          context.reply(requestId, it, classicMembers.leave(it.data(), now));
+      default -> throw new IllegalArgumentException("A consumer group cannot handle " + request);
+    }
+    finishStep(now, out);
+  }
+
+  @Override
+  public long wakeAtMs() {
+    return sessions.wakeAtMs();
+  }
+
+  /** Removes the members whose session or rebalance timeout has expired. */
+  @Override
+  public void onTimer(Moment now, Effects out) {
+    Map<String, String> expired = sessions.expired(now);
+    if (!expired.isEmpty()) {
+      expired.forEach(rebalancer::remove);
+      rebalancer.updateGroupEpoch(now);
+      finishStep(now, out);
+    }
+  }
+
+  /** Must be the last action of a step, because a downgrade discards this instance. */
+  private void finishStep(Moment now, Effects out) {
+    if (groupStateVersion == state.changes()) {
+      return;
+    }
+    groupStateVersion = state.changes();
+    GroupState updated = state.groupState();
+    if (updated != groupState) {
+      groupState = updated;
+      groupStateSinceMs = now.wallClockMs();
+    }
+    if (updated == GroupState.STABLE || updated == GroupState.EMPTY) {
+      rebalancer.rebalanceCompleted();
+    }
+    Migration.downgradeIfPossible(state, context, now, out);
+  }
+
+  // ---- offsets
+
+  /**
+   * Accepts the member's current epoch, and an earlier one for partitions that it has held since
+   * then (KIP-1251). A commit therefore does not fail merely because it raced with a heartbeat.
+   */
+  @Override
+  public Errors validateCommit(CommitOffsets request, Moment now) {
+    OffsetCommitRequestData data = request.data();
+    int epoch = data.generationIdOrMemberEpoch();
+    if ((epoch < 0 && isEmpty()) || (request.isTransactional() && request.isAnonymous())) {
+      return Errors.NONE; // An administrator, a simple consumer or an older transactional client.
+    }
+    Errors error = state.validateMember(data.memberId(), data.groupInstanceId());
+    if (error != Errors.NONE) {
+      return error;
+    }
+    boolean isClassic = state.member(data.memberId()).classic() != null;
+    if (!isClassic
+        && !request.isTransactional()
+        && request.version() < FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH) {
+      return Errors.UNSUPPORTED_VERSION;
+    }
+    CurrentAssignment current = state.assignment(data.memberId());
+    boolean isValid =
+        epoch >= 0
+            && (epoch == current.epoch() || (epoch < current.epoch() && hasHeldAll(current, data)));
+    if (isValid) {
+      return Errors.NONE;
+    }
+    return isClassic ? Errors.ILLEGAL_GENERATION : Errors.STALE_MEMBER_EPOCH;
+  }
+
+  private static boolean hasHeldAll(CurrentAssignment current, OffsetCommitRequestData data) {
+    return data.topics().stream()
+        .flatMap(topic ->
+            topic.partitions().stream()
+                .map(partition -> new PartitionId(topic.topicId(), partition.partitionIndex())))
+        .allMatch(partition -> current.hasHeldSince(partition, data.generationIdOrMemberEpoch()));
+  }
+
+  /**
+   * Unlike Kafka, accepts earlier epochs of a member. Reading offsets is harmless, and some clients
+   * react to STALE_MEMBER_EPOCH by resetting their position.
+   */
+  @Override
+  public Errors validateFetch(FetchOffsets request) {
+    String memberId = Objects.requireNonNullElse(request.data().memberId(), "");
+    int epoch = request.data().memberEpoch();
+    if (memberId.isEmpty() && epoch < 0) {
+      return Errors.NONE;
+    }
+    if (!state.members().containsKey(memberId)) {
+      return Errors.UNKNOWN_MEMBER_ID;
+    }
+    return epoch <= state.assignment(memberId).epoch() ? Errors.NONE : Errors.STALE_MEMBER_EPOCH;
+  }
+
+  @Override
+  public boolean isSubscribed(String topic) {
+    return state.isSubscribed(topic);
+  }
+
+  /** Retention starts at the commit or, if that is later, when the group became empty. */
+  @Override
+  public OptionalLong retainedSinceMs(CommittedOffset offset) {
+    long emptySinceMs = isEmpty() ? state.targetEpoch().timestampMs() : 0;
+    return OptionalLong.of(Math.max(offset.commitTimestampMs(), emptySinceMs));
+  }
+
+  // ---- descriptions
+
+  private DescribedGroup describe(ConsumerRequest.Describe request) {
+    DescribedGroup group =
+        new DescribedGroup()
+            .setGroupId(request.groupId())
+            .setGroupState(groupState.protocolName())
+            .setGroupEpoch(epoch())
+            .setAssignmentEpoch(state.targetEpoch().epoch())
+            .setAssignorName(rebalancer.assignorName());
+    state.members().forEach((memberId, member) -> group.members().add(describe(memberId, member)));
+    return group;
+  }
+
+  private Member describe(String memberId, MemberMetadata member) {
+    CurrentAssignment current = state.assignment(memberId);
+    return new Member()
+        .setMemberId(memberId)
+        .setInstanceId(member.instanceId())
+        .setRackId(member.rackId())
+        .setMemberEpoch(current.epoch())
+        .setClientId(member.clientId())
+        .setClientHost(member.clientHost())
+        .setSubscribedTopicNames(member.topics().stream().sorted().toList())
+        .setSubscribedTopicRegex(member.regex())
+        .setAssignment(describe(current.assigned().keySet()))
+        .setTargetAssignment(describe(state.target(memberId)))
+        .setMemberType(member.classic() == null ? CONSUMER_MEMBER_TYPE : CLASSIC_MEMBER_TYPE);
+  }
+
+  private Assignment describe(Set<PartitionId> partitions) {
+    Assignment assignment = new Assignment();
+    PartitionId.byTopic(partitions)
+        .forEach((topicId, indexes) -> {
+          TopicImage topic = context.metadata().topic(topicId);
+          if (topic != null) {
+            assignment
+                .topicPartitions()
+                .add(
+                    new TopicPartitions()
+                        .setTopicId(topicId)
+                        .setTopicName(topic.name())
+                        .setPartitions(indexes));
+          }
+        });
+    return assignment;
+  }
+
+  @Override
+  public Object statusVersion() {
+    return state.changes();
+  }
+
+  @Override
+  public GroupStatus status() {
+    if (listedVersion != state.changes()) {
+      listedVersion = state.changes();
+      listedMembers = state.members().keySet().stream().map(this::statusOf).toList();
+    }
+    return new GroupStatus(
+        context.groupId(),
+        GroupType.CONSUMER,
+        epoch(),
+        state.targetEpoch().epoch(),
+        ConsumerProtocol.PROTOCOL_TYPE,
+        groupState,
+        groupStateSinceMs,
+        listedMembers,
+        rebalancer.causes(),
+        context.offsets());
+  }
+
+  private MemberStatus statusOf(String memberId) {
+    MemberMetadata member = state.member(memberId);
+    CurrentAssignment current = state.assignment(memberId);
+    boolean isAwaited =
+        !current.revoking().isEmpty()
+            || (!state.isTargetStale()
+                && !state.target(memberId).containsAll(current.assigned().keySet()));
+    return new MemberStatus(
+        memberId,
+        member.clientId(),
+        member.clientHost(),
+        isAwaited,
+        ClassicFormats.serialize(current.assigned().keySet(), context.metadata()),
+        current.epoch(),
+        ClassicFormats.toNames(current.revoking().keySet(), context.metadata()));
+  }
+
+  @Override
+  public void checkInvariants() {
+    state.checkInvariants();
+  }
+}
