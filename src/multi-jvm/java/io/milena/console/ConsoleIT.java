@@ -230,7 +230,7 @@ class ConsoleIT {
     String value = "{\"n\":9223372036854775807,\"s\":\"<img src=x>a\u202eb\"}";
     create("customers");
     visitor.open("/topics/customers/records", "No records here yet");
-    visitor.press("Produce");
+    visitor.openDialog("Produce");
     visitor.type("Key", "zoë");
     visitor.type("Value", value);
     visitor.type("Partition", "2");
@@ -365,7 +365,7 @@ class ConsoleIT {
     visitor.open("/topics/payments/records");
     producer.send(new ProducerRecord<>("payments", "\0\0\0\0\1\2")).get();
     visitor.sees("{\"cents\":1}");
-    visitor.press("Produce");
+    visitor.openDialog("Produce");
     visitor.type("Value", "{\"cents\": 9007199254740993}");
     visitor.press("Produce");
     visitor.sees("{\"cents\":9007199254740993}");
@@ -397,13 +397,13 @@ class ConsoleIT {
     visitor.inspect("schema-diff");
 
     visitor.open("/topics/sales/records");
-    visitor.press("Produce");
+    visitor.openDialog("Produce");
     visitor.type("Key", "42");
     visitor.type("Value", "{\"total\": 498.5, \"day\": \"2026-01-31\"}");
     visitor.choose("Format of the key", 'l');
     visitor.press("Produce");
     visitor.sees("42 long {\"total\":498.50,\"day\":\"2026-01-31\"}");
-    visitor.press("Produce");
+    visitor.openDialog("Produce");
     visitor.choose("Format of the value", 't');
     visitor.sees("The values of this topic have a schema");
     visitor.inspect("produce-warning");

@@ -49,7 +49,7 @@ class SecuredConsoleIT {
         visitor.sees("in 1 partition");
       }
       visitor.press("Records");
-      visitor.press("Produce");
+      visitor.openDialog("Produce");
       visitor.type("Key", "first");
       visitor.enter();
       visitor.sees("1 record shown");

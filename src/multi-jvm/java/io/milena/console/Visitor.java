@@ -121,6 +121,15 @@ public final class Visitor implements AutoCloseable {
     enter();
   }
 
+  /**
+   * Presses a button and waits for its dialog. A dialog may load data before it opens, and until
+   * then a label could match a field of the page behind it.
+   */
+  public void openDialog(String label) throws Exception {
+    press(label);
+    until(() -> evaluate("!!document.querySelector('dialog:modal')").asBoolean(), "a dialog opens");
+  }
+
   /** Replaces the content of a field by typing. */
   public void type(String label, String text) throws Exception {
     tabTo(label);
