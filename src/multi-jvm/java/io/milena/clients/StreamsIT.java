@@ -152,7 +152,8 @@ class StreamsIT {
 
   private void awaitCounted(int lines) {
     String count = Integer.toString(lines);
-    awaitLatest("counts-test", Map.of("all", count, "words", count, "count", count));
+    awaitLatest(
+        "counts-test", Map.of("all", count, "words", count, "are", count, "counted", count));
   }
 
   private void produceLines() {
