@@ -1,5 +1,7 @@
 package io.milena.cli;
 
+import io.milena.cli.launch.CachePreparation;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
@@ -37,7 +39,8 @@ final class TrainCommand implements Callable<Integer> {
   @Mixin private Connection connection = new Connection();
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException {
+    CachePreparation.loadLauncherClasses();
     PrintWriter nowhere =
         new PrintWriter(
             new OutputStreamWriter(OutputStream.nullOutputStream(), StandardCharsets.UTF_8));

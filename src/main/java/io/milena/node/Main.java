@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * a requested shutdown, 1 if the node cannot start or its disks have failed, 2 for invalid
  * arguments or configuration, and 5 if a port or the data directory is in use.
  *
- * <p>{@code bin/milena} passes the system property {@code milena.started} and, for a daemon, {@code
- * milena.log}, which names the output file. When the node is ready, it prints a banner and writes
- * {@code DIR/milena.ready} (see {@link ProcessFiles}).
+ * <p>{@code milena start} passes the system property {@code milena.started} and, for a daemon,
+ * {@code milena.log}, which names the output file. When the node is ready, it prints a banner and
+ * writes {@code DIR/milena.ready} (see {@link ProcessFiles}).
  */
 public final class Main {
 
@@ -91,7 +91,7 @@ public final class Main {
   }
 
   /**
-   * Returns the time since {@code bin/milena} launched the JVM ({@code milena.started}, in
+   * Returns the time since {@code milena start} launched the JVM ({@code milena.started}, in
    * milliseconds since the epoch), which excludes earlier steps such as building. Without that
    * property, returns the time since {@code mainNanos}.
    */

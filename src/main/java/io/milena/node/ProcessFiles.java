@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The files in the data directory through which scripts find a node's process. {@code bin/milena}
+ * The files in the data directory through which scripts find a node's process. {@code milena start}
  * writes {@code milena.pid} before it executes the JVM. The node writes {@code milena.ready}, with
  * its PID and addresses as {@code key=value} lines, when it is ready. Both are deleted when the
  * process exits.
@@ -20,7 +20,7 @@ final class ProcessFiles {
 
   private final Path directory;
 
-  /** Whether {@code bin/milena} created the data directory for this start. */
+  /** Whether {@code milena start} created the data directory for this start. */
   private final boolean isDirectoryNew;
 
   private ProcessFiles(Path directory, boolean isDirectoryNew) {

@@ -31,6 +31,7 @@ class StartScriptTest {
       """
       #!/usr/bin/env bash
       if [[ $* == *io.milena.cli.* ]]; then
+        [[ ! $* =~ -Dmilena.aot=([^ ]*) ]] || echo "${BASH_REMATCH[1]}" > prefix
         exec "$TEST_JAVA" "${@/#*milena-0.jar*/$TEST_CLASS_PATH}"
       fi
       arguments=$*
@@ -265,6 +266,18 @@ class StartScriptTest {
     run(0, "rm -r data; start --nodes 2");
     assertThat(arguments(1)).doesNotContain("AOTCache");
     assertThat(directory.resolve("trained")).doesNotExist();
+  }
+
+  @Test
+  void nodeUsesClosestCacheOfCurrentBuild() throws Exception {
+    // The stub records the launcher's cache prefix, which depends on the installed files.
+    run(0, "start; mkdir target/aot; touch $(< prefix)-node-0.aot $(< prefix)-node-http-0.aot");
+    stopNodes();
+    run(0, "start --secure --http 127.0.0.1:7080");
+    assertThat(data.resolve("arguments")).content().contains("-node-http-0.aot");
+    stopNodes();
+    run(0, "echo rebuilt > target/milena-0.jar; start");
+    assertThat(data.resolve("arguments")).content().doesNotContain("AOTCache");
   }
 
   @Test

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file {@code DIR/milena.starting}, which reports the progress of a slow startup as {@code
- * key=value} lines. {@code bin/milena} reads it to decide whether to keep waiting. A fast startup
+ * key=value} lines. {@code milena start} reads it to decide whether to keep waiting. A fast startup
  * does not write it.
  *
  * <pre>
