@@ -18,6 +18,7 @@ import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.Segment;
 import io.milena.log.segment.SegmentIndex;
+import io.milena.log.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Loads a log from its files. It completes or rolls back operations that a crash interrupted,
@@ -51,6 +53,9 @@ public final class LogLoader {
   private final OpenState state;
   private final long nowMs;
   private final long producerExpirationMs;
+
+  /** The offsets of the {@link LogFiles#RESCAN} files. */
+  private final TreeSet<Long> rescans = new TreeSet<>();
 
   final RecoveryReport.Builder report = new RecoveryReport.Builder();
   final TreeMap<Long, Segment> segments = new TreeMap<>();
@@ -134,9 +139,17 @@ public final class LogLoader {
     // A machine crash may have lost the leader epoch checkpoint. Rebuild it from the batches.
     boolean whole = !state.cleanShutdown() && savedEpochs.entries().isEmpty();
     long scanFrom = whole && !segments.isEmpty() ? segments.firstKey() : firstOffsetToScan();
+    if (!rescans.isEmpty() && !segments.isEmpty()) {
+      Long floor = segments.floorKey(rescans.first());
+      scanFrom = Math.min(scanFrom, floor == null ? segments.firstKey() : floor);
+      whole = true;
+    }
     while (true) {
       try {
         load(corruptIndexes, scanFrom, whole);
+        for (long offset : rescans) {
+          Files.deleteIfExists(LogFiles.file(directory, offset, LogFiles.RESCAN));
+        }
         return;
       } catch (CorruptSegmentException e) {
         if (whole && e.baseOffset() >= scanFrom) {
@@ -145,6 +158,8 @@ public final class LogLoader {
         // Corruption was found outside the scanned range. Validate everything from that segment on.
         scanFrom = Math.min(scanFrom, e.baseOffset());
         whole = true;
+        LogFiles.requireRescan(directory, scanFrom);
+        rescans.add(scanFrom);
       }
     }
   }
@@ -210,6 +225,8 @@ public final class LogLoader {
           || name.endsWith(LogFiles.TIME_INDEX)
           || name.endsWith(LogFiles.TRANSACTION_INDEX)) {
         indexes.add(name);
+      } else if (name.endsWith(LogFiles.RESCAN)) {
+        rescans.add(offset);
       }
     }
     for (String index : indexes) {
@@ -225,6 +242,11 @@ public final class LogLoader {
       String prefix = LogFiles.prefix(segment.baseOffset());
       if (indexes.contains(prefix + LogFiles.TRANSACTION_INDEX)) {
         segment.openTransactions();
+        TransactionIndex transactions = segment.transactions();
+        if (transactions != null && transactions.wasCorrupt()) {
+          rescans.add(segment.baseOffset());
+          report.rebuiltIndexes++;
+        }
       }
       if (segment.sizeBytes() > 0
           && (!hasValidSize(indexes, prefix + LogFiles.OFFSET_INDEX, SegmentIndex.Kind.OFFSET)

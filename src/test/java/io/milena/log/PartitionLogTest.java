@@ -22,6 +22,7 @@ import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.LogView;
 import io.milena.log.segment.SegmentFile;
+import io.milena.log.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -39,6 +40,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PartitionLogTest {
 
@@ -337,6 +340,43 @@ class PartitionLogTest {
     assertThat(again.view().abortedTransactions(0, again.logEndOffset())).isEqualTo(aborted);
     again.truncateTo(first);
     assertThat(again.view().abortedTransactions(0, again.logEndOffset())).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rebuildsCorruptTransactionIndexOfFlushedSegment(boolean isInterrupted) throws Exception {
+    log.appendAsLeader(
+        Batches.batch().by(9, 0, 0).transactional().of(Batches.record(NOW_MS, "k", "v")),
+        0,
+        AppendOrigin.COORDINATOR,
+        NOW_MS);
+    log.appendAsLeader(
+        Batches.marker(0, 9, 0, 0, ControlRecordType.ABORT), 0, AppendOrigin.COORDINATOR, NOW_MS);
+    for (int i = 0; i < 20; i++) {
+      append(0);
+    }
+    long end = log.logEndOffset();
+    Path directory = log.directory();
+    log.close();
+    Path index = LogFiles.file(directory, 0, LogFiles.TRANSACTION_INDEX);
+    Files.write(index, new byte[7]);
+    if (isInterrupted) {
+      TransactionIndex.open(index, 0).close(); // A startup truncated the index and then crashed.
+    }
+
+    PartitionLog again =
+        PartitionLog.open(
+                directory,
+                PARTITION,
+                Optional.empty(),
+                LogConfig.of(Map.of()),
+                Clock.system(),
+                new OpenState(end, 0, true))
+            .log();
+    assertThat(again.view().abortedTransactions(0, end))
+        .containsExactly(new LogView.AbortedTransaction(9, 0));
+    assertThat(again.logEndOffset()).isEqualTo(end);
+    assertThat(LogFiles.file(directory, 0, LogFiles.RESCAN)).doesNotExist();
   }
 
   @Test

@@ -146,11 +146,11 @@ final class SegmentCheck {
       if (entry.lastOffset() <= last || entry.firstOffset() > entry.lastOffset()) {
         findings.add(
             new Finding(
-                Kind.LOST,
+                Kind.NOTE,
                 index.getFileName().toString(),
                 "entries after the transaction that ends at offset "
                     + last
-                    + " are invalid: read_committed consumers may see aborted records"));
+                    + " are invalid; the next startup rebuilds them"));
         return;
       }
       last = entry.lastOffset();

@@ -1,5 +1,6 @@
 package io.milena.log.segment;
 
+import io.milena.files.AtomicFileWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -30,6 +31,13 @@ public final class LogFiles {
   public static final String OFFSET_INDEX = ".index";
   public static final String TIME_INDEX = ".timeindex";
   public static final String TRANSACTION_INDEX = ".txnindex";
+
+  /**
+   * An empty file that records that transaction indexes are incomplete from its offset on, until
+   * recovery has scanned the segments from there. It outlives a crash during that scan.
+   */
+  public static final String RESCAN = ".rescan";
+
   public static final String PRODUCER_SNAPSHOT = ".snapshot";
 
   /** The suffix of a file that is pending deletion. */
@@ -244,5 +252,11 @@ public final class LogFiles {
     while (buffer.hasRemaining()) {
       channel.write(buffer);
     }
+  }
+
+  /** Durably creates the {@link #RESCAN} file for a segment, unless it exists. */
+  public static void requireRescan(Path directory, long baseOffset) throws IOException {
+    Files.write(file(directory, baseOffset, RESCAN), new byte[0]);
+    AtomicFileWriter.syncDirectory(directory);
   }
 }

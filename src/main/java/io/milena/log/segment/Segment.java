@@ -273,15 +273,7 @@ public final class Segment {
   public void openTransactions() throws IOException {
     Path file = path(LogFiles.TRANSACTION_INDEX);
     if (Files.exists(file)) {
-      TransactionIndex index = TransactionIndex.open(file, baseOffset);
-      transactions = index;
-      if (index.wasCorrupt()) {
-        LOG.warn(
-            "Transaction index {} had invalid entries and was truncated. Unless the segment is now"
-                + " recovered after a crash, read_committed consumers of this replica may see"
-                + " aborted records",
-            file);
-      }
+      transactions = TransactionIndex.open(file, baseOffset);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.milena.log.segment;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.files.OpenFiles;
 import io.milena.files.ReopenableFileChannel;
 import io.milena.log.segment.LogView.AbortedTransaction;
@@ -74,8 +76,8 @@ public final class TransactionIndex implements Closeable {
 
   /**
    * Opens an index, whose file need not exist. An incomplete or invalid tail is truncated. In that
-   * case {@link #wasCorrupt} returns true, and only a replay of the segment restores the missing
-   * entries.
+   * case {@link #wasCorrupt} returns true, and a {@link LogFiles#RESCAN} file makes recovery
+   * restore the missing entries.
    *
    * @param segmentBaseOffset the lowest valid offset of a marker
    */
@@ -94,6 +96,9 @@ public final class TransactionIndex implements Closeable {
         sane++;
       }
       index.corrupt = (long) sane * ENTRY_BYTES != sizeBytes;
+      if (index.corrupt) {
+        LogFiles.requireRescan(requireNonNull(file.getParent()), segmentBaseOffset);
+      }
       index.truncateEntries(sane);
     }
     return index;
@@ -108,7 +113,7 @@ public final class TransactionIndex implements Closeable {
   }
 
   /** Returns whether {@link #open} truncated an invalid tail. */
-  boolean wasCorrupt() {
+  public boolean wasCorrupt() {
     return corrupt;
   }
 
