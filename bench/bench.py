@@ -16,7 +16,7 @@ import lifecycle
 import machine
 import report
 import wire
-from machine import say
+from machine import progress
 from sides import Kafka, Milena, SideFailed
 from tools import HOME, ToolFailed, Tools
 from workloads import http_workloads, secured_workloads, workloads
@@ -42,19 +42,19 @@ def arguments():
     parser.add_argument('--fill-gib', type=float, help='page cache to fill first; default half of the free memory, at most 8, with --quick 2')
     parser.add_argument('--list', action='store_true', help='list the workloads and exit')
     parser.add_argument('--summarise', nargs='+', metavar='FILE', help='print the Markdown table of earlier results and exit')
-    chosen = parser.parse_args()
-    unset = lambda value, quick, full: value if value is not None else quick if chosen.quick else full
-    chosen.scale = unset(chosen.scale, QUICK_SCALE, 1.0)
-    chosen.starts = unset(chosen.starts, 1, 3)
-    chosen.recovery_gib = unset(chosen.recovery_gib, QUICK_RECOVERY_GIB, 5.0)
-    chosen.fill_gib = unset(chosen.fill_gib, 2.0, min(8.0, free_gib() / 2))
-    chosen.sides = chosen.sides.split(',')
-    chosen.http = 'http' in chosen.only
-    if chosen.http and chosen.secure:
+    options = parser.parse_args()
+    with_default = lambda value, quick, full: value if value is not None else quick if options.quick else full
+    options.scale = with_default(options.scale, QUICK_SCALE, 1.0)
+    options.starts = with_default(options.starts, 1, 3)
+    options.recovery_gib = with_default(options.recovery_gib, QUICK_RECOVERY_GIB, 5.0)
+    options.fill_gib = with_default(options.fill_gib, 2.0, min(8.0, free_gib() / 2))
+    options.sides = options.sides.split(',')
+    options.http = 'http' in options.only
+    if options.http and options.secure:
         parser.error('the HTTP workloads do not support authentication: omit --secure')
-    if not set(chosen.sides) <= {'milena', 'kafka'}:
+    if not set(options.sides) <= {'milena', 'kafka'}:
         parser.error('--sides must be milena, kafka, or both separated by a comma')
-    return chosen
+    return options
 
 
 def free_gib():
@@ -94,29 +94,29 @@ class Bench:
                      'secure': self.options.secure, 'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
         try:
             if self.options.fill_gib > 0:
-                say('bench: filling %.1f GiB of page cache ...' % self.options.fill_gib)
+                progress('bench: filling %.1f GiB of page cache ...' % self.options.fill_gib)
                 machine.fill_page_cache(self.directory, self.options.fill_gib)
-            if self._wanted('start'):
+            if self._is_selected('start'):
                 for run in range(1, self.options.starts + 1):
                     for side in self.sides if run % 2 else self.sides[::-1]:
                         self._lifecycle(lifecycle.start_and_idle, side, run, 5 if self.options.quick else 10)
-            if self.options.secure and self._wanted('secured-start'):
+            if self.options.secure and self._is_selected('secured-start'):
                 for run in range(1, self.options.starts + 1):
                     for side in self.sides:
                         if isinstance(side, Milena):
                             self._lifecycle(lifecycle.secured_start, side, run)
             self._passes()
-            if self._wanted('recovery'):
+            if self._is_selected('recovery'):
                 for side in self.sides:  # the servers from the passes still hold the ports that the recovery test needs
                     side.stop()
                 for side in self.sides:
                     self._lifecycle(lifecycle.recovery, side, self.options.recovery_gib, 1)
         finally:
-            self._end()
-        say('bench: results are in %s' % self.path)
+            self._stop_all()
+        progress('bench: results are in %s' % self.path)
         return 1 if self.failures else 0
 
-    def _wanted(self, name):
+    def _is_selected(self, name):
         return re.search(self.options.only, name) is not None
 
     def _check_ports(self):
@@ -142,74 +142,74 @@ class Bench:
         name = measure.__name__.replace('_', ' ')
         try:
             with self._locked():
-                before, begun = machine.busy_seconds()[0], time.monotonic()
+                before, started_at = machine.busy_seconds()[0], time.monotonic()
                 line = measure(side, *more)
                 line['other_cpu_s'] = round(machine.busy_seconds()[0] - before - line.pop('side_cpu_s'), 2)
-                line['took_s'] = round(time.monotonic() - begun, 2)
+                line['took_s'] = round(time.monotonic() - started_at, 2)
             self._write(line)
-            say('bench: %-10s %-28s %s' % (side.name, name, ', '.join('%s %s' % pair for pair in line.items() if pair[0] not in ('kind', 'side', 'run'))))
+            progress('bench: %-10s %-28s %s' % (side.name, name, ', '.join('%s %s' % pair for pair in line.items() if pair[0] not in ('kind', 'side', 'run'))))
         except (SideFailed, ToolFailed, wire.WireError, OSError) as failure:
-            self._failed(side, name, 1, failure)
+            self._record_failure(side, name, 1, failure)
 
     def _passes(self):
         known = workloads(self.options.scale) + (http_workloads(self.options.scale) if self.options.http else [])
         known += secured_workloads(self.options.scale) if self.options.secure else []
-        names = {one.name for one in known if self._wanted(one.name) and (one.quick or not self.options.quick)}
-        names |= {one.reads for one in known if one.name in names}  # a read workload needs the workload that fills its topic
-        wanted = [one for one in known if one.name in names]
-        if not wanted:
+        names = {workload.name for workload in known if self._is_selected(workload.name) and (workload.quick or not self.options.quick)}
+        names |= {workload.reads for workload in known if workload.name in names}  # a read workload needs the workload that fills its topic
+        selected = [workload for workload in known if workload.name in names]
+        if not selected:
             return
         for side in self.sides:
             with self._locked():
                 side.wipe()
                 side.start('first')
-                machine.await_calm(side.pid, 20)
+                machine.await_idle(side.pid, 20)
                 side.pause()
         for number in range(1, self.options.passes + 1):
-            for index, workload in enumerate(wanted):
+            for index, workload in enumerate(selected):
                 # Alternate which system goes first.
-                turns = self.sides if (number + index) % 2 else self.sides[::-1]
+                order = self.sides if (number + index) % 2 else self.sides[::-1]
                 with self._locked():
-                    for side in turns:
+                    for side in order:
                         if side.name in workload.sides:
-                            self._turn(side, workload, number, {one.reads for one in wanted[index + 1:]})
+                            self._run_workload(side, workload, number, {workload.reads for workload in selected[index + 1:]})
             self._idle(number)
 
-    def _turn(self, side, workload, number, read_later):
+    def _run_workload(self, side, workload, number, read_later):
         """Runs one workload on one system while the other is paused."""
         side.resume()
         try:
-            line = self._measured(side, workload, number, read_later)
+            line = self._measure(side, workload, number, read_later)
         except (SideFailed, ToolFailed, wire.WireError, OSError) as failure:
-            self._failed(side, workload.name, number, failure)
+            self._record_failure(side, workload.name, number, failure)
         else:
             self._write(line)
-            say('bench: pass %d  %-7s %-28s %s' % (number, side.name, workload.name, brief(line)))
+            progress('bench: pass %d  %-7s %-28s %s' % (number, side.name, workload.name, describe(line)))
         finally:
             if side.pid:
                 side.pause()
 
-    def _measured(self, side, workload, number, read_later):
+    def _measure(self, side, workload, number, read_later):
         topic = self.topics.get((side.name, workload.reads))
         if topic is None:
             topic = 'bench-%s-%d' % (re.sub('[^a-z0-9-]', '-', workload.name), number)
             self._create(side, topic, workload)
         else:
             wire.await_leaders(side.endpoint, topic, workload.partitions, time.monotonic() + 60)
-        machine.await_calm(side.pid)
+        machine.await_idle(side.pid)
         sampler = machine.Sampler(side.pid)
         sampler.start()
-        broker, (busy, stolen), begun = machine.cpu_seconds(side.pid), machine.busy_seconds(), time.monotonic()
+        broker, (busy, stolen), started_at = machine.cpu_seconds(side.pid), machine.busy_seconds(), time.monotonic()
         try:
             figures, tool_s, records, size = workload.measure(self.tools, side, topic)
-            machine.await_calm(side.pid)  # include work that the server deferred
+            machine.await_idle(side.pid)  # include work that the server deferred
         finally:
             peak = sampler.end()
         broker = machine.cpu_seconds(side.pid) - broker
         busy, stolen = machine.busy_seconds()[0] - busy, machine.busy_seconds()[1] - stolen
         _, anonymous = machine.resident_mib(side.pid)
         line = {'kind': 'workload', 'pass': number, 'side': side.name, 'workload': workload.name, **figures, 'records': records, 'bytes': size,
-                'took_s': round(time.monotonic() - begun, 2), 'broker_cpu_s': round(broker, 2),
+                'took_s': round(time.monotonic() - started_at, 2), 'broker_cpu_s': round(broker, 2),
                 'cpu_s_per_gb': round(broker / size * 1e9, 3), 'cpu_s_per_million': round(broker / records * 1e6, 3),
                 'tool_cpu_s': round(tool_s, 2), 'other_cpu_s': round(busy - broker - tool_s, 2), 'stolen_s': round(stolen, 2),
                 'rss_peak_mib': round(peak, 1), 'anonymous_mib': round(anonymous, 1)}
@@ -231,29 +231,29 @@ class Bench:
 
     def _idle(self, number):
         """Measures each system's idle CPU and memory use after a pass."""
-        if not self._wanted('idle'):
+        if not self._is_selected('idle'):
             return
         seconds = 5 if self.options.quick else 10
         for side in self.sides:
             with self._locked():
                 side.resume()
-                machine.await_calm(side.pid, 15)
-                before, begun = machine.cpu_seconds(side.pid), time.monotonic()
+                machine.await_idle(side.pid, 15)
+                before, started_at = machine.cpu_seconds(side.pid), time.monotonic()
                 time.sleep(seconds)
-                used = (machine.cpu_seconds(side.pid) - before) / (time.monotonic() - begun) * 1000
+                used = (machine.cpu_seconds(side.pid) - before) / (time.monotonic() - started_at) * 1000
                 resident, anonymous = machine.resident_mib(side.pid)
                 side.pause()
             line = {'kind': 'idle', 'pass': number, 'side': side.name, 'idle_cpu_ms_per_s': round(used, 2),
                     'rss_mib': round(resident, 1), 'anonymous_mib': round(anonymous, 1)}
             self._write(line)
-            say('bench: pass %d  %-7s %-28s %.1f ms CPU/s, %.0f MiB' % (number, side.name, 'idle', used, resident))
+            progress('bench: pass %d  %-7s %-28s %.1f ms CPU/s, %.0f MiB' % (number, side.name, 'idle', used, resident))
 
-    def _failed(self, side, name, number, failure):
+    def _record_failure(self, side, name, number, failure):
         self.failures += 1
         self._write({'kind': 'failure', 'pass': number, 'side': side.name, 'workload': name, 'error': str(failure)[-1500:]})
-        say('bench: pass %d  %-7s %-28s FAILED: %s' % (number, side.name, name, str(failure)[-600:]))
+        progress('bench: pass %d  %-7s %-28s FAILED: %s' % (number, side.name, name, str(failure)[-600:]))
 
-    def _end(self):
+    def _stop_all(self):
         """Stops all processes, regardless of how the run ended."""
         for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, signal.SIG_IGN)
@@ -262,7 +262,7 @@ class Bench:
             side.stop()
 
 
-def brief(line):
+def describe(line):
     if 'all_served_s' in line:
         return ('half served in %(half_served_s).2f s, all in %(all_served_s).2f s, %(connections_lost)d lost, %(broker_cpu_s).2f CPU s, '
                 'clients %(tool_cpu_s).2f CPU s, other %(other_cpu_s).1f CPU s' % line)
@@ -281,7 +281,7 @@ def main():
     options = arguments()
     if options.list:
         known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
-        print('\n'.join(['start', 'secured-start', *(one.name for one in known if one.quick or not options.quick), 'idle', 'recovery']))
+        print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery']))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)
@@ -291,10 +291,10 @@ def main():
     try:
         failed = bench.run()
     except SideFailed as failure:
-        say('bench: %s' % failure)
+        progress('bench: %s' % failure)
         return 1
     except KeyboardInterrupt:
-        say('bench: interrupted; the results so far are in %s' % bench.path)
+        progress('bench: interrupted; the results so far are in %s' % bench.path)
         return 130
     report.summarise([bench.path])
     return failed

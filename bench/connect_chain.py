@@ -30,13 +30,13 @@ def found(word):
 
 def seconds_until_found(statement, word, count, pause_s):
     """Returns the seconds from sending the statement until a search finds `count` documents that contain the word."""
-    begun = time.monotonic()
+    started_at = time.monotonic()
     subprocess.check_call(['examples/database-to-search/services', 'sql', statement])
     while found(word) < count:
-        if time.monotonic() - begun > PATIENCE_S:
+        if time.monotonic() - started_at > PATIENCE_S:
             sys.exit('timed out waiting for the search to find: ' + word)
         time.sleep(pause_s)
-    return time.monotonic() - begun
+    return time.monotonic() - started_at
 
 
 def insert(rows, pause_s):
@@ -46,9 +46,9 @@ def insert(rows, pause_s):
 
 
 def start(options):
-    begun = time.monotonic()
+    started_at = time.monotonic()
     pid = connect('start', '--daemon', *options)['pid']
-    print('start: %.1f s, %.2f CPU s, %.0f MiB' % (time.monotonic() - begun, machine.cpu_seconds(pid), machine.resident_mib(pid)[0]))
+    print('start: %.1f s, %.2f CPU s, %.0f MiB' % (time.monotonic() - started_at, machine.cpu_seconds(pid), machine.resident_mib(pid)[0]))
     return pid
 
 

@@ -11,10 +11,10 @@ SECONDS = 20
 url, pid = sys.argv[1:3]
 
 
-def ask(path, body=None):
+def send(path, body=None):
     request = Request(url + path, body and json.dumps(body).encode(), {'Content-Type': 'application/json'})
-    with urlopen(request) as answer:
-        return json.load(answer)
+    with urlopen(request) as response:
+        return json.load(response)
 
 
 def cpu_seconds():
@@ -23,29 +23,29 @@ def cpu_seconds():
 
 
 def make(number):
-    ask(f'{cluster}/topics', {'topic_name': f'topic-{number}'})
-    ask(f'{cluster}/consumer-groups/group-{number}/offsets:reset', {'to': 'earliest', 'topics': [f'topic-{number}']})
+    send(f'{cluster}/topics', {'topic_name': f'topic-{number}'})
+    send(f'{cluster}/consumer-groups/group-{number}/offsets:reset', {'to': 'earliest', 'topics': [f'topic-{number}']})
 
 
 def follow(view):
     """Returns the mean number of seconds between updates of a view."""
-    begun = time.monotonic()
+    started_at = time.monotonic()
     with urlopen(f'{url}/live/{view}') as lines:
         for count, _ in enumerate(lines):
-            if time.monotonic() - begun > SECONDS:
-                return (time.monotonic() - begun) / count
+            if time.monotonic() - started_at > SECONDS:
+                return (time.monotonic() - started_at) / count
 
 
 def measure(views):
-    cpu, begun = cpu_seconds(), time.monotonic()
+    cpu, started_at = cpu_seconds(), time.monotonic()
     pauses = list(threads.map(follow, views))
     if not views:
         time.sleep(SECONDS)
-    share = (cpu_seconds() - cpu) / (time.monotonic() - begun)
+    share = (cpu_seconds() - cpu) / (time.monotonic() - started_at)
     print(f'{len(views)} pages: the node uses {share:.1%} of a core' + (f', updated every {max(pauses):.1f} s' if views else ''), flush=True)
 
 
-cluster = '/v3/clusters/' + ask('/session')['cluster_id']
+cluster = '/v3/clusters/' + send('/session')['cluster_id']
 with ThreadPoolExecutor(32) as threads:
     list(threads.map(make, range(int(sys.argv[3]) if len(sys.argv) > 3 else 0)))
     pages = ['cluster', 'topics?sort=-size_bytes', 'groups?sort=-lag', 'findings']

@@ -26,11 +26,11 @@ def connect(endpoint, topic, clients):
             connection.connect_ex(endpoint.address)
             selector.register(connection.fileno(), selectors.EVENT_WRITE, _client(connection, opened, credentials, topic))
 
-        cpu, begun, served_s, lost = time.process_time(), time.monotonic(), [], 0
+        cpu, started_at, served_s, lost = time.process_time(), time.monotonic(), [], 0
         for _ in range(clients):
             begin()
         while len(served_s) < clients:
-            if time.monotonic() - begun > TIMEOUT_S:
+            if time.monotonic() - started_at > TIMEOUT_S:
                 raise ToolFailed('only %d of %d clients were served in %d s' % (len(served_s), clients, TIMEOUT_S))
             for key, _ in selector.select(1):
                 try:
@@ -38,7 +38,7 @@ def connect(endpoint, topic, clients):
                     selector.modify(key.fd, selectors.EVENT_READ, key.data)
                 except StopIteration:
                     selector.unregister(key.fd)
-                    served_s.append(time.monotonic() - begun)
+                    served_s.append(time.monotonic() - started_at)
                 except (ConnectionError, ssl.SSLEOFError):  # retry, as standard clients do
                     selector.unregister(key.fd)
                     lost += 1
@@ -51,18 +51,18 @@ def _client(plain, opened, credentials, topic):
     """Yields whenever it waits for the server. Its requests are small enough that sending never blocks."""
     connection = opened.enter_context(login.tls().wrap_socket(plain, do_handshake_on_connect=False))
     yield from _when_ready(connection.do_handshake)
-    steps, answer = wire.login_steps(*credentials), None
-    while request := steps.send(answer):
-        answer = yield from _ask(connection, request)
-    if not wire.leaders_in((yield from _ask(connection, wire.leaders_request(topic)))):
+    steps, response = wire.login_steps(*credentials), None
+    while request := steps.send(response):
+        response = yield from _send(connection, request)
+    if not wire.parse_leaders((yield from _send(connection, wire.leaders_request(topic)))):
         raise ToolFailed('an authenticated client received no metadata for topic %s' % topic)
 
 
-def _ask(connection, request):
+def _send(connection, request):
     connection.sendall(request)
     yield
     data = b''
-    while not wire.is_whole(data):
+    while not wire.is_complete(data):
         more = yield from _when_ready(lambda: connection.recv(1 << 14))
         if not more:
             raise ConnectionError('the server closed a connection')

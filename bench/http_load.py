@@ -19,16 +19,16 @@ class Client:
     def __init__(self, address):
         self._connection = http.client.HTTPConnection(*address, timeout=TIMEOUT_S)
 
-    def ask(self, method, path, body=None, headers=None):
+    def send(self, method, path, body=None, headers=None):
         """Sends a request and returns the response, with its body still unread."""
         self._connection.request(method, path, body, headers or {})
-        answer = self._connection.getresponse()
-        if answer.status != 200:
-            raise ToolFailed('%s %s: %d %s' % (method, path, answer.status, answer.read(500)))
-        return answer
+        response = self._connection.getresponse()
+        if response.status != 200:
+            raise ToolFailed('%s %s: %d %s' % (method, path, response.status, response.read(500)))
+        return response
 
     def json(self, path):
-        return json.load(self.ask('GET', path))
+        return json.load(self.send('GET', path))
 
     def close(self):
         self._connection.close()
@@ -36,20 +36,20 @@ class Client:
 
 def read_segments(address, topic, records, size_bytes):
     """Downloads the partition's segment files and discards their content."""
-    cpu, begun = time.process_time(), time.monotonic()
+    cpu, started_at = time.process_time(), time.monotonic()
     client, buffer = Client(address), bytearray(1 << 20)
     listed = client.json('/log/%s/0/segments' % topic)
     if listed['high_watermark'] != records:
         raise ToolFailed('%s has %d records instead of %d' % (topic, listed['high_watermark'], records))
     for segment in listed['segments']:
-        answer, left = client.ask('GET', segment['href']), segment['size_bytes']
-        while left > 0 and (count := answer.readinto(buffer)):
+        response, left = client.send('GET', segment['href']), segment['size_bytes']
+        while left > 0 and (count := response.readinto(buffer)):
             left -= count
         if left > 0:
             raise ToolFailed('%s ended %d bytes early' % (segment['href'], left))
-        answer.read()
+        response.read()
     client.close()
-    return {'records_per_s': records / (time.monotonic() - begun)}, time.process_time() - cpu, records, records * size_bytes
+    return {'records_per_s': records / (time.monotonic() - started_at)}, time.process_time() - cpu, records, records * size_bytes
 
 
 def produce_json(address, topic, records, size_bytes):
@@ -62,18 +62,18 @@ def produce_json(address, topic, records, size_bytes):
         try:
             client = Client(address)
             for _ in range(count):
-                client.ask('POST', '/topics/' + topic, body, headers).read()
+                client.send('POST', '/topics/' + topic, body, headers).read()
             client.close()
         except (OSError, http.client.HTTPException, ToolFailed) as failure:
             failures.append(failure)
 
-    cpu, begun = time.process_time(), time.monotonic()
+    cpu, started_at = time.process_time(), time.monotonic()
     threads = [threading.Thread(target=send, args=((requests + i) // CONNECTIONS,)) for i in range(CONNECTIONS)]
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join()
-    took, cpu = time.monotonic() - begun, time.process_time() - cpu
+    took, cpu = time.monotonic() - started_at, time.process_time() - cpu
     client = Client(address)
     written = client.json('/topics/%s/partitions/0/offsets' % topic)['end_offset']
     client.close()
@@ -101,7 +101,7 @@ def idle_streams(address, topic, pid):
                     raise ToolFailed('a stream ended: %s' % begin[:500])
                 begin += part
             received += len(begin)
-        machine.await_calm(pid)
+        machine.await_idle(pid)
         more_mb = (machine.resident_mib(pid)[0] - before) * (1 << 20) / 1e6
     finally:
         for stream in streams:

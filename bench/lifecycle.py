@@ -13,16 +13,16 @@ def start_and_idle(side, run, idle_s):
     try:
         time.sleep(idle_s)  # let the JVM finish its post-startup work before measuring
         resident, anonymous = machine.resident_mib(side.pid)
-        before, begun = machine.cpu_seconds(side.pid), time.monotonic()
+        before, started_at = machine.cpu_seconds(side.pid), time.monotonic()
         time.sleep(idle_s)
-        idle = (machine.cpu_seconds(side.pid) - before) / (time.monotonic() - begun) * 1000
+        idle = (machine.cpu_seconds(side.pid) - before) / (time.monotonic() - started_at) * 1000
         used = machine.cpu_seconds(side.pid)
         stop_s = side.stop()
-        again_s = side.start('second')
+        restart_s = side.start('second')
         used += machine.cpu_seconds(side.pid)
     finally:
         side.stop()
-    return {'kind': 'start', 'side': side.name, 'run': run, 'first_s': round(first_s, 3), 'again_s': round(again_s, 3),
+    return {'kind': 'start', 'side': side.name, 'run': run, 'first_s': round(first_s, 3), 'restart_s': round(restart_s, 3),
             'stop_s': round(stop_s, 3), 'idle_rss_mib': round(resident, 1), 'idle_anonymous_mib': round(anonymous, 1),
             'idle_cpu_ms_per_s': round(idle, 2), 'side_cpu_s': round(used, 2)}
 
@@ -33,7 +33,7 @@ def secured_start(side, run):
     try:
         for side.secure in (True, False) if run % 2 else (False, True):
             side.wipe()
-            for start in 'first', 'again':
+            for start in 'first', 'restart':
                 line['%s_%s_s' % ('secured' if side.secure else 'open', start)] = round(side.start(start), 3)
                 line['side_cpu_s'] += machine.cpu_seconds(side.pid)
                 side.stop()
@@ -52,15 +52,15 @@ def recovery(side, gib, run):
         records = int(gib * (1 << 20))
         _, tool_s, _, _ = side.tools.produce(side.endpoint, 'filled', records, 1024, {
             'acks': '1', 'batch.size': 262_144, 'linger.ms': 20, 'buffer.memory': 134_217_728})
-        on_disk, filling_s = log_bytes(side.directory), machine.cpu_seconds(side.pid)
+        on_disk, fill_cpu_s = log_bytes(side.directory), machine.cpu_seconds(side.pid)
         side.kill()
-        again_s = side.start('second')
+        restart_s = side.start('second')
         cpu_s = machine.cpu_seconds(side.pid)
     finally:
         side.stop()
         side.wipe()
     return {'kind': 'recovery', 'side': side.name, 'run': run, 'gib': gib, 'log_bytes': on_disk,
-            'ready_s': round(again_s, 3), 'cpu_s': round(cpu_s, 2), 'side_cpu_s': round(filling_s + tool_s + cpu_s, 2)}
+            'ready_s': round(restart_s, 3), 'cpu_s': round(cpu_s, 2), 'side_cpu_s': round(fill_cpu_s + tool_s + cpu_s, 2)}
 
 
 def log_bytes(directory):

@@ -8,7 +8,7 @@ import time
 _TICKS = os.sysconf('SC_CLK_TCK')
 
 
-def say(text):
+def progress(text):
     print(text, file=sys.stderr, flush=True)
 
 
@@ -58,9 +58,9 @@ class Sampler(threading.Thread):
         return self.peak_mib
 
 
-def await_calm(pid, limit_s=8.0):
+def await_idle(pid, timeout_s=8.0):
     """Waits until a process uses less than a tenth of a core, which indicates that its deferred work is done."""
-    deadline = time.monotonic() + limit_s
+    deadline = time.monotonic() + timeout_s
     before = cpu_seconds(pid)
     while time.monotonic() < deadline:
         time.sleep(0.3)
@@ -80,9 +80,9 @@ def port_is_free(port):
         return True
 
 
-def await_end(pid, limit_s):
+def await_exit(pid, timeout_s):
     """Waits until a process has exited or is a zombie. Returns False on a timeout."""
-    deadline = time.monotonic() + limit_s
+    deadline = time.monotonic() + timeout_s
     while time.monotonic() < deadline:
         try:
             with open('/proc/%d/stat' % pid) as stat:

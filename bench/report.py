@@ -82,11 +82,11 @@ class Results:
             case 'start':
                 self._put('cold', 'start', line['side'], 'other_cpu_s', line['other_cpu_s'])
                 self._put('cold', 'start', line['side'], 'first_record_s', line['first_s'])
-                self._put('warm', 'start', line['side'], 'first_record_s', line['again_s'])
+                self._put('warm', 'start', line['side'], 'first_record_s', line['restart_s'])
                 self._put('cold', 'memory', line['side'], 'idle_mib', line['idle_rss_mib'])
                 self._put('cold', 'idle', line['side'], 'cpu_ms_per_s', line['idle_cpu_ms_per_s'])
             case 'secured-start':
-                for phase, start in ('cold', 'first'), ('warm', 'again'):
+                for phase, start in ('cold', 'first'), ('warm', 'restart'):
                     for how in 'secured', 'open':
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
             case 'recovery':
@@ -123,9 +123,9 @@ def _text(value):
 def _row(results, workload, target):
     cells, verdicts, other = [], [], []
     for phase in ('cold', 'warm'):
-        ours, theirs = (results.median(phase, workload, side, target.figure) for side in ('milena', 'kafka'))
-        ratio = ours / theirs if ours is not None and theirs else None
-        cells += [_text(ours), _text(theirs), '**%.2f**' % ratio if ratio is not None else '-']
+        milena, kafka = (results.median(phase, workload, side, target.figure) for side in ('milena', 'kafka'))
+        ratio = milena / kafka if milena is not None and kafka else None
+        cells += [_text(milena), _text(kafka), '**%.2f**' % ratio if ratio is not None else '-']
         if ratio is not None:
             verdicts.append(target.is_met(ratio))
         noise = [results.median(phase, workload, side, 'other_cpu_s') for side in ('milena', 'kafka')]
@@ -169,7 +169,7 @@ def _http_rows(results):
 def _secured_start_rows(results):
     """Reports how much later a secured node acknowledges its first record than an unsecured one."""
     rows = []
-    for phase, title in ('cold', 'an empty directory'), ('warm', 'the same again'):
+    for phase, title in ('cold', 'an empty directory'), ('warm', 'a restart'):
         secured, open_ = (results.median(phase, 'secured-start', 'milena', how) for how in ('secured', 'open'))
         if secured:
             verdict = 'met' if secured - open_ <= SECURED_START_LATER_S else 'missed'

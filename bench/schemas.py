@@ -26,9 +26,9 @@ def register(connection, subject, fields):
               "fields": [{"name": f"field_{i}", "type": ["null", "string"], "default": None} for i in range(fields)]}
     body = json.dumps({"schema": json.dumps(schema)}).encode()
     connection.request("POST", f"/subjects/{subject}/versions", body, {"Content-Type": "application/json"})
-    answer = connection.getresponse()
-    told = answer.read()
-    assert answer.status == 200, told
+    response = connection.getresponse()
+    output = response.read()
+    assert response.status == 200, output
 
 
 def main(pid, port, topics=10_000):
@@ -42,10 +42,10 @@ def main(pid, port, topics=10_000):
           f"{resident_mib(pid)[0] - resident:.0f} MiB more resident", flush=True)
     for _ in range(6):  # the first rounds warm up the JIT compiler
         before = cpu_seconds(pid)
-        told = run("wrk", "-t1", "-c100", "-d8s", f"http://127.0.0.1:{port}/schemas/ids/1?fetchMaxId=false&subject=first-value")
-        assert "Non-2xx" not in told, told
-        answers = int(re.search(r"(\d+) requests in", told)[1])
-        print(f"GET /schemas/ids/1: {answers / (cpu_seconds(pid) - before):,.0f} per CPU second", flush=True)
+        output = run("wrk", "-t1", "-c100", "-d8s", f"http://127.0.0.1:{port}/schemas/ids/1?fetchMaxId=false&subject=first-value")
+        assert "Non-2xx" not in output, output
+        responses = int(re.search(r"(\d+) requests in", output)[1])
+        print(f"GET /schemas/ids/1: {responses / (cpu_seconds(pid) - before):,.0f} per CPU second", flush=True)
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ from pathlib import Path
 import login
 import machine
 import wire
-from tools import HOME, STOCK_FLAGS
+from tools import HOME, KAFKA_JVM_FLAGS
 
 READY_TIMEOUT_S = 300
 KAFKA_PASSWORD = 'of-the-bench'
@@ -51,17 +51,17 @@ class Side:
         taken = [port for port in self.ports if not machine.port_is_free(port)]
         if taken:
             raise SideFailed('%s cannot start: port %d is in use (choose other ports with --port)' % (self.name, taken[0]))
-        begun = time.monotonic()
+        started_at = time.monotonic()
         self._launch()
         try:
-            wire.first_record(self.endpoint, topic, begun + READY_TIMEOUT_S, new_topic)
+            wire.first_record(self.endpoint, topic, started_at + READY_TIMEOUT_S, new_topic)
         except wire.WireError as failure:
             raise SideFailed('%s did not become ready: %s; its log is in %s' % (self.name, failure, self.directory)) from None
-        took = time.monotonic() - begun
-        self._started()
+        took = time.monotonic() - started_at
+        self._finish_start()
         return took
 
-    def _started(self):
+    def _finish_start(self):
         pass
 
     def pause(self):
@@ -75,26 +75,26 @@ class Side:
 
     def kill(self):
         os.kill(self.pid, signal.SIGKILL)
-        self._gone(30)
+        self._await_exit(30)
 
     def stop(self):
         """Stops the server and returns the seconds that took. A process that does not exit is killed."""
         if self.pid is None:
             return 0.0
-        begun = time.monotonic()
+        started_at = time.monotonic()
         try:
             if self.paused:
                 self.resume()
             os.kill(self.pid, signal.SIGTERM)
-            self._gone(60)
+            self._await_exit(60)
         except SideFailed:
             self.kill()
         except ProcessLookupError:
             self.pid = None
-        return time.monotonic() - begun
+        return time.monotonic() - started_at
 
-    def _gone(self, limit_s):
-        if not machine.await_end(self.pid, limit_s):
+    def _await_exit(self, timeout_s):
+        if not machine.await_exit(self.pid, timeout_s):
             raise SideFailed('%s (pid %d) did not exit' % (self.name, self.pid))
         self.pid = None
         until = time.monotonic() + 10  # the kernel closes a killed process's sockets slightly later
@@ -111,7 +111,7 @@ class Milena(Side):
         super().__init__(directory, tools, secure)
         self.ports = (port, port + 10000)  # the Kafka port and the inter-node port
         self._command = os.path.join(HOME, 'bin', 'milena')
-        self._starter = None
+        self._start_process = None
         self._http = []
         self.http = None
 
@@ -135,7 +135,7 @@ class Milena(Side):
         if os.path.exists(pid_file):
             os.remove(pid_file)  # remove the stale file, so that the pid read below is the new one
         log = open(os.path.join(self.directory, 'start.log'), 'ab')
-        self._starter = subprocess.Popen(self._start_command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+        self._start_process = subprocess.Popen(self._start_command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         log.close()
         deadline = time.monotonic() + 30
         while self.pid is None:
@@ -143,13 +143,13 @@ class Milena(Side):
                 with open(pid_file) as file:
                     self.pid = int(file.read())
             except (OSError, ValueError):
-                if self._starter.poll() not in (None, 0) or time.monotonic() > deadline:
+                if self._start_process.poll() not in (None, 0) or time.monotonic() > deadline:
                     raise SideFailed('milena failed to start: see %s/start.log' % self.directory) from None
                 time.sleep(0.01)
 
-    def _started(self):
-        if self._starter.wait(60):
-            raise SideFailed('bin/milena start exited with code %d: see %s/start.log' % (self._starter.returncode, self.directory))
+    def _finish_start(self):
+        if self._start_process.wait(60):
+            raise SideFailed('bin/milena start exited with code %d: see %s/start.log' % (self._start_process.returncode, self.directory))
 
 
 class Kafka(Side):
@@ -168,7 +168,7 @@ class Kafka(Side):
             file.write('\n'.join([
                 'process.roles=broker,controller', 'node.id=1', 'controller.quorum.bootstrap.servers=' + controller,
                 'listeners=%s://%s,CONTROLLER://%s' % ('SASL_SSL' if self.secure else 'PLAINTEXT', broker, controller),
-                'controller.listener.names=CONTROLLER', *(self._secured() if self.secure else []),
+                'controller.listener.names=CONTROLLER', *(self._security_settings() if self.secure else []),
                 'log.dirs=%s/data' % self.directory, 'offsets.topic.replication.factor=1',
                 'transaction.state.log.replication.factor=1', 'transaction.state.log.min.isr=1', '']))
         with open(os.path.join(self.directory, 'log4j2.properties'), 'w') as file:
@@ -184,7 +184,7 @@ class Kafka(Side):
         if done.returncode:
             raise SideFailed("Kafka's directory cannot be formatted: %s" % done.stdout[-1500:])
 
-    def _secured(self):
+    def _security_settings(self):
         """Creates a certificate and client.properties. Returns settings that match Milena's key type, cipher and authorization."""
         key, trusted, keystore = (os.path.join(self.directory, name) for name in ('key.pem', 'trusted.pem', 'listener.pem'))
         subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=kafka',
@@ -204,7 +204,7 @@ class Kafka(Side):
         return os.path.join(self.directory, 'server.properties')
 
     def _java(self, *flags):
-        return [self.tools.java, *flags, *STOCK_FLAGS, '-Dlog4j2.configurationFile=%s/log4j2.properties' % self.directory,
+        return [self.tools.java, *flags, *KAFKA_JVM_FLAGS, '-Dlog4j2.configurationFile=%s/log4j2.properties' % self.directory,
                 '-cp', self.tools.jars('broker')]
 
     def _launch(self):
@@ -214,6 +214,6 @@ class Kafka(Side):
                                              stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         self.pid = self._process.pid
 
-    def _gone(self, limit_s):
-        super()._gone(limit_s)
+    def _await_exit(self, timeout_s):
+        super()._await_exit(timeout_s)
         self._process.wait()

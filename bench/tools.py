@@ -6,12 +6,12 @@ import re
 import subprocess
 import tempfile
 
-from machine import say
+from machine import progress
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 HOME = os.path.dirname(HERE)
 # The flags that kafka-run-class.sh passes to every tool, and the heap size of the perf tools.
-STOCK_FLAGS = ['-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20', '-XX:InitiatingHeapOccupancyPercent=35',
+KAFKA_JVM_FLAGS = ['-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20', '-XX:InitiatingHeapOccupancyPercent=35',
                '-XX:+ExplicitGCInvokesConcurrent', '-Djava.awt.headless=true']
 TOOL_HEAP = '-Xmx512M'
 
@@ -32,7 +32,7 @@ def find_java():
     return os.path.join(found.stdout.strip(), 'bin')
 
 
-def _reaching(endpoint):
+def _connection_options(endpoint):
     return ['--bootstrap-server', endpoint] + (['--command-config', endpoint.properties] if endpoint.properties else [])
 
 
@@ -66,7 +66,7 @@ class Tools:
         directory = os.path.join(self._directory, 'jars', profile)
         done, pom = os.path.join(directory, '.complete'), os.path.join(HERE, 'pom.xml')
         if not os.path.exists(done) or os.path.getmtime(done) < os.path.getmtime(pom):
-            say("bench: fetching Kafka's jars (%s) ..." % profile)
+            progress("bench: fetching Kafka's jars (%s) ..." % profile)
             command = ['mvn', '-q', '-B', '-ntp', '-f', pom, '-P', profile, 'prepare-package', '-Djars=' + directory]
             if subprocess.run(command, stdout=2).returncode:
                 raise SystemExit("bench: could not fetch Kafka's jars: see Maven's output above")
@@ -94,7 +94,7 @@ class Tools:
 
     def _run(self, classpath, main, arguments):
         """Runs a tool and returns (its output, its CPU seconds)."""
-        command = [self.java, TOOL_HEAP, *STOCK_FLAGS, '-Dlog4j2.configurationFile=' + self._log_config,
+        command = [self.java, TOOL_HEAP, *KAFKA_JVM_FLAGS, '-Dlog4j2.configurationFile=' + self._log_config,
                    '-cp', classpath, main, *map(str, arguments)]
         with tempfile.TemporaryFile() as output:
             self._current = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
@@ -109,7 +109,7 @@ class Tools:
     def produce(self, endpoint, topic, records, size_bytes, settings, per_second=-1):
         """Runs ProducerPerformance. The results cover the steady state, after a fifth of the records."""
         text, cpu_s = self._run(self.jars('tools'), 'org.apache.kafka.tools.ProducerPerformance', [
-            *_reaching(endpoint), '--topic', topic, '--num-records', records, '--throughput', per_second,
+            *_connection_options(endpoint), '--topic', topic, '--num-records', records, '--throughput', per_second,
             '--payload-file', self.payloads(size_bytes), '--warmup-records', records // 5, '--reporting-interval', 3600_000,
             '--command-property', *('%s=%s' % pair for pair in settings.items())])
         found = [line for line in text.splitlines() if _PRODUCED.search(line)]
@@ -123,7 +123,7 @@ class Tools:
     def consume(self, endpoint, topic, records, size_bytes):
         """Runs ConsumerPerformance in a new group, from the beginning of the topic."""
         text, cpu_s = self._run(self.jars('tools'), 'org.apache.kafka.tools.ConsumerPerformance', [
-            *_reaching(endpoint), '--topic', topic, '--num-records', records, '--hide-header',
+            *_connection_options(endpoint), '--topic', topic, '--num-records', records, '--hide-header',
             '--timeout', 30_000, '--reporting-interval', 3600_000])
         rows = [line.split(',') for line in text.splitlines() if line.count(',') >= 9]
         if not rows or int(rows[-1][4]) < records:
@@ -133,7 +133,7 @@ class Tools:
 
     def latency(self, mode, endpoint, topic, size_bytes, **options):
         """Runs Latency.java, which reports microseconds where the perf tools round to milliseconds."""
-        arguments = [mode, *_reaching(endpoint), '--topic', topic, '--size', size_bytes]
+        arguments = [mode, *_connection_options(endpoint), '--topic', topic, '--size', size_bytes]
         for name, value in options.items():
             arguments += ['--' + name, value]
         text, cpu_s = self._run(self._classes + os.pathsep + self.jars('broker'), 'Latency', arguments)

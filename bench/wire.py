@@ -11,7 +11,7 @@ import login
 
 PRODUCE, METADATA, SASL_HANDSHAKE, API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, SASL_AUTHENTICATE = 0, 3, 17, 18, 19, 20, 36
 NONE, UNSUPPORTED, INVALID_CONFIG = 0, 35, 40
-CREATE_AGAIN = {6, 7, 14, 15, 38, 41}  # no leader, timed out, loading, no coordinator, too few brokers yet, not controller
+RETRIABLE_CREATE_ERRORS = {6, 7, 14, 15, 38, 41}  # no leader, timed out, loading, no coordinator, too few brokers yet, not controller
 
 
 class WireError(Exception):
@@ -48,8 +48,8 @@ class _Writer:
 
 
 class _Reader:
-    def __init__(self, answer):
-        self.data, self.at = answer, 8  # after size and correlation id
+    def __init__(self, response):
+        self.data, self.at = response, 8  # after size and correlation id
 
     def take(self, layout):
         values = struct.unpack_from('>' + layout, self.data, self.at)
@@ -72,8 +72,8 @@ def _frame(api_key, version, body):
     return struct.pack('>i', len(header) + len(body)) + header + body
 
 
-def is_whole(answer):
-    return len(answer) >= 4 + int.from_bytes(answer[:4], 'big')
+def is_complete(response):
+    return len(response) >= 4 + int.from_bytes(response[:4], 'big')
 
 
 def login_steps(user, password):
@@ -95,10 +95,10 @@ def login_steps(user, password):
 
 def _exchange(endpoint, request, timeout_s):
     """Sends a request on a new connection and returns the response."""
-    def ask(frame):
+    def send(frame):
         connection.sendall(frame)
         data = b''
-        while not is_whole(data):
+        while not is_complete(data):
             more = connection.recv(1 << 16)
             if not more:
                 raise WireError('%s closed the connection' % str(endpoint))
@@ -109,10 +109,10 @@ def _exchange(endpoint, request, timeout_s):
     plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     with login.tls().wrap_socket(plain) if endpoint.properties else plain as connection:
         if endpoint.properties:
-            steps, answer = login_steps(*login.credentials(endpoint.properties)), None
-            while step := steps.send(answer):
-                answer = ask(step)
-        return ask(request)
+            steps, response = login_steps(*login.credentials(endpoint.properties)), None
+            while step := steps.send(response):
+                response = send(step)
+        return send(request)
 
 
 def _request(endpoint, api_key, version, body, timeout_s):
@@ -123,9 +123,9 @@ def leaders_request(topic):
     return _frame(METADATA, 4, _Writer().put('i', 1).text(topic).put('?', False).bytes())
 
 
-def leaders_in(answer):
+def parse_leaders(response):
     """Returns the leader ID of each partition of the topic (-1 for none), or an empty list if the topic does not exist."""
-    reader = _Reader(answer)
+    reader = _Reader(response)
     reader.take('i')
     for _ in reader.each():
         reader.take('i'), reader.text(), reader.take('i'), reader.text()
@@ -157,7 +157,7 @@ def create_topic(endpoint, name, partitions, settings=None, timeout_s=60.0):
             error, message = reader.take('h'), reader.text()
         except (OSError, WireError) as failure:
             error, message = 7, str(failure)
-        if error not in CREATE_AGAIN or time.monotonic() > deadline:
+        if error not in RETRIABLE_CREATE_ERRORS or time.monotonic() > deadline:
             break
         time.sleep(0.01)
     if error != NONE:
@@ -168,7 +168,7 @@ def create_topic(endpoint, name, partitions, settings=None, timeout_s=60.0):
 def await_leaders(endpoint, topic, partitions, deadline):
     while True:
         try:
-            found = leaders_in(_exchange(endpoint, leaders_request(topic), 5.0))
+            found = parse_leaders(_exchange(endpoint, leaders_request(topic), 5.0))
         except (OSError, WireError):
             found = []
         if len(found) == partitions and min(found) >= 0:
@@ -194,7 +194,7 @@ def _crc32c(data):
     return crc ^ 0xFFFFFFFF
 
 
-def _batch_of_one(value):
+def _single_record_batch(value):
     """Builds a magic 2 batch with one record, without key or headers. The value must be under 64 bytes, so that every varint is one byte."""
     zigzag = lambda number: bytes([number * 2])
     body = b'\0' + zigzag(0) + zigzag(0) + b'\x01' + zigzag(len(value)) + value + zigzag(0)
@@ -207,7 +207,7 @@ def _batch_of_one(value):
 
 def produce_one(endpoint, topic, timeout_s=10.0):
     """Produces one record to partition 0 with acks=all, and returns the Kafka error code."""
-    records = _batch_of_one(b'hello')
+    records = _single_record_batch(b'hello')
     body = _Writer().text(None).put('hi', -1, 10_000).put('i', 1).text(topic).put('iii', 1, 0, len(records)).bytes() + records
     reader = _request(endpoint, PRODUCE, 3, body, timeout_s)
     reader.take('i'), reader.text(), reader.take('ii')
