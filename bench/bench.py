@@ -3,6 +3,7 @@
 import argparse
 import contextlib
 import fcntl
+import itertools
 import json
 import os
 import re
@@ -12,6 +13,7 @@ import time
 
 sys.dont_write_bytecode = True
 
+import failover
 import lifecycle
 import machine
 import report
@@ -25,17 +27,23 @@ QUICK_SCALE, QUICK_RECOVERY_GIB = 0.1, 0.5
 WARM_PASS = 3  # results count as warm from this pass on, because all workloads have run twice
 
 
+def partition_counts(text):
+    return [int(count) for count in text.split(',')]
+
+
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http" enables the HTTP workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover" and "partitions" enable those workloads')
+    parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1); the failover workloads require 3')
+    parser.add_argument('--partitions', type=partition_counts, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
     parser.add_argument('--scale', type=float, help='length factor for the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
     parser.add_argument('--passes', type=int, default=WARM_PASS, help='number of passes over the workloads: the first is cold, the third and later are warm (default 3)')
     parser.add_argument('--sides', default='milena,kafka', help='systems to measure (default milena,kafka)')
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
     parser.add_argument('--recovery-gib', type=float, help='size of the log to recover after kill -9; default 5, with --quick %s' % QUICK_RECOVERY_GIB)
-    parser.add_argument('--port', type=int, default=19700, help='first of four free ports (default 19700)')
+    parser.add_argument('--port', type=int, default=19700, help='first of four free ports, or of nine with --nodes 3 (default 19700)')
     parser.add_argument('--dir', default=os.path.join(HOME, 'target', 'bench'), help="directory for data, Kafka's jars and logs (default target/bench)")
     parser.add_argument('--out', metavar='FILE', help='file to which results are appended as JSON lines (default DIR/results-TIME.jsonl)')
     parser.add_argument('--lock', metavar='FILE', help='hold a flock on FILE during each measurement, for shared machines')
@@ -52,6 +60,10 @@ def arguments():
     options.http = 'http' in options.only
     if options.http and options.secure:
         parser.error('the HTTP workloads do not support authentication: omit --secure')
+    if options.nodes > 1 and (options.http or options.secure):
+        parser.error('--nodes 3 cannot be combined with --secure or the HTTP workloads')
+    if options.nodes == 1 and 'failover' in options.only:
+        parser.error('the failover workloads require a cluster: add --nodes 3')
     if not set(options.sides) <= {'milena', 'kafka'}:
         parser.error('--sides must be milena, kafka, or both separated by a comma')
     return options
@@ -73,9 +85,9 @@ class Bench:
         self.directory = os.path.abspath(options.dir)
         os.makedirs(self.directory, exist_ok=True)
         self.tools = Tools(self.directory)
-        ports = {'milena': options.port, 'kafka': options.port + 2}
+        ports = {'milena': options.port, 'kafka': options.port + max(2, options.nodes)}
         kinds = {'milena': Milena, 'kafka': Kafka}
-        self.sides = [kinds[name](os.path.join(self.directory, 'data', name), self.tools, ports[name], options.secure)
+        self.sides = [kinds[name](os.path.join(self.directory, 'data', name), self.tools, ports[name], options.secure, options.nodes)
                       for name in options.sides]
         for side in self.sides:
             if options.http and isinstance(side, Milena):
@@ -91,7 +103,7 @@ class Bench:
             if isinstance(side, Milena):
                 side.build()
         self._write({'kind': 'run', 'at': time.strftime('%Y-%m-%dT%H:%M:%S%z'), 'arguments': sys.argv[1:], 'scale': self.options.scale,
-                     'secure': self.options.secure, 'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
+                     'nodes': self.options.nodes, 'secure': self.options.secure, 'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
         try:
             if self.options.fill_gib > 0:
                 progress('bench: filling %.1f GiB of page cache ...' % self.options.fill_gib)
@@ -106,9 +118,12 @@ class Bench:
                         if isinstance(side, Milena):
                             self._lifecycle(lifecycle.secured_start, side, run)
             self._passes()
-            if self._is_selected('recovery'):
-                for side in self.sides:  # the servers from the passes still hold the ports that the recovery test needs
-                    side.stop()
+            if 'failover' in self.options.only:
+                self._failovers()
+            if 'partitions' in self.options.only:
+                for side in self.sides:
+                    self._lifecycle(lifecycle.many_partitions, side, self.options.partitions, 5 if self.options.quick else 10)
+            if self._is_selected('recovery') and self.options.nodes == 1:
                 for side in self.sides:
                     self._lifecycle(lifecycle.recovery, side, self.options.recovery_gib, 1)
         finally:
@@ -138,13 +153,14 @@ class Bench:
             fcntl.flock(file, fcntl.LOCK_EX)
             yield
 
-    def _lifecycle(self, measure, side, *more):
+    def _lifecycle(self, measure, side, *parameters):
         name = measure.__name__.replace('_', ' ')
         try:
             with self._locked():
                 before, started_at = machine.busy_seconds()[0], time.monotonic()
-                line = measure(side, *more)
-                line['other_cpu_s'] = round(machine.busy_seconds()[0] - before - line.pop('side_cpu_s'), 2)
+                line = measure(side, *parameters)
+                if 'side_cpu_s' in line:
+                    line['other_cpu_s'] = round(machine.busy_seconds()[0] - before - line.pop('side_cpu_s'), 2)
                 line['took_s'] = round(time.monotonic() - started_at, 2)
             self._write(line)
             progress('bench: %-10s %-28s %s' % (side.name, name, ', '.join('%s %s' % pair for pair in line.items() if pair[0] not in ('kind', 'side', 'run'))))
@@ -159,21 +175,46 @@ class Bench:
         selected = [workload for workload in known if workload.name in names]
         if not selected:
             return
-        for side in self.sides:
+        # Single nodes take turns. A cluster cannot be suspended, so one system finishes all passes before the other starts.
+        for sides in [self.sides] if self.options.nodes == 1 else [[side] for side in self.sides]:
+            self._run_passes(sides, selected)
+
+    def _run_passes(self, sides, selected):
+        for side in sides:
             with self._locked():
                 side.wipe()
                 side.start('first')
-                machine.await_idle(side.pid, 20)
+                machine.await_idle(side.pids, 20)
                 side.pause()
         for number in range(1, self.options.passes + 1):
             for index, workload in enumerate(selected):
                 # Alternate which system goes first.
-                order = self.sides if (number + index) % 2 else self.sides[::-1]
+                order = sides if (number + index) % 2 else sides[::-1]
                 with self._locked():
                     for side in order:
                         if side.name in workload.sides:
-                            self._run_workload(side, workload, number, {workload.reads for workload in selected[index + 1:]})
-            self._idle(number)
+                            self._run_workload(side, workload, number, {later.reads for later in selected[index + 1:]})
+            self._idle(sides, number)
+        for side in sides:
+            side.stop()
+
+    def _failovers(self):
+        """Runs each selected fault once per pass, on one cluster for each system."""
+        faults = [fault for fault in failover.FAULTS if self._is_selected(fault.name)]
+        warmup_s = max(1, failover.WARMUP_S * min(1, self.options.scale))
+        for side in self.sides if faults else []:
+            with self._locked():
+                side.wipe()
+                side.start('first')
+                for number, fault in itertools.product(range(1, self.options.passes + 1), faults):
+                    try:
+                        gap_s = failover.measure(side, fault, '%s-%d' % (fault.name, number), warmup_s)
+                    except (SideFailed, ToolFailed, wire.WireError, OSError) as failure:
+                        self._record_failure(side, fault.name, number, failure)
+                        break  # the state of the cluster is unknown
+                    self._write({'kind': 'failover', 'pass': number, 'side': side.name, 'workload': fault.name, 'longest_gap_s': gap_s})
+                    progress('bench: pass %d  %-7s %-28s longest gap %.2f s' % (number, side.name, fault.name, gap_s))
+                side.kill()  # a controlled shutdown would wait for the quorum, which is shutting down too
 
     def _run_workload(self, side, workload, number, read_later):
         """Runs one workload on one system while the other is paused."""
@@ -186,8 +227,7 @@ class Bench:
             self._write(line)
             progress('bench: pass %d  %-7s %-28s %s' % (number, side.name, workload.name, describe(line)))
         finally:
-            if side.pid:
-                side.pause()
+            side.pause()
 
     def _measure(self, side, workload, number, read_later):
         topic = self.topics.get((side.name, workload.reads))
@@ -196,18 +236,18 @@ class Bench:
             self._create(side, topic, workload)
         else:
             wire.await_leaders(side.endpoint, topic, workload.partitions, time.monotonic() + 60)
-        machine.await_idle(side.pid)
-        sampler = machine.Sampler(side.pid)
+        machine.await_idle(side.pids)
+        sampler = machine.Sampler(side.pids)
         sampler.start()
-        broker, (busy, stolen), started_at = machine.cpu_seconds(side.pid), machine.busy_seconds(), time.monotonic()
+        broker, (busy, stolen), started_at = machine.cpu_seconds(*side.pids), machine.busy_seconds(), time.monotonic()
         try:
             figures, tool_s, records, size = workload.measure(self.tools, side, topic)
-            machine.await_idle(side.pid)  # include work that the server deferred
+            machine.await_idle(side.pids)  # include work that the server deferred
         finally:
             peak = sampler.end()
-        broker = machine.cpu_seconds(side.pid) - broker
+        broker = machine.cpu_seconds(*side.pids) - broker
         busy, stolen = machine.busy_seconds()[0] - busy, machine.busy_seconds()[1] - stolen
-        _, anonymous = machine.resident_mib(side.pid)
+        _, anonymous = machine.resident_mib(*side.pids)
         line = {'kind': 'workload', 'pass': number, 'side': side.name, 'workload': workload.name, **figures, 'records': records, 'bytes': size,
                 'took_s': round(time.monotonic() - started_at, 2), 'broker_cpu_s': round(broker, 2),
                 'cpu_s_per_gb': round(broker / size * 1e9, 3), 'cpu_s_per_million': round(broker / records * 1e6, 3),
@@ -229,19 +269,17 @@ class Bench:
             self.topics.pop((side.name, workload.reads), None)
             wire.delete_topic(side.endpoint, topic)
 
-    def _idle(self, number):
+    def _idle(self, sides, number):
         """Measures each system's idle CPU and memory use after a pass."""
         if not self._is_selected('idle'):
             return
         seconds = 5 if self.options.quick else 10
-        for side in self.sides:
+        for side in sides:
             with self._locked():
                 side.resume()
-                machine.await_idle(side.pid, 15)
-                before, started_at = machine.cpu_seconds(side.pid), time.monotonic()
-                time.sleep(seconds)
-                used = (machine.cpu_seconds(side.pid) - before) / (time.monotonic() - started_at) * 1000
-                resident, anonymous = machine.resident_mib(side.pid)
+                machine.await_idle(side.pids, 15)
+                used = machine.idle_cpu_ms_per_s(side.pids, seconds)
+                resident, anonymous = machine.resident_mib(*side.pids)
                 side.pause()
             line = {'kind': 'idle', 'pass': number, 'side': side.name, 'idle_cpu_ms_per_s': round(used, 2),
                     'rss_mib': round(resident, 1), 'anonymous_mib': round(anonymous, 1)}
@@ -281,7 +319,8 @@ def main():
     options = arguments()
     if options.list:
         known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
-        print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery']))
+        print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery',
+                         'partitions', *(fault.name for fault in failover.FAULTS)]))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)

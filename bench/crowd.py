@@ -54,7 +54,7 @@ def _client(plain, opened, credentials, topic):
     steps, response = wire.login_steps(*credentials), None
     while request := steps.send(response):
         response = yield from _send(connection, request)
-    if not wire.parse_leaders((yield from _send(connection, wire.leaders_request(topic)))):
+    if not wire.parse_partitions((yield from _send(connection, wire.metadata_request(topic)))):
         raise ToolFailed('an authenticated client received no metadata for topic %s' % topic)
 
 

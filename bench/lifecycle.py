@@ -1,9 +1,11 @@
-"""Measures startup, idle resource use and recovery after kill -9, on fresh processes and one system at a time."""
+"""Measures startup, idle resource use, many partitions and recovery after kill -9, on fresh processes and one system at a time."""
 import os
 import time
 
 import machine
 import wire
+
+PARTITIONS_TIMEOUT_S = 600
 
 
 def start_and_idle(side, run, idle_s):
@@ -12,14 +14,12 @@ def start_and_idle(side, run, idle_s):
     first_s = side.start('first')
     try:
         time.sleep(idle_s)  # let the JVM finish its post-startup work before measuring
-        resident, anonymous = machine.resident_mib(side.pid)
-        before, started_at = machine.cpu_seconds(side.pid), time.monotonic()
-        time.sleep(idle_s)
-        idle = (machine.cpu_seconds(side.pid) - before) / (time.monotonic() - started_at) * 1000
-        used = machine.cpu_seconds(side.pid)
+        resident, anonymous = machine.resident_mib(*side.pids)
+        idle = machine.idle_cpu_ms_per_s(side.pids, idle_s)
+        used = machine.cpu_seconds(*side.pids)
         stop_s = side.stop()
         restart_s = side.start('second')
-        used += machine.cpu_seconds(side.pid)
+        used += machine.cpu_seconds(*side.pids)
     finally:
         side.stop()
     return {'kind': 'start', 'side': side.name, 'run': run, 'first_s': round(first_s, 3), 'restart_s': round(restart_s, 3),
@@ -35,7 +35,7 @@ def secured_start(side, run):
             side.wipe()
             for start in 'first', 'restart':
                 line['%s_%s_s' % ('secured' if side.secure else 'open', start)] = round(side.start(start), 3)
-                line['side_cpu_s'] += machine.cpu_seconds(side.pid)
+                line['side_cpu_s'] += machine.cpu_seconds(*side.pids)
                 side.stop()
     finally:
         side.stop()
@@ -52,15 +52,60 @@ def recovery(side, gib, run):
         records = int(gib * (1 << 20))
         _, tool_s, _, _ = side.tools.produce(side.endpoint, 'filled', records, 1024, {
             'acks': '1', 'batch.size': 262_144, 'linger.ms': 20, 'buffer.memory': 134_217_728})
-        on_disk, fill_cpu_s = log_bytes(side.directory), machine.cpu_seconds(side.pid)
+        on_disk, fill_cpu_s = log_bytes(side.directory), machine.cpu_seconds(*side.pids)
         side.kill()
         restart_s = side.start('second')
-        cpu_s = machine.cpu_seconds(side.pid)
+        cpu_s = machine.cpu_seconds(*side.pids)
     finally:
         side.stop()
         side.wipe()
     return {'kind': 'recovery', 'side': side.name, 'run': run, 'gib': gib, 'log_bytes': on_disk,
             'ready_s': round(restart_s, 3), 'cpu_s': round(cpu_s, 2), 'side_cpu_s': round(fill_cpu_s + tool_s + cpu_s, 2)}
+
+
+def many_partitions(side, counts, idle_s):
+    """Creates topics of the given numbers of partitions. A cluster loses a node after each topic, and a single node is restarted at the end."""
+    figures = {}
+    side.wipe()
+    side.start('first')
+    try:
+        for number, count in enumerate(counts, 1):
+            topic, label = 'partitions-%d' % number, 'topic %d with %d partitions' % (number, count)
+            machine.await_idle(side.pids)
+            started_at = time.monotonic()
+            wire.create_topic(side.endpoint, topic, count, timeout_s=PARTITIONS_TIMEOUT_S)
+            wire.await_available(side.endpoint, topic, count, started_at + PARTITIONS_TIMEOUT_S)
+            figures[label + ': creation, s'] = time.monotonic() - started_at
+            machine.await_idle(side.pids)
+            figures[label + ': resident memory per node, MiB'] = machine.resident_mib(*side.pids)[0] / len(side.nodes)
+            if side.is_cluster:
+                figures[label + ': kill -9 until all respond, s'] = _fail_over(side, topic, count)
+        figures['open files and sockets per node'] = machine.open_files(*side.pids) / len(side.nodes)
+        figures['idle CPU, ms/s'] = machine.idle_cpu_ms_per_s(side.pids, idle_s)
+        if not side.is_cluster:
+            figures['shutdown, s'] = side.stop()
+            figures['restart to first acknowledged record, s'] = side.start('second')
+            machine.await_idle(side.pids)
+            figures['resident memory after the restart, MiB'] = machine.resident_mib(*side.pids)[0]
+            side.kill()
+            figures['restart after kill -9, s'] = side.start('third')
+    finally:
+        side.kill()  # the data is not needed, and Kafka takes long to close many logs
+    return {'kind': 'partitions', 'side': side.name, 'figures': {name: round(value, 3) for name, value in figures.items()}}
+
+
+def _fail_over(side, topic, count):
+    """Kills the node that leads the most partitions, and returns the seconds until all of them respond. The node is then restarted."""
+    wire.await_in_sync(side.endpoint, topic, count, time.monotonic() + PARTITIONS_TIMEOUT_S, len(side.nodes))
+    leaders = [partition.leader for partition in wire.describe_partitions(side.endpoint, topic)]
+    node = max(side.nodes, key=leaders.count)
+    started_at = time.monotonic()
+    side.kill(node)
+    wire.await_available(side.endpoint, topic, count, started_at + PARTITIONS_TIMEOUT_S)
+    seconds = time.monotonic() - started_at
+    side.restart_node(node)
+    wire.await_in_sync(side.endpoint, topic, count, time.monotonic() + PARTITIONS_TIMEOUT_S, len(side.nodes))
+    return seconds
 
 
 def log_bytes(directory):

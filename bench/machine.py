@@ -12,11 +12,25 @@ def progress(text):
     print(text, file=sys.stderr, flush=True)
 
 
-def cpu_seconds(pid):
-    """Returns the user and system CPU time of a process since it started."""
-    with open('/proc/%d/stat' % pid) as stat:
-        fields = stat.read().rpartition(')')[2].split()
-    return (int(fields[11]) + int(fields[12])) / _TICKS
+def cpu_seconds(*pids):
+    """Returns the total user and system CPU time of the processes since they started."""
+    ticks = 0
+    for pid in pids:
+        with open('/proc/%d/stat' % pid) as stat:
+            fields = stat.read().rpartition(')')[2].split()
+        ticks += int(fields[11]) + int(fields[12])
+    return ticks / _TICKS
+
+
+def idle_cpu_ms_per_s(pids, seconds):
+    """Sleeps for the given time, and returns the CPU time that the processes used meanwhile."""
+    before, started_at = cpu_seconds(*pids), time.monotonic()
+    time.sleep(seconds)
+    return (cpu_seconds(*pids) - before) / (time.monotonic() - started_at) * 1000
+
+
+def open_files(*pids):
+    return sum(len(os.listdir('/proc/%d/fd' % pid)) for pid in pids)
 
 
 def busy_seconds():
@@ -26,27 +40,27 @@ def busy_seconds():
     return (user + nice + system + irq + softirq) / _TICKS, steal / _TICKS
 
 
-def resident_mib(pid):
-    """Returns (resident memory, the anonymous part of it) in MiB."""
-    found = {}
-    with open('/proc/%d/status' % pid) as status:
-        for line in status:
-            if line.startswith(('VmRSS:', 'RssAnon:')):
-                found[line.split(':')[0]] = int(line.split()[1]) / 1024
-    return found['VmRSS'], found['RssAnon']
+def resident_mib(*pids):
+    """Returns the total (resident memory, anonymous part of it) of the processes in MiB."""
+    resident = anonymous = 0
+    for pid in pids:
+        with open('/proc/%d/status' % pid) as status:
+            sizes = {line.split(':')[0]: int(line.split()[1]) / 1024 for line in status if line.startswith(('VmRSS:', 'RssAnon:'))}
+        resident, anonymous = resident + sizes['VmRSS'], anonymous + sizes['RssAnon']
+    return resident, anonymous
 
 
 class Sampler(threading.Thread):
-    """Tracks the peak resident memory of a process by sampling it five times per second."""
+    """Tracks the peak resident memory of processes by sampling them five times per second."""
 
-    def __init__(self, pid):
+    def __init__(self, pids):
         super().__init__(daemon=True)
-        self._pid, self._ended, self.peak_mib = pid, threading.Event(), 0.0
+        self._pids, self._ended, self.peak_mib = pids, threading.Event(), 0.0
 
     def run(self):
         while True:
             try:
-                self.peak_mib = max(self.peak_mib, resident_mib(self._pid)[0])
+                self.peak_mib = max(self.peak_mib, resident_mib(*self._pids)[0])
             except (OSError, KeyError):
                 return
             if self._ended.wait(0.2):
@@ -58,14 +72,14 @@ class Sampler(threading.Thread):
         return self.peak_mib
 
 
-def await_idle(pid, timeout_s=8.0):
-    """Waits until a process uses less than a tenth of a core, which indicates that its deferred work is done."""
+def await_idle(pids, timeout_s=8.0):
+    """Waits until the processes use less than a tenth of a core each, which indicates that their deferred work is done."""
     deadline = time.monotonic() + timeout_s
-    before = cpu_seconds(pid)
+    before = cpu_seconds(*pids)
     while time.monotonic() < deadline:
         time.sleep(0.3)
-        now = cpu_seconds(pid)
-        if now - before <= 0.03:
+        now = cpu_seconds(*pids)
+        if now - before <= 0.03 * len(pids):
             return
         before = now
 

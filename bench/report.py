@@ -62,6 +62,8 @@ class Results:
 
     def __init__(self, paths):
         self.figures, self.failures, self.header = {}, [], {}
+        self.gaps = {}  # fault -> side -> the longest gap of each pass
+        self.partitions = {}  # figure -> side -> values
         self._peaks = {}
         for path in paths:
             with open(path) as file:
@@ -89,6 +91,11 @@ class Results:
                 for phase, start in ('cold', 'first'), ('warm', 'restart'):
                     for how in 'secured', 'open':
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
+            case 'failover':
+                self.gaps.setdefault(line['workload'], {}).setdefault(line['side'], []).append(line['longest_gap_s'])
+            case 'partitions':
+                for figure, value in line['figures'].items():
+                    self.partitions.setdefault(figure, {}).setdefault(line['side'], []).append(value)
             case 'recovery':
                 self._put('cold', 'recovery', line['side'], 'other_cpu_s', line['other_cpu_s'])
                 self._put('cold', 'recovery', line['side'], 'ready_s', line['ready_s'])
@@ -177,6 +184,24 @@ def _secured_start_rows(results):
     return ['', '| start to first acknowledged record, s | secured | open | later | target | |', '|---|---|---|---|---|---|', *rows] if rows else []
 
 
+def _failover_rows(results):
+    """Reports the range of the longest gaps over all passes."""
+    def text(gaps):
+        return '-' if not gaps else _text(gaps[0]) if len(gaps) == 1 else '%s to %s' % (_text(min(gaps)), _text(max(gaps)))
+
+    rows = ['| %s | %s | %s |' % (fault, text(sides.get('milena')), text(sides.get('kafka'))) for fault, sides in results.gaps.items()]
+    return ['', '| longest gap between acknowledgements, s | Milena | Kafka |', '|---|---|---|', *rows] if rows else []
+
+
+def _partitions_rows(results):
+    rows = []
+    for figure, sides in results.partitions.items():
+        milena, kafka = (statistics.median(sides[side]) if side in sides else None for side in ('milena', 'kafka'))
+        ratio = '**%.2f**' % (milena / kafka) if milena is not None and kafka else '-'
+        rows.append('| %s | %s | %s | %s |' % (figure, _text(milena), _text(kafka), ratio))
+    return ['', '| many partitions | Milena | Kafka | ratio |', '|---|---|---|---|', *rows] if rows else []
+
+
 def _targets(results, name):
     """Returns the targets of a workload. A secured run uses the secured targets if the workload has any."""
     for targets in SECURED_TARGETS if results.header.get('secure') else [], TARGETS:
@@ -190,9 +215,11 @@ def summarise(paths):
     rows = []
     for name in results.names():
         rows += [row for target in _targets(results, name) if (row := _row(results, name, target))]
-    print('| workload | figure | cold: Milena | Kafka | ratio | warm: Milena | Kafka | ratio | target | | other CPU s, Milena / Kafka: cold; warm |')
-    print('|---|---|---|---|---|---|---|---|---|---|---|')
-    print('\n'.join(rows + _fsync_rows(results) + _http_rows(results) + _secured_start_rows(results)))
+    if rows:
+        print('| workload | figure | cold: Milena | Kafka | ratio | warm: Milena | Kafka | ratio | target | | other CPU s, Milena / Kafka: cold; warm |')
+        print('|---|---|---|---|---|---|---|---|---|---|---|')
+    print('\n'.join(rows + _fsync_rows(results) + _http_rows(results) + _secured_start_rows(results)
+                    + _failover_rows(results) + _partitions_rows(results)))
     for failure in results.failures:
         print('\nFAILED: pass %d, %s, %s: %s' % (failure['pass'], failure['side'], failure['workload'], failure['error'].splitlines()[0][:300]))
     return 0

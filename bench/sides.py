@@ -1,5 +1,6 @@
 """Starts, pauses, kills and stops the two systems. Both listen on the loopback interface, with default or equally secured settings."""
 import base64
+import contextlib
 import os
 import shutil
 import signal
@@ -14,7 +15,7 @@ import wire
 from tools import HOME, KAFKA_JVM_FLAGS
 
 READY_TIMEOUT_S = 300
-KAFKA_PASSWORD = 'of-the-bench'
+KAFKA_PASSWORD = 'benchmark-password'
 
 
 class SideFailed(Exception):
@@ -22,20 +23,49 @@ class SideFailed(Exception):
 
 
 class Side:
-    """A server process and its data directory. Subclasses define how to launch it."""
+    """The nodes of one system and their data directory. Subclasses define how to launch them."""
 
     name = '?'
-    ports = ()
 
-    def __init__(self, directory, tools, secure):
-        self.directory, self.tools, self.secure = directory, tools, secure
-        self.pid, self.paused = None, False
+    def __init__(self, directory, tools, port, secure, nodes):
+        self.directory, self.tools, self.port, self.secure = directory, tools, port, secure
+        self.nodes = range(1, nodes + 1)  # their IDs
+        self.running = {}  # node ID -> process ID
+        self.paused = False
+
+    @property
+    def is_cluster(self):
+        return len(self.nodes) > 1
+
+    @property
+    def pids(self):
+        return list(self.running.values())
+
+    @property
+    def ports(self):
+        return [port for node in self.nodes for port in self._ports(node)]
 
     @property
     def endpoint(self):
-        return wire.Endpoint(('127.0.0.1', self.ports[0]), os.path.join(self.directory, 'client.properties') if self.secure else None)
+        """The address of the first running node."""
+        return self._endpoint(min(self.running, default=1))
 
-    def _launch(self):
+    @property
+    def bootstrap_servers(self):
+        return ','.join(str(self._endpoint(node)) for node in self.nodes)
+
+    def _endpoint(self, node):
+        return wire.Endpoint(('127.0.0.1', self._ports(node)[0]), os.path.join(self.directory, 'client.properties') if self.secure else None)
+
+    def _node_directory(self, node):
+        return os.path.join(self.directory, 'node-%d' % node) if self.is_cluster else self.directory
+
+    def _ports(self, node):
+        """Returns the ports of a node. The first is its Kafka port."""
+        raise NotImplementedError
+
+    def _launch(self, nodes):
+        """Launches the processes of the nodes, and adds them to `running`."""
         raise NotImplementedError
 
     def prepare(self):
@@ -47,12 +77,12 @@ class Side:
         self.prepare()
 
     def start(self, topic, new_topic=True):
-        """Starts the server and returns the seconds until the first record is acknowledged."""
+        """Starts all nodes and returns the seconds until the first record is acknowledged."""
         taken = [port for port in self.ports if not machine.port_is_free(port)]
         if taken:
             raise SideFailed('%s cannot start: port %d is in use (choose other ports with --port)' % (self.name, taken[0]))
         started_at = time.monotonic()
-        self._launch()
+        self._launch(self.nodes)
         try:
             wire.first_record(self.endpoint, topic, started_at + READY_TIMEOUT_S, new_topic)
         except wire.WireError as failure:
@@ -61,45 +91,54 @@ class Side:
         self._finish_start()
         return took
 
+    def restart_node(self, node):
+        """Starts a node of a cluster again. It may not have rejoined when this method returns."""
+        self._launch([node])
+        self._finish_start()
+
     def _finish_start(self):
         pass
 
     def pause(self):
-        """Suspends the process, so that the waiting system takes no CPU from the one being measured."""
-        os.kill(self.pid, signal.SIGSTOP)
-        self.paused = True
+        """Suspends a single node, so that it takes no CPU from the other system. A cluster keeps running: its nodes would fence each other."""
+        if not self.is_cluster:
+            self._signal(self.nodes, signal.SIGSTOP)
+            self.paused = True
 
     def resume(self):
-        os.kill(self.pid, signal.SIGCONT)
+        self._signal(self.nodes, signal.SIGCONT)
         self.paused = False
 
-    def kill(self):
-        os.kill(self.pid, signal.SIGKILL)
-        self._await_exit(30)
+    def kill(self, *nodes):
+        """Kills the given nodes, or all of them."""
+        self._signal(nodes or self.nodes, signal.SIGKILL)
+        self._await_exit(nodes or self.nodes, 30)
 
-    def stop(self):
-        """Stops the server and returns the seconds that took. A process that does not exit is killed."""
-        if self.pid is None:
-            return 0.0
+    def stop(self, *nodes):
+        """Stops the given nodes, or all of them, and returns the seconds that took. A process that does not exit is killed."""
         started_at = time.monotonic()
+        if self.paused:
+            self.resume()
+        self._signal(nodes or self.nodes, signal.SIGTERM)
         try:
-            if self.paused:
-                self.resume()
-            os.kill(self.pid, signal.SIGTERM)
-            self._await_exit(60)
+            self._await_exit(nodes or self.nodes, 60)
         except SideFailed:
-            self.kill()
-        except ProcessLookupError:
-            self.pid = None
+            self.kill(*nodes)
         return time.monotonic() - started_at
 
-    def _await_exit(self, timeout_s):
-        if not machine.await_exit(self.pid, timeout_s):
-            raise SideFailed('%s (pid %d) did not exit' % (self.name, self.pid))
-        self.pid = None
-        until = time.monotonic() + 10  # the kernel closes a killed process's sockets slightly later
-        while not all(map(machine.port_is_free, self.ports)) and time.monotonic() < until:
-            time.sleep(0.01)
+    def _signal(self, nodes, number):
+        for node in self.running.keys() & nodes:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(self.running[node], number)
+
+    def _await_exit(self, nodes, timeout_s):
+        for node in self.running.keys() & nodes:
+            if not machine.await_exit(self.running[node], timeout_s):
+                raise SideFailed('%s (pid %d) did not exit' % (self.name, self.running[node]))
+            del self.running[node]
+            deadline = time.monotonic() + 10  # the kernel closes a killed process's sockets slightly later
+            while not all(map(machine.port_is_free, self._ports(node))) and time.monotonic() < deadline:
+                time.sleep(0.01)
 
 
 class Milena(Side):
@@ -107,45 +146,49 @@ class Milena(Side):
 
     name = 'milena'
 
-    def __init__(self, directory, tools, port, secure):
-        super().__init__(directory, tools, secure)
-        self.ports = (port, port + 10000)  # the Kafka port and the inter-node port
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
         self._command = os.path.join(HOME, 'bin', 'milena')
         self._start_process = None
-        self._http = []
         self.http = None
 
     def serve_http(self, port):
         """Enables the HTTP port from the next start on."""
         self.http = '127.0.0.1', port
-        self.ports += (port,)
-        self._http = ['--http', '127.0.0.1:%d' % port]
+
+    def _ports(self, node):
+        kafka = self.port + node - 1
+        return [kafka, kafka + 10000, *([self.http[1]] if self.http else [])]  # the second is the inter-node port
 
     def build(self):
         secure = ['--secure'] if self.secure else []
         if subprocess.run([self._command, 'prepare', *secure], stdin=subprocess.DEVNULL, stdout=2).returncode:
             raise SystemExit('bench: building Milena or its startup caches failed: see the output above')
 
-    def _start_command(self):
-        secure = ['--secure'] if self.secure else []
-        return [self._command, 'start', '--daemon', '--data', self.directory, '--kafka', str(self.endpoint), *self._http, *secure]
+    def _start_options(self, nodes):
+        if len(nodes) < len(self.nodes):
+            return ['--data', self._node_directory(nodes[0])]  # the node has saved its addresses
+        options = ['--data', self.directory, '--kafka', str(self._endpoint(1))]
+        options += ['--nodes', str(len(nodes))] if self.is_cluster else []
+        options += ['--http', '%s:%d' % self.http] if self.http else []
+        return options + (['--secure'] if self.secure else [])
 
-    def _launch(self):
-        pid_file = os.path.join(self.directory, 'milena.pid')
-        if os.path.exists(pid_file):
-            os.remove(pid_file)  # remove the stale file, so that the pid read below is the new one
-        log = open(os.path.join(self.directory, 'start.log'), 'ab')
-        self._start_process = subprocess.Popen(self._start_command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-        log.close()
+    def _launch(self, nodes):
+        pid_files = {node: Path(self._node_directory(node), 'milena.pid') for node in nodes}
+        for pid_file in pid_files.values():
+            pid_file.unlink(missing_ok=True)  # remove the stale file, so that the pid read below is the new one
+        with open(os.path.join(self.directory, 'start.log'), 'ab') as log:
+            self._start_process = subprocess.Popen([self._command, 'start', '--daemon', *self._start_options(nodes)],
+                                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         deadline = time.monotonic() + 30
-        while self.pid is None:
-            try:
-                with open(pid_file) as file:
-                    self.pid = int(file.read())
-            except (OSError, ValueError):
-                if self._start_process.poll() not in (None, 0) or time.monotonic() > deadline:
-                    raise SideFailed('milena failed to start: see %s/start.log' % self.directory) from None
-                time.sleep(0.01)
+        for node, pid_file in pid_files.items():
+            while node not in self.running:
+                try:
+                    self.running[node] = int(pid_file.read_text())
+                except (OSError, ValueError):
+                    if self._start_process.poll() not in (None, 0) or time.monotonic() > deadline:
+                        raise SideFailed('milena failed to start: see %s/start.log' % self.directory) from None
+                    time.sleep(0.01)
 
     def _finish_start(self):
         if self._start_process.wait(60):
@@ -153,31 +196,47 @@ class Milena(Side):
 
 
 class Kafka(Side):
-    """Apache Kafka as its distribution starts it: one combined broker and controller, stock flags and heap."""
+    """Apache Kafka as its distribution starts it: each node is a combined broker and controller, with the default flags and heap."""
 
     name = 'kafka'
 
-    def __init__(self, directory, tools, port, secure):
-        super().__init__(directory, tools, secure)
-        self.ports = (port, port + 1)
-        self._process = None
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self._processes = {}
+
+    def _ports(self, node):
+        return [self.port + 2 * (node - 1), self.port + 2 * (node - 1) + 1]  # the second is the controller's
 
     def prepare(self):
-        broker, controller = ('127.0.0.1:%d' % port for port in self.ports)
-        with open(os.path.join(self.directory, 'server.properties'), 'w') as file:
+        cluster_id = base64.urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip('=')
+        for node in self.nodes:
+            self._configure(node)
+            self._format(node, cluster_id)
+
+    def _configure(self, node):
+        directory = self._node_directory(node)
+        os.makedirs(directory, exist_ok=True)
+        broker, controller = ('127.0.0.1:%d' % port for port in self._ports(node))
+        if self.is_cluster:  # the replication settings are those of bin/milena start --nodes 3
+            topology = ['controller.quorum.voters=' + ','.join('%d@127.0.0.1:%d' % (voter, self._ports(voter)[1]) for voter in self.nodes),
+                        'default.replication.factor=3', 'min.insync.replicas=2']
+        else:
+            topology = ['controller.quorum.bootstrap.servers=' + controller, 'offsets.topic.replication.factor=1',
+                        'transaction.state.log.replication.factor=1', 'transaction.state.log.min.isr=1']
+        with open(self._properties(node), 'w') as file:
             file.write('\n'.join([
-                'process.roles=broker,controller', 'node.id=1', 'controller.quorum.bootstrap.servers=' + controller,
+                'process.roles=broker,controller', 'node.id=%d' % node, *topology,
                 'listeners=%s://%s,CONTROLLER://%s' % ('SASL_SSL' if self.secure else 'PLAINTEXT', broker, controller),
                 'controller.listener.names=CONTROLLER', *(self._security_settings() if self.secure else []),
-                'log.dirs=%s/data' % self.directory, 'offsets.topic.replication.factor=1',
-                'transaction.state.log.replication.factor=1', 'transaction.state.log.min.isr=1', '']))
-        with open(os.path.join(self.directory, 'log4j2.properties'), 'w') as file:
+                'log.dirs=%s/data' % directory, '']))
+        with open(os.path.join(directory, 'log4j2.properties'), 'w') as file:
             file.write('rootLogger.level = INFO\nrootLogger.appenderRef.file.ref = file\nappender.file.type = File\n'
                        'appender.file.name = file\nappender.file.fileName = %s/server.log\n'
-                       'appender.file.layout.type = PatternLayout\nappender.file.layout.pattern = [%%d] %%p %%m (%%c)%%n\n' % self.directory)
-        cluster_id = base64.urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip('=')
-        command = self._java('-Xmx256M') + ['kafka.tools.StorageTool', 'format', '--standalone',
-                                           '--cluster-id=' + cluster_id, '--config', self._properties()]
+                       'appender.file.layout.type = PatternLayout\nappender.file.layout.pattern = [%%d] %%p %%m (%%c)%%n\n' % directory)
+
+    def _format(self, node, cluster_id):
+        command = self._java(node, '-Xmx256M') + ['kafka.tools.StorageTool', 'format', *([] if self.is_cluster else ['--standalone']),
+                                                 '--cluster-id=' + cluster_id, '--config', self._properties(node)]
         if self.secure:
             command += ['--add-scram', '%s=[name=admin,password=%s]' % (login.MECHANISM, KAFKA_PASSWORD)]
         done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
@@ -200,20 +259,23 @@ class Kafka(Side):
                 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
                 'super.users=User:admin;User:ANONYMOUS']  # the broker connects to its own controller as ANONYMOUS
 
-    def _properties(self):
-        return os.path.join(self.directory, 'server.properties')
+    def _properties(self, node):
+        return os.path.join(self._node_directory(node), 'server.properties')
 
-    def _java(self, *flags):
-        return [self.tools.java, *flags, *KAFKA_JVM_FLAGS, '-Dlog4j2.configurationFile=%s/log4j2.properties' % self.directory,
+    def _java(self, node, *flags):
+        return [self.tools.java, *flags, *KAFKA_JVM_FLAGS, '-Dlog4j2.configurationFile=%s/log4j2.properties' % self._node_directory(node),
                 '-cp', self.tools.jars('broker')]
 
-    def _launch(self):
-        gc_log = '-Xlog:gc*:file=%s/gc.log:time,tags:filecount=10,filesize=100M' % self.directory
-        with open(os.path.join(self.directory, 'out.log'), 'ab') as log:
-            self._process = subprocess.Popen(self._java('-Xmx1G', '-Xms1G', gc_log) + ['kafka.Kafka', self._properties()],
-                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-        self.pid = self._process.pid
+    def _launch(self, nodes):
+        for node in nodes:
+            directory = self._node_directory(node)
+            gc_log = '-Xlog:gc*:file=%s/gc.log:time,tags:filecount=10,filesize=100M' % directory
+            with open(os.path.join(directory, 'out.log'), 'ab') as log:
+                process = subprocess.Popen(self._java(node, '-Xmx1G', '-Xms1G', gc_log) + ['kafka.Kafka', self._properties(node)],
+                                           stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+            self._processes[node], self.running[node] = process, process.pid
 
-    def _await_exit(self, timeout_s):
-        super()._await_exit(timeout_s)
-        self._process.wait()
+    def _await_exit(self, nodes, timeout_s):
+        super()._await_exit(nodes, timeout_s)
+        for node in self._processes.keys() & nodes:
+            self._processes.pop(node).wait()

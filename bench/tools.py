@@ -1,4 +1,4 @@
-"""Kafka's perf tools and Latency.java, and the jars and payloads they need."""
+"""Kafka's perf tools, Latency.java and FailoverLoad.java, and the jars and payloads they need."""
 import json
 import os
 import random
@@ -55,7 +55,7 @@ class Tools:
         self.jars('broker'), self.jars('tools')
         os.makedirs(self._classes, exist_ok=True)
         compile_ = [os.path.join(self._bin, 'javac'), '-nowarn', '-d', self._classes,
-                    '-cp', self.jars('broker'), os.path.join(HERE, 'Latency.java')]
+                    '-cp', self.jars('broker'), os.path.join(HERE, 'Latency.java'), os.path.join(HERE, 'FailoverLoad.java')]
         subprocess.run(compile_, check=True)
         with open(self._log_config, 'w') as file:
             file.write('rootLogger.level = ERROR\nrootLogger.appenderRef.stderr.ref = stderr\nappender.stderr.type = Console\n'
@@ -92,10 +92,19 @@ class Tools:
             self._current.kill()
             self._current.wait()
 
+    def _command(self, classpath, main, arguments):
+        return [self.java, TOOL_HEAP, *KAFKA_JVM_FLAGS, '-Dlog4j2.configurationFile=' + self._log_config,
+                '-cp', classpath, main, *map(str, arguments)]
+
+    def start_failover_load(self, bootstrap_servers, topic, per_second):
+        """Starts FailoverLoad.java and returns its process, whose standard input and output are text pipes."""
+        command = self._command(self._classes + os.pathsep + self.jars('broker'), 'FailoverLoad', [bootstrap_servers, topic, per_second])
+        self._current = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+        return self._current
+
     def _run(self, classpath, main, arguments):
         """Runs a tool and returns (its output, its CPU seconds)."""
-        command = [self.java, TOOL_HEAP, *KAFKA_JVM_FLAGS, '-Dlog4j2.configurationFile=' + self._log_config,
-                   '-cp', classpath, main, *map(str, arguments)]
+        command = self._command(classpath, main, arguments)
         with tempfile.TemporaryFile() as output:
             self._current = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
             _, status, usage = os.wait4(self._current.pid, 0)

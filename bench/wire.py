@@ -1,4 +1,4 @@
-"""Just enough of the Kafka protocol to create and delete topics and to produce one record, without starting a JVM.
+"""Just enough of the Kafka protocol to manage topics, find their leaders and produce one record, without starting a JVM.
 
 It is used to time startup, because a tiny request every few milliseconds adds no measurable load.
 """
@@ -10,7 +10,8 @@ from typing import NamedTuple, Optional
 import login
 
 PRODUCE, METADATA, SASL_HANDSHAKE, API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, SASL_AUTHENTICATE = 0, 3, 17, 18, 19, 20, 36
-NONE, UNSUPPORTED, INVALID_CONFIG = 0, 35, 40
+LIST_OFFSETS, DESCRIBE_QUORUM = 2, 55
+NONE, NOT_LEADER_OR_FOLLOWER = 0, 6
 RETRIABLE_CREATE_ERRORS = {6, 7, 14, 15, 38, 41}  # no leader, timed out, loading, no coordinator, too few brokers yet, not controller
 
 
@@ -26,6 +27,15 @@ class Endpoint(NamedTuple):
 
     def __str__(self):
         return '%s:%d' % self.address
+
+
+class Partition(NamedTuple):
+    """The state of a partition in a Metadata response."""
+
+    index: int
+    leader: int  # -1 if there is none
+    leader_address: Optional[tuple]  # host, port
+    isr: list
 
 
 class _Writer:
@@ -119,33 +129,58 @@ def _request(endpoint, api_key, version, body, timeout_s):
     return _Reader(_exchange(endpoint, _frame(api_key, version, body), timeout_s))
 
 
-def leaders_request(topic):
+def metadata_request(topic):
     return _frame(METADATA, 4, _Writer().put('i', 1).text(topic).put('?', False).bytes())
 
 
-def parse_leaders(response):
-    """Returns the leader ID of each partition of the topic (-1 for none), or an empty list if the topic does not exist."""
+def parse_partitions(response):
+    """Returns the partitions in a response to metadata_request, or an empty list if the topic does not exist."""
     reader = _Reader(response)
     reader.take('i')
+    addresses = {}
     for _ in reader.each():
-        reader.take('i'), reader.text(), reader.take('i'), reader.text()
+        node, host, port, _rack = reader.take('i'), reader.text(), reader.take('i'), reader.text()
+        addresses[node] = host, port
     reader.text(), reader.take('i')
-    found = []
+    partitions = []
     for _ in reader.each():
         reader.take('h'), reader.text(), reader.take('?')
         for _ in reader.each():
-            _error, _index, leader = reader.take('hii')
-            for _list in range(2):
-                for _ in reader.each():
-                    reader.take('i')
-            found.append(leader)
-    return found
+            _error, index, leader = reader.take('hii')
+            _replicas = [reader.take('i') for _ in reader.each()]
+            partitions.append(Partition(index, leader, addresses.get(leader), [reader.take('i') for _ in reader.each()]))
+    return partitions
 
 
-def create_topic(endpoint, name, partitions, settings=None, timeout_s=60.0):
-    """Creates a topic and waits until every partition has a leader."""
+def describe_partitions(endpoint, topic):
+    return parse_partitions(_exchange(endpoint, metadata_request(topic), 5.0))
+
+
+def metadata_leader(endpoint):
+    """Returns the ID of the node that leads the metadata quorum. Kafka calls it the active controller."""
+    name = b'__cluster_metadata'
+    # This API has only flexible versions: lengths are varints of the length plus one, and every structure ends with its tagged fields.
+    body = bytes([0, 2, len(name) + 1]) + name + struct.pack('>bibbb', 2, 0, 0, 0, 0)
+    reader = _request(endpoint, DESCRIBE_QUORUM, 0, body, 30.0)
+    _tags, error = reader.take('bh')
+    if error == NONE:
+        error, leader = reader.take('2x%dxx4xhi' % len(name))
+    if error != NONE:
+        raise WireError('the metadata quorum cannot be described: error %d' % error)
+    return leader
+
+
+def create_topic(endpoint, name, partitions, settings=None, timeout_s=60.0, replicas=None):
+    """Creates a topic and waits until every partition has a leader. `replicas` lists the nodes of every partition, leader first."""
     settings = settings or {}
-    body = _Writer().put('i', 1).text(name).put('ihi', partitions, -1, 0).put('i', len(settings))
+    body = _Writer().put('i', 1).text(name)
+    if replicas:
+        body.put('ihi', -1, -1, partitions)
+        for index in range(partitions):
+            body.put('ii%di' % len(replicas), index, len(replicas), *replicas)
+    else:
+        body.put('ihi', partitions, -1, 0)
+    body.put('i', len(settings))
     for key, value in settings.items():
         body.text(key).text(value)
     body.put('i?', 30_000, False)
@@ -165,17 +200,47 @@ def create_topic(endpoint, name, partitions, settings=None, timeout_s=60.0):
     await_leaders(endpoint, name, partitions, deadline)
 
 
-def await_leaders(endpoint, topic, partitions, deadline):
+def await_partitions(endpoint, topic, count, deadline, condition, description):
+    """Waits until the topic has `count` partitions, and `condition` accepts the list of them."""
     while True:
         try:
-            found = parse_leaders(_exchange(endpoint, leaders_request(topic), 5.0))
+            partitions = describe_partitions(endpoint, topic)
+            if len(partitions) == count and condition(partitions):
+                return
         except (OSError, WireError):
-            found = []
-        if len(found) == partitions and min(found) >= 0:
-            return
+            pass  # a node is starting or has failed
         if time.monotonic() > deadline:
-            raise WireError('topic %s still has partitions without a leader: %s' % (topic, found))
-        time.sleep(0.005)
+            raise WireError('timed out waiting until the partitions of topic %s %s' % (topic, description))
+        time.sleep(0.005 + count / 200_000)  # frequent requests for a large topic would load the server
+
+
+def await_leaders(endpoint, topic, count, deadline):
+    await_partitions(endpoint, topic, count, deadline, lambda partitions: all(partition.leader >= 0 for partition in partitions), 'have leaders')
+
+
+def await_in_sync(endpoint, topic, count, deadline, replicas):
+    await_partitions(endpoint, topic, count, deadline, lambda partitions: all(len(partition.isr) == replicas for partition in partitions),
+                     'have %d in-sync replicas' % replicas)
+
+
+def await_available(endpoint, topic, count, deadline):
+    """Waits until the leader of every partition responds to ListOffsets without an error."""
+    def are_available(partitions):
+        indexes = {}
+        for partition in partitions:
+            indexes.setdefault(partition.leader_address, []).append(partition.index)
+        return None not in indexes and all(_lists_offsets(endpoint._replace(address=leader), topic, led) for leader, led in indexes.items())
+
+    await_partitions(endpoint, topic, count, deadline, are_available, 'respond to ListOffsets')
+
+
+def _lists_offsets(endpoint, topic, indexes):
+    body = _Writer().put('ii', -1, 1).text(topic).put('i', len(indexes))
+    for index in indexes:
+        body.put('iq', index, -1)  # the latest offset
+    reader = _request(endpoint, LIST_OFFSETS, 1, body.bytes(), 30.0)
+    reader.take('i'), reader.text()
+    return [reader.take('4xh16x') for _ in reader.each()] == [NONE] * len(indexes)
 
 
 def delete_topic(endpoint, name):
@@ -226,9 +291,13 @@ def first_record(endpoint, topic, deadline, new_topic=True):
             time.sleep(0.004)
     if new_topic:
         create_topic(endpoint, topic, 1, timeout_s=deadline - time.monotonic())
+    leader = endpoint
     while True:
         try:
-            error = produce_one(endpoint, topic)
+            error = produce_one(leader, topic)
+            if error == NOT_LEADER_OR_FOLLOWER:
+                for partition in describe_partitions(endpoint, topic):
+                    leader = endpoint._replace(address=partition.leader_address or endpoint.address)
         except (OSError, WireError) as failure:
             error = failure
         if error == NONE:

@@ -47,7 +47,7 @@ def http_workloads(scale):
         HttpWorkload('http-json-1k', 1, lambda side, topic: http_load.produce_json(side.http, topic, sent, KIB), quick=True),
         Workload('http-json-1k-by-kafka', 1, lambda tools, endpoint, topic: tools.produce(endpoint, topic, sent, KIB, batches),
                  sides=('milena',), quick=True),
-        HttpWorkload('http-idle-streams', 1, lambda side, topic: http_load.idle_streams(side.http, topic, side.pid), quick=True),
+        HttpWorkload('http-idle-streams', 1, lambda side, topic: http_load.idle_streams(side.http, topic, side.pids[0]), quick=True),
     ]
 
 
