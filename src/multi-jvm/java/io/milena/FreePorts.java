@@ -38,4 +38,17 @@ public final class FreePorts {
     }
     throw new IOException("no free port from " + FIRST + " on");
   }
+
+  /** Returns the first of {@code count} consecutive ports, each allocated as by {@link #next}. */
+  public static synchronized int consecutive(int count) throws IOException {
+    int first = next();
+    for (int last = first; last < first + count - 1; ) {
+      int port = next();
+      if (port != last + 1) {
+        first = port;
+      }
+      last = port;
+    }
+    return first;
+  }
 }

@@ -46,7 +46,7 @@ class LocalClusterIT {
   @Tag("whole-list")
   @Test
   void restartsKilledNodeThenStopsClusterAndRestartsItOnOtherPorts() throws Exception {
-    int port = firstOfFreePorts();
+    int port = FreePorts.consecutive(NODES);
     assertThat(
             milena("start", "--nodes", "3", "--data", data(), "--kafka", address(port), "--daemon"))
         .contains("Milena cluster of 3 nodes is ready");
@@ -77,7 +77,7 @@ class LocalClusterIT {
         .contains("ready")
         .doesNotContain("DEBUG");
 
-    int elsewhere = firstOfFreePorts();
+    int elsewhere = FreePorts.consecutive(NODES);
     milena("start", "--nodes", "3", "--data", data(), "--kafka", address(elsewhere), "--daemon");
     assertThat(milena("topics", "list", "--bootstrap", address(elsewhere + 1))).contains("kept");
     milena("stop", "--data", data());
@@ -86,7 +86,7 @@ class LocalClusterIT {
   @Test
   @Tag("extended")
   void aClusterIsSecuredByOneOption() throws Exception {
-    int port = firstOfFreePorts();
+    int port = FreePorts.consecutive(NODES);
     String address = address(port);
     assertThat(
             milena(
@@ -139,19 +139,6 @@ class LocalClusterIT {
 
   private static String address(int port) {
     return "127.0.0.1:" + port;
-  }
-
-  /** Returns the first of several consecutive free ports, one for each node. */
-  private static int firstOfFreePorts() throws IOException {
-    int first = FreePorts.next();
-    for (int last = first; last < first + NODES - 1; ) {
-      int next = FreePorts.next();
-      if (next != last + 1) {
-        first = next;
-      }
-      last = next;
-    }
-    return first;
   }
 
   /** Returns the process of a node, if it is running. */
