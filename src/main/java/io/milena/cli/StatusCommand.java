@@ -153,17 +153,17 @@ final class StatusCommand implements Callable<Integer> {
         lines.add("%-11s %s".formatted(key, value));
       }
     });
-    boolean isSilent = unresponsive.contains(directory.path());
-    report.put("ready", !readiness.isEmpty() && !isSilent);
-    if (isSilent) {
+    boolean isUnresponsive = unresponsive.contains(directory.path());
+    report.put("ready", !readiness.isEmpty() && !isUnresponsive);
+    if (isUnresponsive) {
       String error = "not responding: the node is hung, stopping or overloaded";
       report.put("error", error);
       lines.add(error + " (log: " + directory.log() + ")");
       return false;
     }
     if (readiness.isEmpty()) {
-      String doing = directory.startupStep(node).map(text -> ": " + text).orElse("");
-      lines.add("not ready yet" + doing + " (log: " + directory.log() + ")");
+      String step = directory.startupStep(node).map(text -> ": " + text).orElse("");
+      lines.add("not ready yet" + step + " (log: " + directory.log() + ")");
       return false;
     }
     String kafka = readiness.get("kafka");

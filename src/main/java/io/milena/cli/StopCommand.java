@@ -105,7 +105,7 @@ final class StopCommand implements Callable<Integer> {
 
   /** Waits for a node to exit and returns whether it had to be killed. */
   private boolean awaitEnd(Stopping each, long deadline) throws InterruptedException {
-    if (isGoneBy(each, deadline)) {
+    if (awaitExit(each, deadline)) {
       return false;
     }
     long pid = each.node().pid();
@@ -116,14 +116,14 @@ final class StopCommand implements Callable<Integer> {
               .formatted(pid, DurationText.format(wait.toMillis()), each.directory().log()));
     }
     boolean isKilled = each.node().destroyForcibly();
-    if (!isGoneBy(each, System.nanoTime() + KILL_WAIT.toNanos())) {
+    if (!awaitExit(each, System.nanoTime() + KILL_WAIT.toNanos())) {
       throw new CliException(
           ExitCode.FAILURE, "process " + pid + " did not exit after being killed");
     }
     return isKilled;
   }
 
-  private boolean isGoneBy(Stopping each, long deadline) throws InterruptedException {
+  private boolean awaitExit(Stopping each, long deadline) throws InterruptedException {
     long started = System.nanoTime();
     long noted = started;
     while (each.directory().isNodeHere(each.node())) {

@@ -39,7 +39,7 @@ public final class DuplicateNodeCheck {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(address.host(), address.port()), CONNECT_TIMEOUT_MS);
       return true;
-    } catch (IOException nobody) {
+    } catch (IOException unreachable) {
       return false;
     }
   }

@@ -45,8 +45,8 @@ public final class ReplicaSetLeaders {
   }
 
   /**
-   * Hands over every set that has an in-sync replica on another node, and stops starting new
-   * entities.
+   * Transfers the leadership of every replica set that has an in-sync replica on another node, and
+   * stops starting new entities.
    *
    * @param timeout the time after which the stage fails; the remaining sets then go through
    *     failover

@@ -42,11 +42,11 @@ final class SnapshotFiles {
 
   /** Returns an actor's snapshots, newest first. */
   List<Name> list(String persistenceId) throws IOException {
-    Path home = directoryOf(persistenceId);
-    if (!Files.isDirectory(home)) {
+    Path actorDirectory = directoryOf(persistenceId);
+    if (!Files.isDirectory(actorDirectory)) {
       return List.of();
     }
-    try (var files = Files.list(home)) {
+    try (var files = Files.list(actorDirectory)) {
       return files
           .map(file -> parse(persistenceId, file.getFileName().toString()))
           .flatMap(Optional::stream)
@@ -63,18 +63,19 @@ final class SnapshotFiles {
    * a time.
    */
   void save(Name name, byte[] data) throws IOException {
-    Path home = directoryOf(name.persistenceId());
-    if (!Files.isDirectory(home)) {
-      Files.createDirectories(home);
+    Path actorDirectory = directoryOf(name.persistenceId());
+    if (!Files.isDirectory(actorDirectory)) {
+      Files.createDirectories(actorDirectory);
       AtomicFileWriter.syncDirectory(directory);
     }
-    try (var leftovers = Files.newDirectoryStream(home, "*" + AtomicFileWriter.TEMPORARY_SUFFIX)) {
+    try (var leftovers =
+        Files.newDirectoryStream(actorDirectory, "*" + AtomicFileWriter.TEMPORARY_SUFFIX)) {
       for (Path unfinished : leftovers) {
         Files.delete(unfinished);
       }
     }
     AtomicFileWriter.write(
-        home.resolve(name.fileName()),
+        actorDirectory.resolve(name.fileName()),
         ByteBuffer.allocate(4 + data.length).putInt(crc(data)).put(data).array());
   }
 

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A decision in progress: the records added so far, and the image with those records applied. Each
+ * Accumulates the metadata records that a command generates, and the image with them applied. Each
  * item of a command therefore sees the effects of the earlier items.
  */
 final class Draft {
@@ -45,6 +45,7 @@ final class Draft {
     return replicaSets;
   }
 
+  /** Returns the finished decision: the records to commit, and the reply to send afterwards. */
   <R extends MetadataReply> Decision<R> decided(R reply) {
     return new Decision<>(records, reply, image);
   }

@@ -108,12 +108,12 @@ final class ControlledShutdown {
         .completeOnTimeout(null, CLIENT_SWITCH_DELAY.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  private void step(String doing, Supplier<CompletionStage<?>> begin) {
-    step(doing, TIMEOUT, begin);
+  private void step(String description, Supplier<CompletionStage<?>> begin) {
+    step(description, TIMEOUT, begin);
   }
 
-  private void step(String doing, Duration max, Supplier<CompletionStage<?>> begin) {
-    LOG.debug("{}", doing);
+  private void step(String description, Duration max, Supplier<CompletionStage<?>> begin) {
+    LOG.debug("{}", description);
     long startNanos = System.nanoTime();
     long leftNanos = Math.min(deadlineNanos - startNanos, max.toNanos());
     if (noOtherNodes.isDone() || leftNanos <= 0) {
@@ -127,10 +127,10 @@ final class ControlledShutdown {
     } catch (TimeoutException late) {
       LOG.warn(
           "{} did not finish within {} ms; continuing the shutdown",
-          doing,
+          description,
           (System.nanoTime() - startNanos) / 1_000_000);
     } catch (ExecutionException failure) {
-      LOG.warn("{} failed: {}", doing, String.valueOf(failure.getCause()));
+      LOG.warn("{} failed: {}", description, String.valueOf(failure.getCause()));
     }
   }
 }

@@ -60,7 +60,7 @@ final class MetadataSettings {
    * Returns how long a node may be without contact with the metadata leader before it considers
    * itself partitioned from the cluster.
    */
-  static Duration cutOffTime(NodeConfig config) {
+  static Duration isolationTimeout(NodeConfig config) {
     // Avoids multipliedBy, which initializes BigDecimal and costs a twentieth of the startup time.
     return Duration.ofNanos(config.cluster().sessionTimeout().toNanos() * ISOLATION_TIMEOUTS);
   }

@@ -102,10 +102,10 @@ public final class Node {
   /**
    * Whether an incarnation is running; false during a restart. Guarded by {@link #lifecycleLock}.
    */
-  private boolean isAlive = true;
+  private boolean isRunning = true;
 
   private volatile boolean stopped;
-  private volatile @Nullable Thread restarting;
+  private volatile @Nullable Thread restartThread;
 
   /** Returns the store of share-partition state. */
   ShareStateClient shareState() {
@@ -192,7 +192,7 @@ public final class Node {
 
   /** Returns the base URL of the HTTP listener, or empty if HTTP is disabled. */
   public Optional<String> httpUrl() {
-    return httpAddress().map(at -> parts.http().scheme() + "://" + at);
+    return httpAddress().map(address -> parts.http().scheme() + "://" + address);
   }
 
   /**
@@ -242,7 +242,7 @@ public final class Node {
             .thenAccept(reason -> {
               if (!stopped) {
                 // This non-daemon thread keeps the process alive while there is no actor system.
-                restarting =
+                restartThread =
                     Thread.ofPlatform()
                         .daemon(false)
                         .name("milena-restart")
@@ -261,12 +261,12 @@ public final class Node {
         return;
       }
       LOG.warn("Node {} is restarting: {}", parts.self().nodeId(), reason);
-      isAlive = false;
-      abandon(parts);
+      isRunning = false;
+      stopRemovedIncarnation(parts);
       while (!stopped) {
         try {
           parts = NodeStarter.start(config, data);
-          isAlive = true;
+          isRunning = true;
           LOG.info("Node {} has restarted and is serving requests", parts.self().nodeId());
           watchIncarnation();
           return;
@@ -282,13 +282,13 @@ public final class Node {
               parts.self().nodeId(),
               RESTART_INTERVAL.toSeconds(),
               String.valueOf(failure.getMessage()));
-          pause();
+          sleepBeforeRetry();
         }
       }
     }
   }
 
-  private static void pause() {
+  private static void sleepBeforeRetry() {
     try {
       Thread.sleep(RESTART_INTERVAL.toMillis());
     } catch (InterruptedException interrupted) {
@@ -297,7 +297,7 @@ public final class Node {
   }
 
   /** Stops an incarnation that the cluster has already removed, without a controlled shutdown. */
-  private static void abandon(Parts parts) {
+  private static void stopRemovedIncarnation(Parts parts) {
     parts.watch().close();
     parts.replication().close();
     parts.shareState().close();
@@ -305,7 +305,7 @@ public final class Node {
     parts.schemas().close();
     parts.http().stop();
     await(parts.server().stop(0), "Closing connections");
-    parts.replicas().close((closed, of) -> LOG.debug("Closed {} of {} logs", closed, of));
+    parts.replicas().close((closed, total) -> LOG.debug("Closed {} of {} logs", closed, total));
     parts.system().terminate();
     await(parts.system().getWhenTerminated(), "Stopping actors");
     parts.plugins().close();
@@ -321,12 +321,12 @@ public final class Node {
       return;
     }
     stopped = true;
-    Thread starting = restarting;
-    if (starting != null) {
-      starting.interrupt();
+    Thread thread = restartThread;
+    if (thread != null) {
+      thread.interrupt();
     }
     synchronized (lifecycleLock) {
-      if (isAlive) {
+      if (isRunning) {
         stop(parts);
       }
       data.close();
@@ -342,23 +342,22 @@ public final class Node {
     parts.peers().close();
     parts.schemas().close();
     await(parts.server().stop(DRAIN_TIMEOUT_MS), "Closing connections");
-    parts.replicas().close((closed, of) -> LOG.debug("Closed {} of {} logs", closed, of));
+    parts.replicas().close((closed, total) -> LOG.debug("Closed {} of {} logs", closed, total));
     parts.system().terminate();
     await(parts.system().getWhenTerminated(), "Stopping actors");
     parts.plugins().close();
     parts.threads().shutdown();
   }
 
-  private static void await(CompletionStage<?> stage, String doing) {
+  private static void await(CompletionStage<?> stage, String step) {
     try {
       stage.toCompletableFuture().get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-    } catch (TimeoutException late) {
-      LOG.warn(
-          "{} took longer than {} s; continuing the shutdown", doing, STOP_TIMEOUT.toSeconds());
+    } catch (TimeoutException _) {
+      LOG.warn("{} took longer than {} s; continuing the shutdown", step, STOP_TIMEOUT.toSeconds());
     } catch (ExecutionException failure) {
-      LOG.warn("{} failed: {}", doing, String.valueOf(failure.getCause()));
+      LOG.warn("{} failed: {}", step, String.valueOf(failure.getCause()));
     }
   }
 }

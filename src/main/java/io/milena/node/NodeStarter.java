@@ -376,9 +376,10 @@ final class NodeStarter {
     ProducerIds producerIds = new ProducerIds(metadata, nodeId, registration::nodeEpoch);
     PrivateClient nodes =
         PrivateClient.ofNode(config.security().betweenNodes(), clusterIdentity.secret());
-    Duration cutOffTime = MetadataSettings.cutOffTime(config);
+    Duration isolationTimeout = MetadataSettings.isolationTimeout(config);
     LeaderLookup lookup =
-        new LeaderLookup(nodeId, metadata, replicas, () -> member.isDisconnectedFor(cutOffTime));
+        new LeaderLookup(
+            nodeId, metadata, replicas, () -> member.isDisconnectedFor(isolationTimeout));
     Transactions transactions =
         Transactions.of(
             nodeId,
@@ -489,7 +490,7 @@ final class NodeStarter {
         services.nodes(),
         nodeId,
         services.registration().nodeEpoch(),
-        MetadataSettings.cutOffTime(config),
+        MetadataSettings.isolationTimeout(config),
         services.replicas()::onIsolated,
         givenUp);
     return givenUp;

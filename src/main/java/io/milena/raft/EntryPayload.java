@@ -59,7 +59,7 @@ public sealed interface EntryPayload {
 
   /**
    * The membership that is in effect from this entry on, whether or not the entry is committed
-   * (thesis, section 4.1).
+   * (Ongaro's Raft thesis, section 4.1).
    */
   record MembershipChanged(Membership membership) implements EntryPayload {}
 }

@@ -124,8 +124,8 @@ public final class DeleteRecordsHandler implements ApiHandler {
     // The request can time out waiting for the ISR, but the records are still deleted.
     return Stages.within(
             context, timeoutMs, deleted, () -> new Deleted(Errors.REQUEST_TIMED_OUT, NO_OFFSET))
-        .thenAccept(
-            what -> result.setErrorCode(what.error().code()).setLowWatermark(what.lowWatermark()))
+        .thenAccept(deletion ->
+            result.setErrorCode(deletion.error().code()).setLowWatermark(deletion.lowWatermark()))
         .toCompletableFuture();
   }
 

@@ -43,10 +43,10 @@ public final class UserHandlers {
 
   /** Returns the handlers of both APIs. */
   public static List<ApiHandler> all(MetadataService metadata) {
-    UserHandlers shared = new UserHandlers(metadata);
+    UserHandlers handlers = new UserHandlers(metadata);
     return List.of(
-        new SecurityHandler(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, shared::describe),
-        new SecurityHandler(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, shared::alter));
+        new SecurityHandler(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, handlers::describe),
+        new SecurityHandler(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, handlers::alter));
   }
 
   private CompletionStage<? extends ApiMessage> describe(
@@ -62,16 +62,19 @@ public final class UserHandlers {
       request.users().forEach(user -> requested.merge(user.name(), 1, Integer::sum));
     }
     List<DescribeUserScramCredentialsResult> results = new ArrayList<>();
-    requested.forEach((user, times) -> results.add(description(user, times, users.get(user))));
+    requested.forEach(
+        (user, occurrences) -> results.add(describeUser(user, occurrences, users.get(user))));
     return CompletableFuture.completedStage(
         new DescribeUserScramCredentialsResponseData().setErrorMessage("").setResults(results));
   }
 
-  private static DescribeUserScramCredentialsResult description(
-      String user, int times, @Nullable Map<ScramMechanism, ScramCredentialImage> credentials) {
+  private static DescribeUserScramCredentialsResult describeUser(
+      String user,
+      int occurrences,
+      @Nullable Map<ScramMechanism, ScramCredentialImage> credentials) {
     DescribeUserScramCredentialsResult result =
         new DescribeUserScramCredentialsResult().setUser(user);
-    if (times > 1) {
+    if (occurrences > 1) {
       return result
           .setErrorCode(Errors.DUPLICATE_RESOURCE.code())
           .setErrorMessage("The request names user '" + user + "' more than once");
@@ -101,7 +104,7 @@ public final class UserHandlers {
             changes.add(
                 new ScramChange(
                     it.name(), ScramMechanism.fromType(it.mechanism()), Optional.empty())));
-    request.upsertions().forEach(it -> changes.add(change(it)));
+    request.upsertions().forEach(it -> changes.add(toChange(it)));
     return metadata
         .submit(new MetadataCommand.AlterScramCredentials(changes))
         .thenApply(reply -> {
@@ -123,7 +126,7 @@ public final class UserHandlers {
         });
   }
 
-  private static ScramChange change(ScramCredentialUpsertion upsertion) {
+  private static ScramChange toChange(ScramCredentialUpsertion upsertion) {
     ScramMechanism mechanism = ScramMechanism.fromType(upsertion.mechanism());
     // No credential can be derived for an unknown mechanism. The metadata quorum rejects that
     // mechanism.

@@ -58,7 +58,7 @@ public final class CreatePartitionsHandler implements ApiHandler {
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     CreatePartitionsRequestData request = (CreatePartitionsRequestData) message;
     List<ItemResult<String>> rejected = new ArrayList<>();
-    List<MorePartitions> requested = translate(context, request, rejected);
+    List<MorePartitions> requested = validate(context, request, rejected);
     if (requested.isEmpty()) {
       return CompletableFuture.completedStage(response(rejected, List.of()));
     }
@@ -88,21 +88,24 @@ public final class CreatePartitionsHandler implements ApiHandler {
         () -> rejectAll(rejected, requested, Errors.REQUEST_TIMED_OUT, Stages.TIMED_OUT));
   }
 
-  private List<MorePartitions> translate(
+  /**
+   * Returns the topics to submit to the metadata quorum, and adds the others to {@code rejected}.
+   */
+  private List<MorePartitions> validate(
       RequestContext context,
       CreatePartitionsRequestData request,
       List<ItemResult<String>> rejected) {
     Set<String> seen = new HashSet<>();
-    Set<String> repeated = new HashSet<>();
+    Set<String> duplicates = new HashSet<>();
     for (CreatePartitionsTopic topic : request.topics()) {
-      if (!seen.add(topic.name()) && repeated.add(topic.name())) {
+      if (!seen.add(topic.name()) && duplicates.add(topic.name())) {
         rejected.add(
             new ItemResult<>(topic.name(), Errors.INVALID_REQUEST, "Duplicate topic name."));
       }
     }
     List<MorePartitions> requested = new ArrayList<>();
     for (CreatePartitionsTopic topic : request.topics()) {
-      if (repeated.contains(topic.name())) {
+      if (duplicates.contains(topic.name())) {
         continue;
       }
       Errors error = context.check(AclOperation.ALTER, ResourceType.TOPIC, topic.name());
@@ -110,8 +113,8 @@ public final class CreatePartitionsHandler implements ApiHandler {
         rejected.add(new ItemResult<>(topic.name(), error, ""));
         continue;
       }
-      List<CreatePartitionsAssignment> byHand = topic.assignments();
-      if (byHand != null && byHand.isEmpty()) {
+      List<CreatePartitionsAssignment> manualAssignments = topic.assignments();
+      if (manualAssignments != null && manualAssignments.isEmpty()) {
         // Null requests automatic assignment. An empty list is a manual assignment that omits every
         // partition.
         rejected.add(
@@ -124,16 +127,17 @@ public final class CreatePartitionsHandler implements ApiHandler {
         continue;
       }
       List<List<Integer>> assignments = new ArrayList<>();
-      if (byHand != null) {
-        for (CreatePartitionsAssignment assignment : byHand) {
+      if (manualAssignments != null) {
+        for (CreatePartitionsAssignment assignment : manualAssignments) {
           assignments.add(List.copyOf(assignment.brokerIds()));
         }
       }
-      TopicImage present = metadata.image().topic(topic.name());
-      int added = present == null ? 0 : topic.count() - present.partitions().size();
-      Errors quota = added > 0 ? context.countMutations(added, STRICT_QUOTAS_SINCE) : Errors.NONE;
-      if (quota != Errors.NONE) {
-        rejected.add(new ItemResult<>(topic.name(), quota, quota.message()));
+      TopicImage existing = metadata.image().topic(topic.name());
+      int added = existing == null ? 0 : topic.count() - existing.partitions().size();
+      Errors quotaError =
+          added > 0 ? context.countMutations(added, STRICT_QUOTAS_SINCE) : Errors.NONE;
+      if (quotaError != Errors.NONE) {
+        rejected.add(new ItemResult<>(topic.name(), quotaError, quotaError.message()));
         continue;
       }
       requested.add(new MorePartitions(topic.name(), topic.count(), assignments));

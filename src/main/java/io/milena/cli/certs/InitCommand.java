@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 
 /**
  * Creates the CA for a cluster that was bootstrapped without security. This is a manual step
- * because no node of such a cluster can tell that it is the first to be secured.
+ * because no node of such a cluster can determine that it is the first to be secured.
  */
 @Command(
     name = "init",

@@ -57,7 +57,7 @@ public record LeaderlessPartitions(String topic, List<Integer> partitions, Strin
           return new LeaderlessPartitions(
               topic,
               without.stream().map(PartitionState::partition).sorted().toList(),
-              PartitionHealthIssue.whyStillNoLeader(without.getFirst(), nodes(admin)));
+              PartitionHealthIssue.explainMissingLeader(without.getFirst(), nodes(admin)));
         }
         Thread.sleep(POLL_INTERVAL);
       }

@@ -43,7 +43,7 @@ final class ErrorsCommand implements Callable<Integer> {
 
   private static final int CAUSES_MAX = 50;
 
-  /** What to do with a letter whose key has a later record. */
+  /** The action for a dead letter whose key has a later record. */
   enum Outdated {
     SEND,
     DROP
@@ -193,7 +193,7 @@ final class ErrorsCommand implements Callable<Integer> {
 
   /** Returns the letter's record with Avro, Protobuf and JSON Schema payloads as JSON. */
   private ConsumerRecord<byte[], byte[]> decoded(DeadLetterRecord letter) {
-    // A letter that cannot be decoded is printed as it is: its cause usually says why.
+    // A dead letter that cannot be decoded is printed raw. Its cause usually explains why.
     return new Decoding(workers.connection(), letter.origin().topic(), _ -> {})
         .apply(letter.record());
   }

@@ -78,7 +78,7 @@ final class DescribeCommand implements Callable<Integer> {
   /** Returns an action that prints a group of any protocol type and fills in its JSON report. */
   private Consumer<ObjectNode> description(
       Admin admin, String id, KafkaFuture<ConsumerGroupDescription> pending) {
-    String doing = "describe group '" + id + "'";
+    String operation = "describe group '" + id + "'";
     // The admin client throws IllegalArgumentException if the group is not a consumer group.
     boolean isOther =
         pending
@@ -88,10 +88,11 @@ final class DescribeCommand implements Callable<Integer> {
             .join();
     if (isOther) {
       ClassicGroupDescription group =
-          Failures.await(admin.describeClassicGroups(List.of(id)).describedGroups().get(id), doing);
+          Failures.await(
+              admin.describeClassicGroups(List.of(id)).describedGroups().get(id), operation);
       return report -> describeOther(group, report);
     }
-    ConsumerGroupDescription group = Failures.await(pending, doing);
+    ConsumerGroupDescription group = Failures.await(pending, operation);
     return report -> describe(admin, group, report);
   }
 

@@ -199,7 +199,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
       try {
         task.run();
         next = State.WAITING;
-      } catch (SchedulerException receiverIsGone) {
+      } catch (SchedulerException receiverStopped) {
         // Akka throws this to cancel the timer of a terminated receiver.
       } finally {
         state.set(next);

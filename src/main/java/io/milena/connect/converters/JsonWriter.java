@@ -57,7 +57,7 @@ record JsonWriter(boolean isBase64) {
   /** Encodes a primitive or logical value. Temporal values have the units of Connect's types. */
   static JsonNode scalar(Object value, boolean isBase64) {
     return switch (value) {
-      case Boolean truth -> JSON.booleanNode(truth);
+      case Boolean bool -> JSON.booleanNode(bool);
       case String text -> JSON.textNode(text);
       case byte[] bytes -> JSON.textNode(Base64.getEncoder().encodeToString(bytes));
       case BigDecimal decimal ->

@@ -50,7 +50,7 @@ record ProtobufWriter(boolean isStrict, boolean preservesNull) {
     if (value == null) {
       if (preservesNull && !field.isRepeated() && !field.hasPresence()) {
         throw new DataException(
-            "The value is null, but the field is not declared optional: declare it so, or set"
+            "The value is null, but the field is not declared optional: declare it optional, or set"
                 + " optional.for.nullables = false to write the type's zero value");
       }
     } else if (field.isRepeated()) {

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 
-/** The list of all findings, which report what is stalled and why. */
+/** The live view of all diagnostic findings about nodes, partitions and groups. */
 record FindingsView(Client client, Paging<Finding> paging) implements View {
 
   private static final int NAMES_MAX = 8;
@@ -20,13 +20,13 @@ record FindingsView(Client client, Paging<Finding> paging) implements View {
   }
 
   @Override
-  public ObjectNode of(ViewContext observation) {
+  public ObjectNode of(ViewContext context) {
     client.requireOnCluster(AclOperation.DESCRIBE);
-    Stream<Finding> wanted =
-        observation.findings().stream()
+    Stream<Finding> matching =
+        context.findings().stream()
             .filter(each ->
                 paging.matches(each.title()) || each.names().stream().anyMatch(paging::matches));
-    return Responses.object().set("findings", paging.page(wanted).json(FindingsView::json));
+    return Responses.object().set("findings", paging.page(matching).json(FindingsView::json));
   }
 
   /** Adds findings to another view. */

@@ -109,9 +109,9 @@ final class TransactionalProducers {
   void abort(Producer producer) {
     var _ =
         begin(producer.transactionalId())
-            .whenComplete((anew, failure) -> {
+            .whenComplete((replacement, failure) -> {
               if (failure == null) {
-                release(anew);
+                release(replacement);
               } else {
                 lapse(producer.transactionalId());
               }

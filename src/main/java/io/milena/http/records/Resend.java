@@ -184,12 +184,11 @@ final class Resend {
     } else if (!client.allows(AclOperation.WRITE, ResourceType.TOPIC, name)) {
       outcome.put("error", client.principal() + " may not write to topic " + name);
     } else if (to == null) {
-      outcome.put("error", "it came from topic " + name + ", which does not exist: create it");
+      outcome.put("error", "its source topic " + name + " does not exist: create it");
     } else if (record.partition() != null && !to.has(record.partition())) {
       outcome.put(
           "error",
-          "it came from partition %d, which topic %s does not have"
-              .formatted(record.partition(), name));
+          "its source partition %d does not exist in topic %s".formatted(record.partition(), name));
     } else if (isDryRun) {
       outcome.putObject("to").put("topic", name).put("partition", record.partition());
     } else {

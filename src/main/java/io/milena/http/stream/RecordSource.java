@@ -286,7 +286,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       }
     }
 
-    /** Starts reading new partitions and stops reading those that are gone. */
+    /** Starts reading new partitions and stops reading deleted ones. */
     private void follow() {
       MetadataImage image = context.node().metadata().image();
       String rejected = hasStarted ? plan.topics().firstDenied(image, plan.apis().client()) : null;

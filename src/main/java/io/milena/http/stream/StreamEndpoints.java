@@ -137,8 +137,8 @@ public final class StreamEndpoints {
     return Flow.fromSinkAndSourceMat(
         Sink.<Message>ignore(),
         messages.viaMat(KillSwitches.single(), Keep.right()),
-        (gone, sending) -> {
-          gone.whenComplete((_, _) -> sending.shutdown());
+        (disconnected, sending) -> {
+          disconnected.whenComplete((_, _) -> sending.shutdown());
           return NotUsed.getInstance();
         });
   }

@@ -357,7 +357,7 @@ public final class HttpSocket {
    * half-close counts as a disconnect, because it is the only sign of a client that has given up,
    * but the response is still sent. A disconnect that follows pipelined requests is not detected.
    */
-  public CompletableFuture<Void> gone() {
+  public CompletableFuture<Void> disconnected() {
     CompletableFuture<Void> disconnected = new CompletableFuture<>();
     waiting = disconnected;
     if (peerExited) {

@@ -105,7 +105,7 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
       throws IOException {
     ByteBuffer bytes = data.bytes();
     if (bytes != null && bytes.remaining() > truncatedBytes) {
-      putCut(json, field, bytes.slice());
+      putTruncated(json, field, bytes.slice());
     } else if (as == Values.TEXT
         || data.format() == DataFormat.HEX
         || data.format() == DataFormat.BASE64
@@ -126,17 +126,17 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
   }
 
   /** Writes truncated data. The full data determines whether it is text, as without truncation. */
-  private void putCut(JsonGenerator json, String field, ByteBuffer whole) throws IOException {
-    if (Utf8.decode(whole) == null) {
-      json.writeBinaryField(field + "Base64", Utils.toArray(whole, truncatedBytes));
+  private void putTruncated(JsonGenerator json, String field, ByteBuffer bytes) throws IOException {
+    if (Utf8.decode(bytes) == null) {
+      json.writeBinaryField(field + "Base64", Utils.toArray(bytes, truncatedBytes));
     } else {
       int end = truncatedBytes;
-      while ((whole.get(end) & 0b1100_0000) == 0b1000_0000) { // A UTF-8 continuation byte.
+      while ((bytes.get(end) & 0b1100_0000) == 0b1000_0000) { // A UTF-8 continuation byte.
         end--;
       }
-      json.writeStringField(field, Utils.utf8(whole, end));
+      json.writeStringField(field, Utils.utf8(bytes, end));
     }
-    json.writeNumberField(field + "Size", whole.remaining());
+    json.writeNumberField(field + "Size", bytes.remaining());
   }
 
   private static boolean putJson(JsonGenerator json, @Nullable ByteBuffer bytes)

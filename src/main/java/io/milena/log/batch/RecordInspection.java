@@ -43,21 +43,21 @@ public final class RecordInspection {
    * Validates the first batch. Returns a rejection that lists the invalid records (KIP-467), or
    * null if the batch is valid.
    *
-   * @param isLate checked before each record; returns true to abort the validation
+   * @param isTimedOut checked before each record; returns true to abort the validation
    */
   public static AppendOutcome.@Nullable Rejected validate(
-      MemoryRecords records, Rule rule, BooleanSupplier isLate) {
+      MemoryRecords records, Rule rule, BooleanSupplier isTimedOut) {
     ByteBuffer batch = records.buffer();
-    int at = batch.position();
+    int position = batch.position();
     try {
-      int size = BatchLayout.sizeBytes(batch, at);
-      AppendOutcome.Rejected bomb = CompressedBatches.checkSnappyFrames(batch, at, size);
-      if (bomb != null) {
-        return bomb;
+      int size = BatchLayout.sizeBytes(batch, position);
+      AppendOutcome.Rejected oversized = CompressedBatches.checkSnappyFrames(batch, position, size);
+      if (oversized != null) {
+        return oversized;
       }
       try (DataInputStream in =
-          new DataInputStream(CompressedBatches.decompress(batch, at, size))) {
-        return validate(in, BatchLayout.recordCount(batch, at), rule, isLate);
+          new DataInputStream(CompressedBatches.decompress(batch, position, size))) {
+        return validate(in, BatchLayout.recordCount(batch, position), rule, isTimedOut);
       }
     } catch (IOException | RuntimeException unreadable) {
       // The log's own validation describes a malformed batch in more detail.
@@ -67,7 +67,7 @@ public final class RecordInspection {
   }
 
   private static AppendOutcome.@Nullable Rejected validate(
-      DataInputStream in, int count, Rule rule, BooleanSupplier isLate) throws IOException {
+      DataInputStream in, int count, Rule rule, BooleanSupplier isTimedOut) throws IOException {
     RecordFaults faults = RecordFaults.withoutRules();
     for (int i = 0; i < count; i++) {
       int size = ByteUtils.readVarint(in);
@@ -78,7 +78,7 @@ public final class RecordInspection {
                 .formatted(size, RECORD_BYTES_MAX));
         break;
       }
-      if (isLate.getAsBoolean()) {
+      if (isTimedOut.getAsBoolean()) {
         faults.add(i, "validating the batch takes too long: send smaller batches");
         break;
       }
@@ -94,14 +94,14 @@ public final class RecordInspection {
 
   private static @Nullable String fault(ByteBuffer record, Rule rule) {
     record.get(); // attributes
-    ByteUtils.readVarlong(record); // timestamp
-    ByteUtils.readVarint(record); // offset
-    ByteBuffer key = field(record);
-    ByteBuffer value = field(record);
+    ByteUtils.readVarlong(record); // timestamp delta
+    ByteUtils.readVarint(record); // offset delta
+    ByteBuffer key = readField(record);
+    ByteBuffer value = readField(record);
     List<Header> headers = new ArrayList<>();
-    for (int left = ByteUtils.readVarint(record); left > 0; left--) {
-      String name = Utils.utf8(field(record));
-      ByteBuffer content = field(record);
+    for (int remaining = ByteUtils.readVarint(record); remaining > 0; remaining--) {
+      String name = Utils.utf8(readField(record));
+      ByteBuffer content = readField(record);
       if (rule.needs(name)) {
         headers.removeIf(each -> each.key().equals(name));
         headers.add(new RecordHeader(name, Utils.toNullableArray(content)));
@@ -110,7 +110,7 @@ public final class RecordInspection {
     return rule.fault(key, value, headers.toArray(Header[]::new));
   }
 
-  private static @Nullable ByteBuffer field(ByteBuffer record) {
+  private static @Nullable ByteBuffer readField(ByteBuffer record) {
     return Utils.readBytes(record, ByteUtils.readVarint(record));
   }
 }

@@ -51,9 +51,9 @@ public final class LogFailedException extends RuntimeException {
    * Wraps a file system exception.
    *
    * @param directory the log's directory
-   * @param doing the failed operation, such as "appending 12 bytes to 000.log"
+   * @param operation the failed operation, such as "appending 12 bytes to 000.log"
    */
-  public static LogFailedException of(Path directory, String doing, IOException cause) {
+  public static LogFailedException of(Path directory, String operation, IOException cause) {
     if (cause instanceof CorruptSegmentException) {
       return corruptRecords(directory, String.valueOf(cause.getMessage()));
     }
@@ -69,7 +69,7 @@ public final class LogFailedException extends RuntimeException {
     return new LogFailedException(
         shortage == null ? Kind.IO : Kind.SHORTAGE,
         directory,
-        "log " + directory + " failed while " + doing + ": " + remedy,
+        "log " + directory + " failed while " + operation + ": " + remedy,
         cause,
         // Other files may be missing too.
         cause instanceof MissingLogFileException ? 0 : Long.MAX_VALUE);

@@ -34,7 +34,7 @@ public final class MetadataPublisher {
    */
   public synchronized void subscribe(MetadataListener listener) {
     if (image.appliedIndex() > 0) {
-      call(listener, listener, MetadataReplay.everything(image), image);
+      invoke(listener, listener, MetadataReplay.everything(image), image);
     }
     listeners.add(listener);
   }
@@ -48,25 +48,28 @@ public final class MetadataPublisher {
       return;
     }
     for (MetadataListener listener : listeners) {
-      call(listener, listener::prepare, delta, next);
+      invoke(listener, listener::prepare, delta, next);
     }
     image = next;
     for (MetadataListener listener : listeners) {
-      call(listener, listener, delta, next);
+      invoke(listener, listener, delta, next);
     }
   }
 
   /**
    * Calls a listener and logs its failure, so that the other listeners and the quorum member are
    * not affected.
+   *
+   * @param listener the listener to name in the log
+   * @param callback the method of that listener to invoke
    */
-  private static void call(
+  private static void invoke(
       MetadataListener listener,
-      MetadataListener notified,
+      MetadataListener callback,
       MetadataDelta delta,
       MetadataImage image) {
     try {
-      notified.onImage(delta, image);
+      callback.onImage(delta, image);
     } catch (RuntimeException e) {
       LOG.error(
           "Metadata listener {} failed on image {}. Its state may be stale until the node is"

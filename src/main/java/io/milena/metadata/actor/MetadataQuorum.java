@@ -389,8 +389,8 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    * respond to it.
    */
   private void announceToPeers() {
-    ActorRef<LeaderStatus> nobody = getContext().getSystem().ignoreRef();
-    peers.contacts().forEach(node -> peers.send(node, new GetLeaderStatus(nobody, 0)));
+    ActorRef<LeaderStatus> ignoreReply = getContext().getSystem().ignoreRef();
+    peers.contacts().forEach(node -> peers.send(node, new GetLeaderStatus(ignoreReply, 0)));
   }
 
   private void handle(Command command) {

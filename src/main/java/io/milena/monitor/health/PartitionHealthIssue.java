@@ -206,7 +206,8 @@ public record PartitionHealthIssue(
   }
 
   /** Explains why a partition still has no leader after an election should have completed. */
-  public static String whyStillNoLeader(PartitionState partition, Map<Integer, NodeState> nodes) {
+  public static String explainMissingLeader(
+      PartitionState partition, Map<Integer, NodeState> nodes) {
     Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
     complete.addAll(partition.eligible());
     if (complete.isEmpty()) {

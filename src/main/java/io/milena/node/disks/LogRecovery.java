@@ -51,15 +51,15 @@ public final class LogRecovery {
   }
 
   private static void await(
-      CompletionStage<Void> stage, StartingFile starting, Supplier<String> doing) {
+      CompletionStage<Void> stage, StartingFile starting, Supplier<String> description) {
     CompletableFuture<Void> all = stage.toCompletableFuture();
     for (int round = 1; !all.isDone(); round++) {
       try {
         all.get(PROGRESS_INTERVAL.toSeconds(), TimeUnit.SECONDS);
       } catch (TimeoutException notYet) {
-        starting.write(StartingFile.Awaits.ITSELF, doing.get());
+        starting.write(StartingFile.Awaits.ITSELF, description.get());
         if (round % CHECKS_PER_LINE == 0) {
-          LOG.info("{}", doing.get());
+          LOG.info("{}", description.get());
         }
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();

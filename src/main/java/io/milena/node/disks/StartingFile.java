@@ -49,9 +49,9 @@ public final class StartingFile {
    * Replaces the reported status, unless the startup has ended. A failure to write does not affect
    * the startup. May be called from any thread.
    *
-   * @param doing a human-readable, single-line description of the current step
+   * @param description a human-readable, single-line description of the current step
    */
-  public synchronized void write(Awaits awaits, String doing) {
+  public synchronized void write(Awaits awaits, String description) {
     if (hasEnded) {
       return;
     }
@@ -63,7 +63,7 @@ public final class StartingFile {
               .formatted(
                   ProcessHandle.current().pid(),
                   awaits == Awaits.ITSELF ? "itself" : "others",
-                  doing.replace('\n', ' ')));
+                  description.replace('\n', ' ')));
     } catch (IOException failure) {
       LOG.debug("Cannot write {}: {}", file, failure.toString());
     }

@@ -111,7 +111,7 @@ public record ClusterIdentity(
     if (cluster.isPresent()) {
       write(data, KnownNodes.of(false, cluster.get(), Optional.empty()));
     } else if (read(data).isPresent()) {
-      // Discard the nodes of a cluster that an earlier start was about to join, and that is gone.
+      // An earlier start was about to join a cluster that no longer exists. Discard its nodes.
       write(data, new KnownNodes(true, List.of(), null));
     }
     found.mark(data);

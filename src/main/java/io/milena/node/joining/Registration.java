@@ -236,7 +236,7 @@ public final class Registration {
               } else if (status == null) {
                 report(
                     StartingFile.Awaits.OTHERS,
-                    "waiting for other nodes: this node is too busy to report which");
+                    "waiting for other nodes: this node is too busy to list them");
               } else {
                 report(
                     StartingFile.Awaits.OTHERS,
@@ -248,9 +248,9 @@ public final class Registration {
             });
   }
 
-  private void report(StartingFile.Awaits awaits, String doing) {
-    LOG.info("{}", doing);
-    starting.write(awaits, doing);
+  private void report(StartingFile.Awaits awaits, String description) {
+    LOG.info("{}", description);
+    starting.write(awaits, description);
   }
 
   private void throwIfRejected(Errors error, String message, String description) {

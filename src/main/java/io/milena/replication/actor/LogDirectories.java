@@ -40,14 +40,15 @@ public final class LogDirectories {
   private final List<LogDirectory> ordered;
   private final Map<TopicPartition, LogDirectory> preferred = new ConcurrentHashMap<>();
   private final boolean anyDeadAtStart;
-  private final boolean anyGivenUp;
+  private final boolean hasAbandonedDirectory;
   private final CompletableFuture<Void> allFailed = new CompletableFuture<>();
   private volatile boolean starting = true;
   private volatile CordonedDirs cordoned = CordonedDirs.parse(null);
   private volatile Consumer<LogDirectory> onFailure = _ -> {};
 
-  private LogDirectories(List<Path> paths, List<LogDirectory> opened, boolean anyGivenUp) {
-    this.anyGivenUp = anyGivenUp;
+  private LogDirectories(
+      List<Path> paths, List<LogDirectory> opened, boolean hasAbandonedDirectory) {
+    this.hasAbandonedDirectory = hasAbandonedDirectory;
     this.paths = List.copyOf(paths);
     List<LogDirectory> alive = new ArrayList<>();
     for (LogDirectory directory : opened) {
@@ -71,10 +72,12 @@ public final class LogDirectories {
    *
    * @param paths all configured directories, in configuration order
    * @param opened the directories that were opened successfully
-   * @param anyGivenUp whether a directory that had logs is gone and is not expected to return
+   * @param hasAbandonedDirectory whether a directory that had logs is gone and is not expected to
+   *     return
    */
-  public static LogDirectories of(List<Path> paths, List<LogDirectory> opened, boolean anyGivenUp) {
-    return new LogDirectories(paths, opened, anyGivenUp);
+  public static LogDirectories of(
+      List<Path> paths, List<LogDirectory> opened, boolean hasAbandonedDirectory) {
+    return new LogDirectories(paths, opened, hasAbandonedDirectory);
   }
 
   /** Creates an instance with a single usable directory. */
@@ -215,7 +218,7 @@ public final class LogDirectories {
    * never been used, because it may replace one that was lost.
    */
   public boolean mayHaveLostRecords() {
-    return anyGivenUp || usable().stream().anyMatch(LogDirectory::mayHaveLostRecords);
+    return hasAbandonedDirectory || usable().stream().anyMatch(LogDirectory::mayHaveLostRecords);
   }
 
   /**

@@ -112,6 +112,7 @@ public record Overview(List<WorkerReport> workers) {
             PipelineStatus.State.WAITING,
             0,
             0,
-            "worker %s is gone: waiting for another worker to take over".formatted(part.worker()));
+            "worker %s has stopped reporting: waiting for another worker to take over"
+                .formatted(part.worker()));
   }
 }

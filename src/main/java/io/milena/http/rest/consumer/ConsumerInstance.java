@@ -81,7 +81,7 @@ final class ConsumerInstance implements GroupMember.Listener {
 
   private Supplier<List<String>> subscription = List::of;
   private @Nullable GroupMember member;
-  private boolean assignedByHand;
+  private boolean isManuallyAssigned;
 
   /** Completes when the latest request for records has completed. */
   private CompletableFuture<Void> polled = CompletableFuture.completedFuture(null);
@@ -134,7 +134,7 @@ final class ConsumerInstance implements GroupMember.Listener {
     GroupMember before;
     GroupMember joining = context.member(this, topics);
     synchronized (this) {
-      if (assignedByHand) {
+      if (isManuallyAssigned) {
         throw new HttpFailure(
             409,
             40903,
@@ -156,7 +156,7 @@ final class ConsumerInstance implements GroupMember.Listener {
       before = member;
       member = null;
       subscription = List::of;
-      assignedByHand = false;
+      isManuallyAssigned = false;
     }
     leave(before);
     assignment.clear();
@@ -179,7 +179,7 @@ final class ConsumerInstance implements GroupMember.Listener {
             "Subscription to topics, partitions and pattern are mutually exclusive: the consumer is"
                 + " subscribed; unsubscribe first");
       }
-      assignedByHand = true;
+      isManuallyAssigned = true;
     }
     return assignment.assign(partitions);
   }
@@ -281,7 +281,7 @@ final class ConsumerInstance implements GroupMember.Listener {
    *     assigned partitions
    * @param maxBytes the maximum size of keys and values; one record is returned even if it is
    *     larger
-   * @param gone completes when the client disconnects, in which case nothing is consumed
+   * @param disconnected completes when the client disconnects, in which case nothing is consumed
    * @param take converts a record of a partition to an element of the result
    * @return the records, once they amount to {@code fetch.min.bytes} or the timeout has expired
    */
@@ -289,7 +289,7 @@ final class ConsumerInstance implements GroupMember.Listener {
       OptionalLong timeoutMs,
       int maxBytes,
       long nowNanos,
-      CompletableFuture<Void> gone,
+      CompletableFuture<Void> disconnected,
       BiFunction<TopicPartition, Record, T> take) {
     CompletableFuture<Void> before;
     CompletableFuture<Void> response = new CompletableFuture<>();
@@ -307,8 +307,15 @@ final class ConsumerInstance implements GroupMember.Listener {
                 .thenCompose(_ -> after(TIMEOUT_MS));
     ConsumerPoll<T> poll =
         new ConsumerPoll<>(
-            assignment, context::feed, context.executor(), timeUp, gone, minBytes, maxBytes, take);
-    return CompletableFuture.anyOf(before, timeUp, gone)
+            assignment,
+            context::feed,
+            context.executor(),
+            timeUp,
+            disconnected,
+            minBytes,
+            maxBytes,
+            take);
+    return CompletableFuture.anyOf(before, timeUp, disconnected)
         .thenComposeAsync(
             _ -> {
               if (!before.isDone()) {

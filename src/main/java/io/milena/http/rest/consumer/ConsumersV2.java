@@ -511,7 +511,7 @@ public final class ConsumersV2 {
                 timeout.isPresent() ? timeout : instance.timeoutMs,
                 Math.toIntExact(bytes),
                 node.clock().monotonicNanos(),
-                exchange.socket().gone(),
+                exchange.socket().disconnected(),
                 polled::element))
         .thenApply(records -> {
           ArrayNode all = Responses.JSON.createArrayNode();

@@ -43,7 +43,7 @@ class OverviewTest {
             .pipelines()
             .getFirst();
     assertThat(status.state()).isEqualTo(State.WAITING);
-    assertThat(status.cause()).contains("worker b is gone");
+    assertThat(status.cause()).contains("worker b has stopped reporting");
   }
 
   @Test
