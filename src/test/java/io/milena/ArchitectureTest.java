@@ -36,7 +36,7 @@ class ArchitectureTest {
       "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership)";
 
   /** The group packages without their actors. */
-  private static final String GROUP_RULES = "io.milena.group(|.assignor|.classic|.consumer)";
+  private static final String GROUP_RULES = "io.milena.group(|.assignor|.classic|.consumer|.share)";
 
   /** The schema registry without its store. */
   private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";

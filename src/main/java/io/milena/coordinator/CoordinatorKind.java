@@ -34,8 +34,9 @@ public interface CoordinatorKind {
    *
    * @param coordinatorEpoch the leader epoch of the coordinator topic's partition in which the task
    *     was requested
+   * @return the result for the state machine, which may be null
    */
-  default CompletableFuture<Void> run(CoordinatorTask task, int coordinatorEpoch) {
+  default CompletableFuture<?> run(CoordinatorTask task, int coordinatorEpoch) {
     throw new IllegalArgumentException(settings().topic() + " does not support the task " + task);
   }
 }

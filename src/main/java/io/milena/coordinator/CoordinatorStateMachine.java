@@ -80,8 +80,8 @@ public interface CoordinatorStateMachine {
    */
   Effects appended(long appendId, Errors error, Moment now);
 
-  /** Handles the completion of a task. */
-  default Effects onTaskCompleted(CoordinatorTask task, Moment now) {
+  /** Handles the completion of a task, with the result from {@link CoordinatorKind#run}. */
+  default Effects onTaskCompleted(CoordinatorTask task, @Nullable Object result, Moment now) {
     throw new IllegalStateException(key() + " did not start the task " + task);
   }
 

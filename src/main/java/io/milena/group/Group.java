@@ -343,10 +343,10 @@ public final class Group implements CoordinatorStateMachine {
   }
 
   @Override
-  public Effects onTaskCompleted(CoordinatorTask task, Moment now) {
+  public Effects onTaskCompleted(CoordinatorTask task, @Nullable Object result, Moment now) {
     Effects out = new Effects();
     if (!isDeleting) {
-      protocol.onTaskCompleted(task, now, out);
+      protocol.onTaskCompleted(task, result, now, out);
     }
     return retryDeferred(now, out);
   }

@@ -3,12 +3,14 @@ package io.milena.group;
 import io.milena.coordinator.CoordinatorKind;
 import io.milena.coordinator.CoordinatorRecord;
 import io.milena.coordinator.CoordinatorSettings;
+import io.milena.coordinator.CoordinatorTask;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +66,11 @@ public final class GroupKind implements CoordinatorKind {
   @Override
   public Group create(String groupId) {
     return new Group(groupId, this);
+  }
+
+  @Override
+  public CompletableFuture<?> run(CoordinatorTask task, int coordinatorEpoch) {
+    return environment.tasks().apply(task);
   }
 
   @Override

@@ -108,7 +108,8 @@ public interface GroupProtocol {
   void onTimer(Moment now, Effects out);
 
   /** Handles the completion of a task, which an earlier instance may have started. */
-  default void onTaskCompleted(CoordinatorTask task, Moment now, Effects out) {}
+  default void onTaskCompleted(
+      CoordinatorTask task, @Nullable Object result, Moment now, Effects out) {}
 
   // ---- offsets
 

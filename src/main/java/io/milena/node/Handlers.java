@@ -35,6 +35,8 @@ import io.milena.api.security.QuotaHandlers;
 import io.milena.api.security.SaslHandlers;
 import io.milena.api.security.TokenHandlers;
 import io.milena.api.security.UserHandlers;
+import io.milena.api.share.group.LeaderOffsets;
+import io.milena.api.share.group.ShareGroupHandler;
 import io.milena.api.share.state.ShareStateApi;
 import io.milena.api.topics.AlterPartitionReassignmentsHandler;
 import io.milena.api.topics.CreatePartitionsHandler;
@@ -152,6 +154,12 @@ final class Handlers {
     handlers.add(
         new FindCoordinatorHandler(groups.offsetsTopic(), transactions.coordinator().topic()));
     handlers.addAll(GroupHandlers.all(groups, metadata));
+    handlers.addAll(
+        ShareGroupHandler.all(
+            groups,
+            metadata,
+            services.shareState(),
+            new LeaderOffsets(identity.nodeId(), metadata, lookup, transactions.peers())));
     handlers.addAll(transactions.handlers());
     handlers.add(
         new ApiVersionsHandler(

@@ -13,6 +13,9 @@ import io.milena.api.NodeIdentity;
 import io.milena.api.Policies;
 import io.milena.api.nodes.QuarantinedLogsApi;
 import io.milena.api.nodes.QuotaUtilizationApi;
+import io.milena.api.peer.PeerCalls;
+import io.milena.api.share.group.LeaderOffsets;
+import io.milena.api.share.group.StateTaskRunner;
 import io.milena.api.share.state.ShareStateClient;
 import io.milena.cluster.ClusterJoiner;
 import io.milena.cluster.ClusterLoad;
@@ -32,6 +35,7 @@ import io.milena.cluster.fencing.SelfFencingDetector;
 import io.milena.common.Clock;
 import io.milena.coordinator.actor.Coordinator;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.group.share.StateTask;
 import io.milena.http.HttpNode;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.actor.MetadataQuorumSettings;
@@ -365,14 +369,6 @@ final class NodeStarter {
             member, clusterIdentity, self, identity.staticConfig(), disksFailed, starting);
     LocalReplicas replicas = replicas(system, metadata, registration);
     NodeLogDirectories used = new NodeLogDirectories(directories, replicas);
-    GroupCoordinator groups =
-        new GroupCoordinator(
-            nodeId,
-            GroupSettings.of(fixedValues),
-            new GroupConfigCache(metadata::image, identity.staticConfig()),
-            replicas,
-            metadata,
-            clock);
     ProducerIds producerIds = new ProducerIds(metadata, nodeId, registration::nodeEpoch);
     PrivateClient nodes =
         PrivateClient.ofNode(config.security().betweenNodes(), clusterIdentity.secret());
@@ -380,6 +376,20 @@ final class NodeStarter {
     LeaderLookup lookup =
         new LeaderLookup(
             nodeId, metadata, replicas, () -> member.isDisconnectedFor(isolationTimeout));
+    PeerCalls peers = new PeerCalls(metadata, nodes);
+    ShareStateClient shareState =
+        new ShareStateClient(nodeId, shareStateCoordinator(replicas, metadata), metadata, peers);
+    StateTaskRunner shareTasks =
+        new StateTaskRunner(shareState, new LeaderOffsets(nodeId, metadata, lookup, peers), clock);
+    GroupCoordinator groups =
+        new GroupCoordinator(
+            nodeId,
+            GroupSettings.of(fixedValues),
+            new GroupConfigCache(metadata::image, identity.staticConfig()),
+            replicas,
+            metadata,
+            clock,
+            task -> shareTasks.run((StateTask) task));
     Transactions transactions =
         Transactions.of(
             nodeId,
@@ -389,7 +399,7 @@ final class NodeStarter {
             metadata,
             groups,
             producerIds,
-            nodes,
+            peers,
             clock);
     return new Services(
         member,
@@ -401,8 +411,7 @@ final class NodeStarter {
         groups,
         producerIds,
         transactions,
-        new ShareStateClient(
-            nodeId, shareStateCoordinator(replicas, metadata), metadata, transactions.peers()),
+        shareState,
         new SchemaRegistry(nodeId, metadata, replicas, nodes, clock),
         new NodeReporter(nodeId, metadata, replicas, used, groups, lookup, clock),
         nodes);

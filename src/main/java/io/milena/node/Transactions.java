@@ -23,7 +23,6 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
-import io.milena.network.peer.PrivateClient;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.transaction.FsyncTopics;
 import io.milena.transaction.TransactionConfig;
@@ -69,9 +68,8 @@ record Transactions(
       MetadataService metadata,
       GroupCoordinator groups,
       ProducerIds producerIds,
-      PrivateClient nodes,
+      PeerCalls peers,
       Clock clock) {
-    PeerCalls peers = new PeerCalls(metadata, nodes);
     PartitionMarkers markers = new PartitionMarkers(lookup, groups, clock);
     MarkerSender sender = new MarkerSender(nodeId, metadata, markers, peers);
     TransactionCoordinator coordinator =

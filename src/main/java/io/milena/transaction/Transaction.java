@@ -261,7 +261,7 @@ public final class Transaction implements CoordinatorStateMachine {
   }
 
   @Override
-  public Effects onTaskCompleted(CoordinatorTask task, Moment now) {
+  public Effects onTaskCompleted(CoordinatorTask task, @Nullable Object result, Moment now) {
     Effects out = new Effects();
     if (task.equals(markers)) {
       markersWritten = true;

@@ -3,6 +3,7 @@ package io.milena.group;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.metadata.image.MetadataImage;
+import java.util.concurrent.CompletableFuture;
 
 /** Creates groups for tests that need no cluster. */
 public final class TestGroups {
@@ -12,7 +13,11 @@ public final class TestGroups {
   /** Returns a coordinator type with no topics and the default group configuration. */
   public static GroupKind kind(GroupConfig config) {
     return new GroupKind(
-        new GroupEnvironment(config, () -> MetadataImage.EMPTY, _ -> EffectiveGroupConfig.DEFAULT),
+        new GroupEnvironment(
+            config,
+            () -> MetadataImage.EMPTY,
+            _ -> EffectiveGroupConfig.DEFAULT,
+            _ -> new CompletableFuture<>()),
         GroupCoordinator.TYPES);
   }
 }

@@ -89,6 +89,11 @@ public record RequiredPermissions(
       LIST_GROUPS                   | states_filter=empty types_filter=empty | DESCRIBE GROUP -> NOTHING
       LIST_GROUPS                   | states_filter=empty types_filter=empty | DESCRIBE CLUSTER -> NOTHING
       DELETE_GROUPS                 |                                  | DELETE GROUP
+      SHARE_GROUP_HEARTBEAT         |                                  | READ GROUP, DESCRIBE TOPIC
+      SHARE_GROUP_DESCRIBE          |                                  | DESCRIBE GROUP
+      DESCRIBE_SHARE_GROUP_OFFSETS  |                                  | DESCRIBE GROUP, DESCRIBE TOPIC
+      ALTER_SHARE_GROUP_OFFSETS     |                                  | READ GROUP, READ TOPIC
+      DELETE_SHARE_GROUP_OFFSETS    |                                  | DELETE GROUP, READ TOPIC
       INIT_PRODUCER_ID              | transactional_id=null            | IDEMPOTENT_WRITE CLUSTER
       INIT_PRODUCER_ID              | transactional_id=null            | WRITE TOPIC -> CLUSTER
       INIT_PRODUCER_ID              | producer_id=-1 producer_epoch=-1 | WRITE TRANSACTIONAL_ID

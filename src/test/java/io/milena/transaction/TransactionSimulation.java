@@ -357,7 +357,7 @@ final class TransactionSimulation {
                   boolean over = error == Errors.NONE || error == Errors.INVALID_PRODUCER_EPOCH;
                   if (alive != null && epoch == incarnation && over && left.remove(name)) {
                     if (left.isEmpty()) {
-                      run(alive.onTaskCompleted(markers, now()));
+                      run(alive.onTaskCompleted(markers, null, now()));
                     }
                   }
                 });

@@ -4,6 +4,7 @@ import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.RequestContext;
 import io.milena.security.Authorizer;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,17 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 public final class LocalCall implements RequestContext {
 
   private static final AtomicLong NEXT_ID = new AtomicLong(Long.MAX_VALUE / 2);
+
+  private record Self(
+      KafkaPrincipal principal, Authorizer authorizer, InetSocketAddress clientAddress)
+      implements Caller {}
+
+  /** The caller for the requests that a node makes itself, which has every permission. */
+  public static final Caller THIS_NODE =
+      new Self(
+          KafkaPrincipal.ANONYMOUS,
+          Authorizer.NONE,
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
 
   /** Schedules delayed tasks. */
   @FunctionalInterface

@@ -87,7 +87,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
 
   private record Appended(long appendId, Errors error) implements Command {}
 
-  private record TaskCompleted(CoordinatorTask task) implements Command {}
+  private record TaskCompleted(CoordinatorTask task, @Nullable Object result) implements Command {}
 
   private enum WakeUp implements Command {
     INSTANCE
@@ -108,7 +108,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
   private final TimerScheduler<Command> timers;
   private final Map<Long, Serve<?>> pendingRequests = new HashMap<>();
   private final Map<Long, CompletableFuture<Errors>> appends = new HashMap<>();
-  private final Map<CoordinatorTask, CompletableFuture<Void>> tasks = new HashMap<>(0);
+  private final Map<CoordinatorTask, CompletableFuture<?>> tasks = new HashMap<>(0);
   private long nextRequestId;
   private long armedForMs = Long.MAX_VALUE;
 
@@ -160,7 +160,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
       return switch (command) {
         case Serve<?> serve -> onServe(serve);
         case Appended appended -> onAppended(appended);
-        case TaskCompleted done -> onTaskCompleted(done.task());
+        case TaskCompleted done -> onTaskCompleted(done);
         case WakeUp _ -> onWakeUp();
         case Expire _ -> run(stateMachine.expire(log.now()));
         case DeliverEvent delivery -> run(stateMachine.onEvent(delivery.event(), log.now()));
@@ -204,9 +204,9 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
     return run(stateMachine.appended(appended.appendId(), appended.error(), log.now()));
   }
 
-  private Behavior<Command> onTaskCompleted(CoordinatorTask task) {
-    tasks.remove(task);
-    return run(stateMachine.onTaskCompleted(task, log.now()));
+  private Behavior<Command> onTaskCompleted(TaskCompleted done) {
+    tasks.remove(done.task());
+    return run(stateMachine.onTaskCompleted(done.task(), done.result(), log.now()));
   }
 
   private Behavior<Command> onWakeUp() {
@@ -222,9 +222,9 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
       written.thenAccept(error -> self.tell(new Appended(append.appendId(), error)));
     }
     for (CoordinatorTask task : effects.tasks()) {
-      CompletableFuture<Void> done = log.kind().run(task, log.leaderEpoch());
+      CompletableFuture<?> done = log.kind().run(task, log.leaderEpoch());
       tasks.put(task, done);
-      done.thenRun(() -> self.tell(new TaskCompleted(task)));
+      done.thenAccept(result -> self.tell(new TaskCompleted(task, result)));
     }
     list(); // Update first, so that a client with a response sees the change in a listing.
     for (Effects.Reply reply : effects.replies()) {

@@ -2,6 +2,7 @@ package io.milena.group.actor;
 
 import akka.actor.typed.Behavior;
 import io.milena.common.Clock;
+import io.milena.coordinator.CoordinatorTask;
 import io.milena.coordinator.actor.Coordinator;
 import io.milena.coordinator.actor.CoordinatorTopic;
 import io.milena.coordinator.actor.TransactionMarker;
@@ -13,12 +14,15 @@ import io.milena.group.GroupRequest;
 import io.milena.group.GroupStatus;
 import io.milena.group.classic.ClassicGroup;
 import io.milena.group.consumer.ConsumerGroup;
+import io.milena.group.share.ShareGroup;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.replication.ReplicaDirectory;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.Errors;
@@ -32,7 +36,7 @@ public final class GroupCoordinator {
 
   /** The supported types of groups. */
   public static final List<GroupProtocol.Factory> TYPES =
-      List.of(ClassicGroup.FACTORY, ConsumerGroup.FACTORY);
+      List.of(ClassicGroup.FACTORY, ConsumerGroup.FACTORY, ShareGroup.FACTORY);
 
   private final GroupConfig config;
   private final Coordinator coordinator;
@@ -43,10 +47,11 @@ public final class GroupCoordinator {
       GroupConfigLookup groupConfigs,
       ReplicaDirectory replicas,
       MetadataService metadata,
-      Clock clock) {
+      Clock clock,
+      Function<CoordinatorTask, CompletableFuture<?>> tasks) {
     this.config = config;
     GroupKind kind =
-        new GroupKind(new GroupEnvironment(config, metadata::image, groupConfigs), TYPES);
+        new GroupKind(new GroupEnvironment(config, metadata::image, groupConfigs, tasks), TYPES);
     this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, clock);
   }
 

@@ -40,11 +40,18 @@ public final class ClusterFeatures {
   /** The feature that enables the consumer group protocol (KIP-848). */
   public static final String GROUP_VERSION = "group.version";
 
+  /**
+   * The feature that enables share groups (KIP-932). Kafka's level 2 adds dead-letter topics
+   * (KIP-1191).
+   */
+  public static final String SHARE_VERSION = "share.version";
+
   private static final List<Feature> SUPPORTED =
       List.of(
           new Feature(TRANSACTION_VERSION, (short) 0, TRANSACTION_VERSION_MAX, (short) 0),
           new Feature(GROUP_VERSION, (short) 0, (short) 1, (short) 0),
           new Feature(ELIGIBLE_LEADER_REPLICAS, (short) 0, (short) 1, (short) 1),
+          new Feature(SHARE_VERSION, (short) 0, (short) 1, (short) 0),
           new Feature(DYNAMIC_QUORUM, (short) 1, (short) 1, (short) 1),
           new Feature(
               FORMATS,

@@ -7,12 +7,9 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.network.handler.ApiHandler;
-import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.peer.PrivateClient;
-import io.milena.security.Authorizer;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -32,7 +29,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
  * Sends requests to the local or remote leader of a partition, with a node's permissions. It has
@@ -42,16 +38,6 @@ final class PartitionLeaderClient implements AutoCloseable {
 
   private static final String CLIENT_ID = "milena-schemas";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-  private record Self(
-      KafkaPrincipal principal, Authorizer authorizer, InetSocketAddress clientAddress)
-      implements Caller {}
-
-  private static final Caller SELF =
-      new Self(
-          KafkaPrincipal.ANONYMOUS,
-          Authorizer.NONE,
-          new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
 
   private final int nodeId;
   private final MetadataService metadata;
@@ -106,7 +92,7 @@ final class PartitionLeaderClient implements AutoCloseable {
     return leader.get().id() == nodeId
         ? new LocalCall(
                 new RequestHeader(api, version, CLIENT_ID, 0),
-                SELF,
+                LocalCall.THIS_NODE,
                 "",
                 thread,
                 this::after,
