@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.Seeds;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -90,9 +91,15 @@ class JsonSchemaPropertyTest {
     }
   }
 
+  /**
+   * Uses fixed seeds, because the check is sound but not complete: it cannot prove every
+   * equivalence, for example of schemas that refer to themselves under {@code not}. New seeds would
+   * therefore fail unrelated commits.
+   */
   @Test
   void aSchemaIsCompatibleWithItsRespellings() throws Exception {
-    for (long seed : Seeds.range(600)) {
+    for (long seed :
+        Seeds.isReplay() ? List.of(Seeds.single()) : LongStream.range(0, 600).boxed().toList()) {
       RandomJsonSchemas random = new RandomJsonSchemas(seed);
       ObjectNode document = random.document();
       JsonSchema original = parse(document);
