@@ -1,7 +1,5 @@
 package io.milena.cli;
 
-import io.milena.cli.launch.CachePreparation;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
@@ -39,8 +37,7 @@ final class TrainCommand implements Callable<Integer> {
   @Mixin private Connection connection = new Connection();
 
   @Override
-  public Integer call() throws IOException {
-    CachePreparation.loadLauncherClasses();
+  public Integer call() {
     PrintWriter nowhere =
         new PrintWriter(
             new OutputStreamWriter(OutputStream.nullOutputStream(), StandardCharsets.UTF_8));

@@ -1,7 +1,6 @@
 package io.milena.cli.launch;
 
 import io.milena.cli.CliException;
-import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,7 +8,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.apache.kafka.common.utils.Utils;
 
 /** Implements {@code milena prepare}, the only command that trains startup caches. */
 public final class CachePreparation {
@@ -63,24 +61,6 @@ public final class CachePreparation {
       Progress.report(step + subject + " is ready");
     }
     Files.deleteIfExists(log);
-  }
-
-  /**
-   * Performs the steps of {@code milena start} on a temporary directory without starting a node, so
-   * that the cache of the client commands contains their classes.
-   */
-  public static void loadLauncherClasses() throws IOException {
-    Path directory = Files.createTempDirectory("milena-training");
-    try {
-      DataDirectories.checkOwnership(directory, StartArguments.parse(List.of("--http", "off")));
-      DataDirectory data = DataDirectories.create(directory);
-      data.writePid(ProcessHandle.current().pid());
-      var _ = data.runningNode();
-      var _ = NodeKind.estimate(List.of());
-      var _ = JavaCommands.fromEnvironment().node(data.path(), List.of());
-    } finally {
-      Utils.delete(directory.toFile());
-    }
   }
 
   private static void prepareDirectory(StartupCaches caches) throws IOException {
