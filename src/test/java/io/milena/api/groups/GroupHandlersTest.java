@@ -113,7 +113,7 @@ class GroupHandlersTest {
 
   @Test
   void everyVersionKafkaKnowsIsServed() {
-    assertThat(handlers).hasSize(11);
+    assertThat(handlers).hasSize(13);
     handlers.forEach((api, handler) -> {
       assertThat(handler.minVersion()).as("%s", api).isEqualTo(api.oldestVersion());
       assertThat(handler.maxVersion()).as("%s", api).isEqualTo(api.latestVersion());
