@@ -71,11 +71,15 @@ final class HeartbeatRules {
 
     CurrentAssignment after = state.assignment(memberId);
     Set<PartitionId> assigned = after.assigned().keySet();
+    // The assignment is repeated until the member confirms it. The response that carried it first
+    // may have gone to a request that the client had already abandoned.
+    if (owned != null && !isRetry) {
+      sessions.setConfirmedAssignment(memberId, owned.equals(assigned));
+    } else if (!assigned.equals(before.assigned().keySet())) {
+      sessions.setConfirmedAssignment(memberId, false);
+    }
     boolean needsAssignment =
-        isRetry
-            || request.isFull()
-            || !assigned.equals(before.assigned().keySet())
-            || (owned != null && !owned.equals(assigned));
+        isRetry || request.isFull() || !sessions.hasConfirmedAssignment(memberId);
     boolean isWaiting =
         after.state() == CurrentAssignment.State.WAITING || !state.hasTarget(memberId);
     return new ConsumerGroupHeartbeatResponseData()

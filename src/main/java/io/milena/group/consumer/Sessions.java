@@ -19,6 +19,7 @@ final class Sessions {
     long rebalanceDeadlineMs = NEVER;
     long nextHeartbeatMs = NEVER;
     long waitingSinceMs = NEVER;
+    boolean hasConfirmedAssignment;
   }
 
   private final Map<String, Session> sessions = new TreeMap<>();
@@ -60,6 +61,15 @@ final class Sessions {
 
   void cancelRebalanceTimeout(String memberId) {
     of(memberId).rebalanceDeadlineMs = NEVER;
+  }
+
+  /** Returns whether the member has reported that it owns exactly its current assignment. */
+  boolean hasConfirmedAssignment(String memberId) {
+    return of(memberId).hasConfirmedAssignment;
+  }
+
+  void setConfirmedAssignment(String memberId, boolean isConfirmed) {
+    of(memberId).hasConfirmedAssignment = isConfirmed;
   }
 
   /** Returns the interval until the member's next heartbeat, and remembers when that is due. */
