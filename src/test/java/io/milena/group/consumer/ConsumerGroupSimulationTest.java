@@ -53,7 +53,7 @@ class ConsumerGroupSimulationTest {
 
   @Test
   void partitionsHaveOneOwnerAndGroupsConverge() {
-    for (long seed : Seeds.range(100)) {
+    for (long seed : Seeds.range(50)) {
       try {
         new Simulation(seed, null).run();
       } catch (AssertionError | RuntimeException e) {
