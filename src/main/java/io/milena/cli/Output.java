@@ -125,7 +125,7 @@ public final class Output {
 
   private CommandSpec spec() {
     if (command == null) {
-      throw new IllegalStateException("not a mixin of a command");
+      throw new IllegalStateException("Output must be a @Mixin field of a picocli command");
     }
     return command;
   }

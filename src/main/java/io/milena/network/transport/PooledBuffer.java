@@ -34,7 +34,7 @@ public final class PooledBuffer implements ReceivedBytes {
   @Override
   public PooledBuffer retain() {
     if (holders.getAndIncrement() <= 0) {
-      throw new IllegalStateException("Retained after its last release");
+      throw new IllegalStateException("Cannot retain a buffer that has already been released");
     }
     return this;
   }
