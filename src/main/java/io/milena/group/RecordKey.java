@@ -3,6 +3,7 @@ package io.milena.group;
 /**
  * Identifies a membership record within its group.
  *
- * @param name the second string of the key, such as a member ID, or empty if the type has none
+ * @param name the part of the key that follows the group ID, such as a member ID; empty if a group
+ *     has only one record of this type
  */
 public record RecordKey(RecordType type, String name) {}

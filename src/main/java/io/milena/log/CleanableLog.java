@@ -35,7 +35,10 @@ public final class CleanableLog {
   private final Path directory;
 
   private final int truncations;
+
+  /** Compaction keeps the tombstones and transaction markers at and after this offset. */
   private final long purgeLimit;
+
   private final long highWatermark;
   private final boolean compactable;
   private final CompactionPlanner.Candidate candidate;

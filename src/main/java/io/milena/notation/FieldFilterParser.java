@@ -86,7 +86,8 @@ public final class FieldFilterParser {
     int begin = at;
     String path = path();
     if (!accept(OPERATOR)) {
-      // "id:7" and the "Jerry" of "name = Tom and Jerry" are not meant as field names.
+      // A path without an operator tests whether the field exists. Reject it where it is probably a
+      // mistake: "id:7", or "Jerry" in "name = Tom and Jerry".
       String written = filter.substring(begin, at);
       if (!isFirst || (written.contains(":") && !written.contains("["))) {
         throw invalid("'" + written + "' has no operator");

@@ -41,7 +41,7 @@ final class Rebalancer {
   /** Bounds the memory of a group, since the default {@code group.consumer.max.size} does not. */
   private static final long STORED_BYTES_MAX = 64L * 1024 * 1024;
 
-  /** A member ID is part of a record key, which holds 32,767 bytes of UTF-8 for it. */
+  /** A string in a record key is limited to 32,767 bytes, and a char takes up to 3 in UTF-8. */
   private static final int MEMBER_ID_LENGTH_MAX = Short.MAX_VALUE / 3;
 
   private final GroupContext context;

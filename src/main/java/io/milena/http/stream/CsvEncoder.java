@@ -43,7 +43,7 @@ final class CsvEncoder implements Encoder<ByteString> {
     return taken;
   }
 
-  /** An empty line would be an empty row. */
+  /** CSV has no keep-alive, because clients would read an empty line as an empty row. */
   @Override
   public @Nullable ByteString keepAlive() {
     return null;
