@@ -103,6 +103,7 @@ class ArchitectureTest {
               "io.milena.replication.actor..",
               "io.milena.coordinator.actor",
               "io.milena.group.actor",
+              "io.milena.share.actor",
               "io.milena.transaction.actor")
           .layer("cluster")
           .definedBy("io.milena.cluster..", "io.milena.monitor", "io.milena.monitor.health")

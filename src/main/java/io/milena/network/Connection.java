@@ -102,7 +102,9 @@ final class Connection {
   }
 
   boolean isIdleSince(long nanos) {
-    return pipeline.isEmpty() && lastActiveNanos - nanos <= 0;
+    return pipeline.isEmpty()
+        && lastActiveNanos - nanos <= 0
+        && (attachment == null || !attachment.preventsIdleTimeout());
   }
 
   /** Restarts the idle timeout. */

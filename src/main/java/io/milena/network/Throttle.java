@@ -122,7 +122,7 @@ final class Throttle {
             waitMs,
             switch (request.header.apiKey()) {
               case PRODUCE -> charge(usage, QuotaType.PRODUCER_BYTE_RATE, request.sizeBytes, nowMs);
-              case FETCH ->
+              case FETCH, SHARE_FETCH ->
                   response != null && usage.isLimited(QuotaType.CONSUMER_BYTE_RATE)
                       ? charge(
                           usage,

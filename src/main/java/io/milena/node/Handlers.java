@@ -1,5 +1,6 @@
 package io.milena.node;
 
+import akka.actor.typed.ActorSystem;
 import io.milena.api.LeaderLookup;
 import io.milena.api.NodeIdentity;
 import io.milena.api.Policies;
@@ -57,6 +58,7 @@ import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.settings.NodeConfig;
+import io.milena.security.Authorizer;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,6 +104,8 @@ final class Handlers {
       TokenHandlers.Settings tokens,
       ConfigCheck configCheck,
       Policies policies,
+      ActorSystem<?> system,
+      Authorizer authorizer,
       Clock clock) {
     MetadataService metadata = services.metadata();
     LeaderLookup lookup = services.lookup();
@@ -113,14 +117,18 @@ final class Handlers {
                 "max.incremental.fetch.session.cache.slots", FetchSessions.DEFAULT_SLOTS),
             clock,
             new SecureRandom());
+    int fetchBytesMax = config.kafkaInt("fetch.max.bytes", FETCH_MAX_BYTES);
     List<ApiHandler> handlers = new ArrayList<>();
     handlers.add(new ProduceHandler(lookup, transactions.gate(), services.schemas().validation()));
     handlers.add(
         new FetchHandler(
             lookup,
             sessions,
-            config.kafkaInt("fetch.max.bytes", FETCH_MAX_BYTES),
+            fetchBytesMax,
             new ClosestReplica(identity.staticConfig().get("replica.selector.class"))));
+    handlers.addAll(
+        ShareDelivery.handlers(
+            system, identity, services, policies, authorizer, fetchBytesMax, clock));
     handlers.add(new ListOffsetsHandler(lookup));
     handlers.add(new DeleteRecordsHandler(lookup));
     handlers.add(new OffsetForLeaderEpochHandler(lookup));

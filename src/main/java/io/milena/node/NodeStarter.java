@@ -270,6 +270,8 @@ final class NodeStarter {
             new CertificateCheck(
                 config.security(), metadata, identity.staticConfig(), threads.io()),
             new Policies(metadata, identity, plugins),
+            system,
+            authorizer,
             clock);
     services.schemas().readBy(apis);
     HttpListener http = new HttpListener(config);

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The origin and cause of a record in a dead-letter topic, from the headers of Kafka Connect
- * (KIP-298), Kafka Streams (KIP-1034), Spring for Apache Kafka (including {@code @RetryableTopic}),
- * Spring Cloud Stream, or SmallRye Reactive Messaging (Quarkus).
+ * (KIP-298), Kafka Streams (KIP-1034), share groups (KIP-1191), Spring for Apache Kafka (including
+ * {@code @RetryableTopic}), Spring Cloud Stream, or SmallRye Reactive Messaging (Quarkus).
  *
  * @param topic the topic from which the failed record was read
  * @param partition the source partition, or null if the headers do not specify it
@@ -39,6 +39,7 @@ public record DeadLetter(
         "exception.message",
         "__connect\\.errors\\..*"),
     STREAMS("__streams.errors.", "", "exception", "message", "__streams\\.errors\\..*"),
+    SHARE_GROUP("__dlq.errors.", "", "cause", "message", "__dlq\\.errors\\..*"),
     SPRING("kafka_dlt-", "original-", "exception-fqcn", "exception-message", SPRING_HEADERS),
     SPRING_RETRY("kafka_", "original-", "exception-fqcn", "exception-message", SPRING_HEADERS),
     SPRING_CLOUD(

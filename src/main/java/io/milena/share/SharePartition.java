@@ -531,6 +531,11 @@ public final class SharePartition {
         : PauseReason.NONE;
   }
 
+  /** Returns whether a record is waiting for a consumer. */
+  public boolean hasReadyRecords() {
+    return table.count(RecordState.READY) > 0;
+  }
+
   /** Returns whether a record is locked that was acquired before a monotonic time. */
   public boolean hasLockFromBefore(long monotonicMs) {
     return locks.hasAcquiredBefore(monotonicMs);

@@ -171,6 +171,11 @@ public final class TestConnection {
       }
 
       @Override
+      public void attach(Attachment attachment) {
+        // This connection never closes, so the attachment is never notified.
+      }
+
+      @Override
       public void onClose(Runnable task) {}
 
       @Override

@@ -71,6 +71,8 @@ class EveryVersionTest {
       Map.ofEntries(
           Map.entry(ApiKeys.PRODUCE, "0-13"), // 3 is the oldest supported version (KAFKA-18659)
           Map.entry(ApiKeys.FETCH, "4-18"),
+          Map.entry(ApiKeys.SHARE_FETCH, "1-2"),
+          Map.entry(ApiKeys.SHARE_ACKNOWLEDGE, "1-2"),
           Map.entry(ApiKeys.LIST_OFFSETS, "1-11"),
           Map.entry(ApiKeys.METADATA, "0-13"),
           Map.entry(ApiKeys.OFFSET_COMMIT, "2-10"),

@@ -41,6 +41,8 @@ public record RequiredPermissions(
       PRODUCE                       | records=transactional            | WRITE TRANSACTIONAL_ID, WRITE TOPIC
       FETCH                         | fetch_offset=-1 replica_id=-1    | READ TOPIC
       FETCH 4-14                    | fetch_offset=-1 replica_id=1     | CLUSTER_ACTION CLUSTER -> TOPIC
+      SHARE_FETCH                   | share_session_epoch=0 max_wait_ms=0 max_records=1 acknowledgement_batches=empty forgotten_topics_data=empty | READ GROUP, READ TOPIC
+      SHARE_ACKNOWLEDGE             |                                  | READ GROUP
       LIST_OFFSETS                  | replica_id=-1                    | DESCRIBE TOPIC
       OFFSET_FOR_LEADER_EPOCH       |                                  | DESCRIBE TOPIC
       OFFSET_FOR_LEADER_EPOCH       |                                  | CLUSTER_ACTION CLUSTER -> TOPIC

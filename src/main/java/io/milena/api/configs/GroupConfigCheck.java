@@ -3,11 +3,14 @@ package io.milena.api.configs;
 import static io.milena.metadata.config.GroupConfigDefinitions.DLQ_CONFIGURED_BY;
 import static io.milena.metadata.config.GroupConfigDefinitions.DLQ_COPY_RECORD;
 import static io.milena.metadata.config.GroupConfigDefinitions.DLQ_TOPIC;
+import static io.milena.metadata.config.GroupConfigDefinitions.SHARE_FILTER;
 
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.network.handler.Caller;
+import io.milena.notation.InputException;
+import io.milena.notation.RoutingFilter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +31,12 @@ final class GroupConfigCheck {
       return new ApiError(
           Errors.INVALID_CONFIG,
           "The node maintains " + DLQ_CONFIGURED_BY + ". Remove it from the request.");
+    }
+    try {
+      RoutingFilter.parse(valueAfter(image, changes, SHARE_FILTER));
+    } catch (InputException invalid) {
+      return new ApiError(
+          Errors.INVALID_CONFIG, "Invalid " + SHARE_FILTER + ": " + invalid.getMessage());
     }
     String topic = valueAfter(image, changes, DLQ_TOPIC);
     if (setsDeadLetters(changes)

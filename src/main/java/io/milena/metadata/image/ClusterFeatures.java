@@ -41,8 +41,8 @@ public final class ClusterFeatures {
   public static final String GROUP_VERSION = "group.version";
 
   /**
-   * The feature that enables share groups (KIP-932). Kafka's level 2 adds dead-letter topics
-   * (KIP-1191).
+   * Level 1 enables share groups (KIP-932). Kafka requires level 2 for dead-letter topics
+   * (KIP-1191), which work at either level here.
    */
   public static final String SHARE_VERSION = "share.version";
 
@@ -51,7 +51,7 @@ public final class ClusterFeatures {
           new Feature(TRANSACTION_VERSION, (short) 0, TRANSACTION_VERSION_MAX, (short) 0),
           new Feature(GROUP_VERSION, (short) 0, (short) 1, (short) 0),
           new Feature(ELIGIBLE_LEADER_REPLICAS, (short) 0, (short) 1, (short) 1),
-          new Feature(SHARE_VERSION, (short) 0, (short) 1, (short) 0),
+          new Feature(SHARE_VERSION, (short) 0, (short) 2, (short) 0),
           new Feature(DYNAMIC_QUORUM, (short) 1, (short) 1, (short) 1),
           new Feature(
               FORMATS,

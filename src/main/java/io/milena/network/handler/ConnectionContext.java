@@ -71,6 +71,11 @@ public interface ConnectionContext {
     /** Called once, on the network thread, when the connection has closed. */
     void connectionClosed();
 
+    /** Returns whether the connection must stay open although it is idle. */
+    default boolean preventsIdleTimeout() {
+      return false;
+    }
+
     /**
      * Returns whether the connection is the only path for independent partitions. Such a connection
      * is closed if sending from one file blocks, so that the peer reconnects for the others.

@@ -1,0 +1,98 @@
+package io.milena.api.share;
+
+import io.milena.api.LeaderLookup;
+import io.milena.metadata.config.group.GroupConfigLookup;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.RequestContext;
+import io.milena.replication.Replica;
+import io.milena.share.Acknowledgement;
+import io.milena.share.actor.SharePartitions;
+import io.milena.share.state.SharePartitionKey;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
+
+/** The steps that ShareFetch and ShareAcknowledge have in common. */
+record ShareAccess(
+    LeaderLookup lookup,
+    SharePartitions partitions,
+    ShareSessions sessions,
+    GroupConfigLookup configs) {
+
+  /**
+   * The current leader of a partition (KIP-951).
+   *
+   * @param id the node ID, or -1 if it is unknown
+   */
+  record Leader(int id, int epoch, LeaderLookup.@Nullable Address address) {}
+
+  /**
+   * Returns the leader replica of a partition that the caller may read.
+   *
+   * @throws ApiException with the error for that partition
+   */
+  Replica replica(RequestContext context, SharePartitionKey key) {
+    TopicImage topic = lookup.topic(key.topicId());
+    if (topic == null) {
+      throw Errors.UNKNOWN_TOPIC_ID.exception();
+    }
+    context.check(AclOperation.READ, ResourceType.TOPIC, topic.name()).maybeThrow();
+    Replica replica = lookup.find(topic.name(), key.partition());
+    lookup
+        .check(topic.name(), key.partition(), replica, replica == null ? null : replica.view(), -1)
+        .maybeThrow();
+    if (replica == null || !replica.topicId().equals(key.topicId())) {
+      throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+    }
+    return replica;
+  }
+
+  /**
+   * Applies the acknowledgements of one partition. The result never fails, and waits for their
+   * replication.
+   */
+  CompletableFuture<ApiError> acknowledge(
+      RequestContext context,
+      ShareSession session,
+      SharePartitionKey key,
+      List<AcknowledgementBatch> batches,
+      boolean mayRenew) {
+    try {
+      replica(context, key);
+      List<Acknowledgement> acknowledgements = AcknowledgementBatch.parse(batches, mayRenew);
+      if (acknowledgements.isEmpty()) {
+        return CompletableFuture.completedFuture(ApiError.NONE);
+      }
+      if (mayRenew) {
+        sessions.onLocked(session, lockDurationMs(session));
+      }
+      return partitions
+          .acknowledge(key, session.id.memberId(), acknowledgements)
+          .handle(
+              (_, failure) -> failure == null ? ApiError.NONE : ApiError.fromThrowable(failure));
+    } catch (ApiException rejection) {
+      return CompletableFuture.completedFuture(ApiError.fromThrowable(rejection));
+    }
+  }
+
+  int lockDurationMs(ShareSession session) {
+    return configs.of(session.id.groupId()).share().recordLockDurationMs();
+  }
+
+  /** Returns the leader to which a client should turn after NOT_LEADER_OR_FOLLOWER. */
+  Leader leader(RequestContext context, SharePartitionKey key) {
+    TopicImage topic = lookup.topic(key.topicId());
+    ReplicaSetImage set = topic == null ? null : lookup.leadership(topic.name(), key.partition());
+    LeaderLookup.Address address =
+        set == null ? null : lookup.address(set.leader(), context.listenerName());
+    return set == null || address == null
+        ? new Leader(-1, -1, null)
+        : new Leader(set.leader(), set.leaderEpoch(), address);
+  }
+}

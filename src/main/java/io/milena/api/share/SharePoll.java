@@ -1,0 +1,154 @@
+package io.milena.api.share;
+
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.RequestContext;
+import io.milena.replication.Replica;
+import io.milena.share.AcquireLimits;
+import io.milena.share.actor.Delivery;
+import io.milena.share.actor.Waiter;
+import io.milena.share.state.SharePartitionKey;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.requests.ApiError;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Acquires the records of one ShareFetch request. It visits the partitions one after another,
+ * because they share the request's limits. If none has a record or an error, it waits without a
+ * thread until one of them wakes it. Its state is confined to the connection's network thread.
+ */
+final class SharePoll implements Waiter {
+
+  /** The partitions that have records, and those that have an error. */
+  record Result(
+      Map<SharePartitionKey, Delivery> deliveries, Map<SharePartitionKey, ApiError> errors) {}
+
+  private final ShareAccess access;
+  private final RequestContext context;
+  private final ShareSession session;
+  private final Result result = new Result(new LinkedHashMap<>(), new LinkedHashMap<>());
+  private final CompletableFuture<Result> done = new CompletableFuture<>();
+  private final SequencedSet<SharePartitionKey> unvisited;
+
+  /** The unvisited partitions that have woken this request instead of another. */
+  private final Set<SharePartitionKey> woken = new HashSet<>();
+
+  private AcquireLimits limits;
+  private ConnectionContext.@Nullable TimerTask timer;
+  private boolean isVisiting;
+  private boolean mayWait;
+
+  SharePoll(
+      ShareAccess access,
+      RequestContext context,
+      ShareSession session,
+      List<SharePartitionKey> partitions,
+      AcquireLimits limits) {
+    this.access = access;
+    this.context = context;
+    this.session = session;
+    this.unvisited = new LinkedHashSet<>(partitions);
+    this.limits = limits;
+  }
+
+  CompletableFuture<Result> start(int maxWaitMs) {
+    mayWait = maxWaitMs > 0 && !unvisited.isEmpty() && !limits.isExhausted();
+    if (mayWait) {
+      timer = context.schedule(maxWaitMs, this::stopWaiting);
+      context.onClose(this::stopWaiting);
+    }
+    proceed();
+    return done;
+  }
+
+  @Override
+  public boolean isWaiting() {
+    return !done.isDone();
+  }
+
+  @Override
+  public void wake(SharePartitionKey key) {
+    context.execute(() -> {
+      if (done.isDone() || result.deliveries().containsKey(key)) {
+        access.partitions().wakeNext(key);
+      } else {
+        woken.add(key);
+        unvisited.add(key);
+        proceed();
+      }
+    });
+  }
+
+  private void stopWaiting() {
+    mayWait = false;
+    proceed();
+  }
+
+  private void proceed() {
+    while (!isVisiting && !done.isDone() && !unvisited.isEmpty() && !limits.isExhausted()) {
+      SharePartitionKey key = unvisited.removeFirst();
+      if (!result.deliveries().containsKey(key) && !result.errors().containsKey(key)) {
+        woken.remove(key);
+        visit(key);
+      }
+    }
+    boolean hasResult = !result.deliveries().isEmpty() || !result.errors().isEmpty();
+    if (!isVisiting && !done.isDone() && (hasResult || !mayWait)) {
+      if (timer != null) {
+        timer.cancel();
+      }
+      done.complete(result);
+      woken.forEach(access.partitions()::wakeNext);
+    }
+  }
+
+  private void visit(SharePartitionKey key) {
+    try {
+      Replica replica = access.replica(context, key);
+      CompletableFuture<Delivery> delivery = session.acquire(key, replica, limits, this);
+      if (delivery == null) {
+        mayWait = false;
+        return;
+      }
+      isVisiting = true;
+      var _ =
+          delivery.whenCompleteAsync(
+              (delivered, failure) -> {
+                isVisiting = false;
+                if (failure != null) {
+                  result.errors().put(key, ApiError.fromThrowable(failure));
+                } else if (!delivered.ranges().isEmpty()) {
+                  add(key, replica, delivered);
+                }
+                proceed();
+              },
+              context::execute);
+    } catch (ApiException failure) {
+      result.errors().put(key, ApiError.fromThrowable(failure));
+    }
+  }
+
+  private void add(SharePartitionKey key, Replica replica, Delivery delivery) {
+    result.deliveries().put(key, delivery);
+    limits = delivery.remaining();
+    session.rotate(key);
+    int sizeBytes = delivery.records().sizeInBytes();
+    replica.served().read(sizeBytes);
+    access
+        .lookup()
+        .traffic()
+        .read(
+            replica.partition().topic(),
+            context.clientId(),
+            context.principal().getName(),
+            context.clientAddress().getAddress(),
+            sizeBytes);
+  }
+}

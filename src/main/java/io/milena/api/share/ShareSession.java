@@ -1,0 +1,138 @@
+package io.milena.api.share;
+
+import io.milena.replication.Replica;
+import io.milena.share.AcquireLimits;
+import io.milena.share.FailureCause;
+import io.milena.share.LockOwner;
+import io.milena.share.actor.Delivery;
+import io.milena.share.actor.SharePartitions;
+import io.milena.share.actor.Waiter;
+import io.milena.share.state.SharePartitionKey;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The partitions from which one member fetches on this node. Its locks are released when the
+ * session ends. This class is thread-safe.
+ */
+final class ShareSession {
+
+  /** The epoch of a request that opens a session. */
+  static final int INITIAL_EPOCH = 0;
+
+  /** The epoch of a request that closes a session. */
+  static final int FINAL_EPOCH = -1;
+
+  private static final int PARTITIONS_MAX = 10_000;
+
+  /** Identifies a session on a node. */
+  record Id(String groupId, String memberId) {}
+
+  final Id id;
+  private final LockOwner owner;
+  private final SharePartitions service;
+  private final SequencedSet<SharePartitionKey> partitions = new LinkedHashSet<>();
+
+  /**
+   * The partitions in which the member may hold locks, including those that it no longer fetches.
+   */
+  private final Set<SharePartitionKey> used = new HashSet<>();
+
+  private int nextEpoch = 1;
+  private boolean isClosed;
+  private long locksEndNanos;
+
+  ShareSession(Id id, String clientId, SharePartitions service, long nowNanos) {
+    this.id = id;
+    this.owner = new LockOwner(id.memberId(), clientId);
+    this.service = service;
+    this.locksEndNanos = nowNanos;
+  }
+
+  /** Checks and consumes the epoch of a request. */
+  synchronized void advance(int epoch) {
+    if (epoch != nextEpoch) {
+      throw Errors.INVALID_SHARE_SESSION_EPOCH.exception(
+          "The share session epoch is %d, but %d was expected.".formatted(epoch, nextEpoch));
+    }
+    nextEpoch = epoch == Integer.MAX_VALUE ? 1 : epoch + 1;
+  }
+
+  /** Changes the partitions, and returns them in the order in which this request reads them. */
+  synchronized List<SharePartitionKey> update(
+      Collection<SharePartitionKey> added, Collection<SharePartitionKey> forgotten) {
+    for (SharePartitionKey key : added) {
+      if (partitions.size() >= PARTITIONS_MAX && !partitions.contains(key)) {
+        throw Errors.INVALID_REQUEST.exception(
+            "A share session can have at most %d partitions. Add consumers to the group."
+                .formatted(PARTITIONS_MAX));
+      }
+      if (partitions.add(key)) {
+        service.verify(key);
+      }
+    }
+    forgotten.forEach(partitions::remove);
+    return List.copyOf(partitions);
+  }
+
+  /**
+   * Acquires records, or returns null if the session has ended. The lock of this object orders the
+   * call before {@link #close}, so that no record stays locked by a closed session.
+   */
+  synchronized @Nullable CompletableFuture<Delivery> acquire(
+      SharePartitionKey key, Replica replica, AcquireLimits limits, Waiter waiter) {
+    if (isClosed) {
+      return null;
+    }
+    used.add(key);
+    return service.acquire(key, replica, owner, limits, waiter);
+  }
+
+  /**
+   * Moves a partition that has returned records to the end, so that it does not starve the others.
+   */
+  synchronized void rotate(SharePartitionKey key) {
+    if (partitions.contains(key)) {
+      partitions.addLast(key);
+    }
+  }
+
+  /** Records the time until which the locks that were just acquired or renewed can last. */
+  synchronized void onLocked(long endNanos) {
+    if (endNanos - locksEndNanos > 0) {
+      locksEndNanos = endNanos;
+    }
+  }
+
+  synchronized boolean mayHoldLocks(long nowNanos) {
+    return !isClosed && locksEndNanos - nowNanos > 0;
+  }
+
+  /** Ends this session, and passes the member's locks to a new one that is not in use yet. */
+  synchronized void handOverTo(ShareSession successor) {
+    isClosed = true;
+    synchronized (successor) {
+      successor.used.addAll(used);
+      successor.locksEndNanos = locksEndNanos;
+    }
+  }
+
+  /**
+   * Ends this session and releases its locks.
+   *
+   * @param cause why the delivery attempts failed, or null if the consumer closed cleanly
+   */
+  synchronized void close(@Nullable FailureCause cause) {
+    if (!isClosed) {
+      isClosed = true;
+      used.forEach(key -> service.release(key, owner.id(), cause));
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.milena.node;
+
+import akka.actor.typed.ActorSystem;
+import io.milena.api.NodeIdentity;
+import io.milena.api.Policies;
+import io.milena.api.share.DeadLetterWriter;
+import io.milena.api.share.ShareHandlers;
+import io.milena.common.Clock;
+import io.milena.log.batch.LogConfig;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.group.GroupConfigCache;
+import io.milena.metadata.config.group.GroupConfigLookup;
+import io.milena.network.handler.ApiHandler;
+import io.milena.node.settings.component.ReplicaSettings;
+import io.milena.notation.RoutingFilter;
+import io.milena.security.Authorizer;
+import io.milena.share.actor.ShareEnvironment;
+import io.milena.share.actor.SharePartitions;
+import java.util.List;
+
+/** Assembles the components that deliver records to share groups. */
+final class ShareDelivery {
+
+  /** Share-partitions may use the maximum heap size divided by this. */
+  private static final int HEAP_DIVISOR = 8;
+
+  private ShareDelivery() {}
+
+  /** Returns the handlers of ShareFetch and ShareAcknowledge. */
+  static List<ApiHandler> handlers(
+      ActorSystem<?> system,
+      NodeIdentity identity,
+      Services services,
+      Policies policies,
+      Authorizer authorizer,
+      int fetchBytesMax,
+      Clock clock) {
+    MetadataService metadata = services.metadata();
+    GroupConfigLookup configs = new GroupConfigCache(metadata::image, identity.staticConfig());
+    ShareEnvironment environment =
+        new ShareEnvironment(
+            services.shareState(),
+            configs,
+            text -> RoutingFilter.parse(text)::matches,
+            topic -> {
+              LogConfig log =
+                  ReplicaSettings.ofTopic(metadata.image(), identity.staticConfig(), topic).log();
+              return log.delete() ? log.retentionMs() : -1;
+            },
+            new DeadLetterWriter(
+                policies.forRequests(),
+                identity,
+                services.transactions().peers(),
+                authorizer,
+                clock),
+            Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
+            clock);
+    return ShareHandlers.all(
+        services.lookup(),
+        new SharePartitions(system, environment),
+        configs,
+        Integer.parseInt(identity.config(metadata.image(), "group.share.max.share.sessions")),
+        fetchBytesMax,
+        clock);
+  }
+}

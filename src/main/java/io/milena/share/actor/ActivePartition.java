@@ -1,0 +1,237 @@
+package io.milena.share.actor;
+
+import io.milena.coordinator.Moment;
+import io.milena.log.segment.CorruptSegmentException;
+import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.replication.Replica;
+import io.milena.replication.ReplicaView;
+import io.milena.share.AcquireLimits;
+import io.milena.share.Acquisition;
+import io.milena.share.PauseReason;
+import io.milena.share.SharePartition;
+import io.milena.share.StateWrite;
+import io.milena.share.state.SharePartitionKey;
+import io.milena.share.state.ShareState;
+import io.milena.share.state.ShareStateWriter;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.errors.InvalidRecordStateException;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A share-partition whose state has been loaded. It connects the state machine to the log, the
+ * state store and the dead-letter topic. Confined to its actor.
+ */
+final class ActivePartition {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ActivePartition.class);
+
+  /** The pause after a failed read, during which requests receive the same error. */
+  private static final long READ_RETRY_MS = 5_000;
+
+  private final ShareEnvironment environment;
+  private final SharePartitionKey key;
+  private final Replica replica;
+  private final ShareStateWriter writer;
+  private final Executor actor;
+  private final int stateEpoch;
+  private final SharePartition partition;
+  private final BatchDecoder decoder = new BatchDecoder();
+  private final Confirmations confirmations = new Confirmations();
+  private final LogScanner scanner;
+  private final DeadLetterRelay deadLetters;
+  private ShareGroupConfig config;
+  private boolean isWriting;
+  private boolean isFenced;
+  private Errors readError = Errors.NONE;
+  private long readRetryAtMs;
+
+  /**
+   * @param actor runs a task in the actor
+   */
+  ActivePartition(
+      ShareEnvironment environment,
+      SharePartitionKey key,
+      Replica replica,
+      ShareStateWriter writer,
+      ShareState state,
+      Executor actor) {
+    this.environment = environment;
+    this.key = key;
+    this.replica = replica;
+    this.writer = writer;
+    this.actor = actor;
+    this.stateEpoch = state.stateEpoch();
+    this.config = environment.configs().of(key.groupId()).share();
+    this.partition =
+        new SharePartition(state, config, SharePartition.RangeLimits.DEFAULT, environment.now());
+    this.scanner = new LogScanner(partition, decoder, environment, replica.partition().topic());
+    this.deadLetters =
+        new DeadLetterRelay(
+            partition, decoder, environment, key.groupId(), replica.partition(), actor);
+  }
+
+  /** Returns the state machine, for the calls that need no I/O. */
+  SharePartition rules() {
+    return partition;
+  }
+
+  /**
+   * Applies the current settings, log start offset and time. Returns false if the state must be
+   * loaded again.
+   */
+  boolean refresh(ReplicaView view, Moment now) {
+    ShareGroupConfig current = environment.configs().of(key.groupId()).share();
+    if (isFenced || !readsAlike(config, current)) {
+      return false;
+    }
+    if (!current.equals(config)) {
+      config = current;
+      partition.configure(current);
+    }
+    if (now.monotonicMs() >= readRetryAtMs) {
+      readError = Errors.NONE;
+    }
+    partition.onLogStart(view.log().logStartOffset());
+    partition.advance(now);
+    return true;
+  }
+
+  /**
+   * Returns whether the records that the cursor has passed would be treated the same under both
+   * settings.
+   */
+  private static boolean readsAlike(ShareGroupConfig one, ShareGroupConfig other) {
+    return one.isolationLevel() == other.isolationLevel()
+        && one.isOrderedByKey() == other.isOrderedByKey()
+        && one.isDelayEnabled() == other.isDelayEnabled()
+        && one.isExpiryEnabled() == other.isExpiryEnabled();
+  }
+
+  /** Reads ahead for a request of this size, and returns whether there is more to read for it. */
+  boolean scan(ReplicaView view, int requested, Moment now) {
+    try {
+      return readError == Errors.NONE && scanner.scan(view, config, requested, now);
+    } catch (IOException | RuntimeException failure) {
+      onReadFailure(partition.cursor(), failure, now);
+      return false;
+    }
+  }
+
+  /** Returns whether a request could probably acquire a record. */
+  boolean hasRecords() {
+    return partition.hasReadyRecords() && partition.pauseReason() != PauseReason.LOCK_LIMIT;
+  }
+
+  void acquire(ShareCommand.Acquire request, ReplicaView view, Moment now) {
+    AcquireLimits limits = request.limits();
+    scan(view, Math.min(limits.maxRecords(), config.maxRecordsPerFetch()), now);
+    Acquisition acquisition = partition.acquire(request.owner(), limits, now);
+    if (!acquisition.ranges().isEmpty()) {
+      try {
+        request
+            .result()
+            .complete(new DeliveryReader(acquisition, decoder).read(view, partition::onCompacted));
+        return;
+      } catch (IOException | RuntimeException failure) {
+        partition.cancel(acquisition.ranges(), now);
+        onReadFailure(acquisition.ranges().getFirst().firstOffset(), failure, now);
+      }
+    }
+    if (readError == Errors.NONE) {
+      request.result().complete(Delivery.none(limits));
+    } else {
+      request.result().completeExceptionally(readError.exception());
+    }
+  }
+
+  private void onReadFailure(long offset, Exception failure, Moment now) {
+    if (readError != Errors.NONE) {
+      return;
+    }
+    LOG.error(
+        "Share group {} failed to read {} at offset {}: {}",
+        key.groupId(),
+        replica.partition(),
+        offset,
+        failure.toString());
+    boolean isCorrupt =
+        failure instanceof CorruptSegmentException || failure instanceof CorruptRecordException;
+    // CORRUPT_MESSAGE reaches the application, so it is used only if no other replica can take
+    // over.
+    readError =
+        isCorrupt && !replica.onCorruptRead(offset)
+            ? Errors.CORRUPT_MESSAGE
+            : Errors.KAFKA_STORAGE_ERROR;
+    readRetryAtMs = now.monotonicMs() + READ_RETRY_MS;
+  }
+
+  void acknowledge(ShareCommand.Acknowledge request, Moment now) {
+    partition
+        .acknowledge(request.ownerId(), request.acknowledgements(), now)
+        .ifPresentOrElse(
+            rejection ->
+                request.result().completeExceptionally(new InvalidRecordStateException(rejection)),
+            () -> confirmations.add(request.result(), now));
+  }
+
+  /** Starts the writes that the latest changes require. */
+  void flush(ReplicaView view, Moment now) {
+    deadLetters.advance(view, config.deadLetters(), now);
+    confirmations.expire(now);
+    if (isWriting) {
+      return;
+    }
+    confirmations.onWriteStarted();
+    StateWrite write = partition.nextWrite();
+    if (write == null) {
+      confirmations.onWritten(); // Renewals change nothing that is stored.
+      return;
+    }
+    isWriting = true;
+    var _ =
+        writer
+            .write(write.startOffset(), write.ranges())
+            .whenCompleteAsync((_, failure) -> onWritten(failure), actor);
+  }
+
+  private void onWritten(@Nullable Throwable failure) {
+    if (failure == null) {
+      isWriting = false;
+      partition.onWritten(environment.now());
+      confirmations.onWritten();
+    } else {
+      LOG.info(
+          "Share group {} reloads its state of {}: {}",
+          key.groupId(),
+          replica.partition(),
+          Errors.maybeUnwrapException(failure).toString());
+      isFenced = true;
+    }
+  }
+
+  /** Checks without a write whether the stored state has been reset or deleted. */
+  void checkStateEpoch() {
+    var _ =
+        environment
+            .store()
+            .summary(key)
+            .thenAcceptAsync(summary -> isFenced |= summary.stateEpoch() != stateEpoch, actor);
+  }
+
+  void dropCache() {
+    decoder.clear();
+  }
+
+  long memoryBytes() {
+    return partition.memoryBytes() + decoder.memoryBytes();
+  }
+
+  void close() {
+    confirmations.failAll(Errors.NOT_LEADER_OR_FOLLOWER);
+  }
+}

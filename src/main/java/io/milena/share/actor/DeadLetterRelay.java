@@ -1,0 +1,156 @@
+package io.milena.share.actor;
+
+import io.milena.coordinator.Moment;
+import io.milena.metadata.config.group.DeadLetterConfig;
+import io.milena.replication.ReplicaView;
+import io.milena.share.FailedRecord;
+import io.milena.share.FailureCause;
+import io.milena.share.SharePartition;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes the failed records of a share-partition to the {@link DeadLetterSink}, one batch at a
+ * time. A record is completed only after its dead letter is replicated. Confined to its actor.
+ */
+final class DeadLetterRelay {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DeadLetterRelay.class);
+  private static final int LETTERS_MAX = 500;
+  private static final int BYTES_MAX = 1024 * 1024;
+  private static final long RETRY_MS = 1_000;
+  private static final long LOG_INTERVAL_MS = 60_000;
+
+  private final SharePartition partition;
+  private final BatchDecoder decoder;
+  private final ShareEnvironment environment;
+  private final String groupId;
+  private final TopicPartition source;
+  private final Executor actor;
+  private boolean isWriting;
+  private long retryAtMs = Long.MIN_VALUE;
+  private long logAtMs = Long.MIN_VALUE;
+
+  DeadLetterRelay(
+      SharePartition partition,
+      BatchDecoder decoder,
+      ShareEnvironment environment,
+      String groupId,
+      TopicPartition source,
+      Executor actor) {
+    this.partition = partition;
+    this.decoder = decoder;
+    this.environment = environment;
+    this.groupId = groupId;
+    this.source = source;
+    this.actor = actor;
+  }
+
+  /** Starts the next write, unless one is in flight or has failed recently. */
+  void advance(ReplicaView view, DeadLetterConfig config, Moment now) {
+    if (isWriting || now.monotonicMs() < retryAtMs) {
+      return;
+    }
+    List<FailedRecord> failures =
+        partition.deadLetters(config.topic().isEmpty() ? Integer.MAX_VALUE : LETTERS_MAX);
+    if (failures.isEmpty()) {
+      return;
+    }
+    if (config.topic().isEmpty()) {
+      discard(failures, now);
+      return;
+    }
+    try {
+      var _ =
+          environment
+              .deadLetters()
+              .write(groupId, config, source, read(view, failures))
+              .whenCompleteAsync(this::onWritten, actor);
+      isWriting = true;
+    } catch (IOException | KafkaException | UncheckedIOException failure) {
+      onFailure(failure);
+    }
+  }
+
+  private void discard(List<FailedRecord> failures, Moment now) {
+    partition.onDeadLettered(failures.size());
+    if (mayLog(now)) {
+      FailedRecord first = failures.getFirst();
+      LOG.warn(
+          "Share group {} gave up on offset {} of {} ({}): {} Set errors.deadletterqueue.topic.name"
+              + " on the group to keep failed records. This is logged at most once a minute.",
+          groupId,
+          first.offset(),
+          source,
+          first.cause().label(),
+          first.message());
+    }
+  }
+
+  private List<DeadLetterSink.Letter> read(ReplicaView view, List<FailedRecord> failures)
+      throws IOException {
+    List<DeadLetterSink.Letter> letters = new ArrayList<>();
+    long sizeBytes = 0;
+    for (int i = 0; i < failures.size() && sizeBytes < BYTES_MAX; i++) {
+      FailedRecord failure = failures.get(i);
+      StoredBatch batch =
+          failure.cause() == FailureCause.DELETED || failure.offset() < view.log().logStartOffset()
+              ? null
+              : new BatchFinder(view.log(), view.highWatermark(), false).find(failure.offset());
+      List<Record> match = new ArrayList<>(1);
+      if (batch != null) {
+        decoder.forEach(
+            batch,
+            record -> {
+              if (record.offset() == failure.offset()) {
+                match.add(record);
+              }
+            });
+      }
+      Record original = match.isEmpty() ? null : match.getFirst();
+      sizeBytes += original == null ? 0 : original.sizeInBytes();
+      letters.add(new DeadLetterSink.Letter(failure, original));
+    }
+    return letters;
+  }
+
+  private void onWritten(Integer count, @Nullable Throwable failure) {
+    isWriting = false;
+    if (failure == null) {
+      partition.onDeadLettered(count);
+    } else {
+      onFailure(Errors.maybeUnwrapException(failure));
+    }
+  }
+
+  private void onFailure(Throwable failure) {
+    Moment now = environment.now();
+    retryAtMs = now.monotonicMs() + RETRY_MS;
+    if (mayLog(now)) {
+      LOG.warn(
+          "Share group {} cannot write the dead letters of {}, and keeps the failed records until"
+              + " it can: {}",
+          groupId,
+          source,
+          failure.getMessage());
+    }
+  }
+
+  private boolean mayLog(Moment now) {
+    if (now.monotonicMs() < logAtMs) {
+      return false;
+    }
+    logAtMs = now.monotonicMs() + LOG_INTERVAL_MS;
+    return true;
+  }
+}

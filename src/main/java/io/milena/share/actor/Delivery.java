@@ -1,0 +1,21 @@
+package io.milena.share.actor;
+
+import io.milena.share.AcquireLimits;
+import io.milena.share.AcquiredRange;
+import java.util.List;
+import org.apache.kafka.common.record.internal.BaseRecords;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/**
+ * The records that a request has locked in one partition.
+ *
+ * @param ranges the locked records in offset order; may be empty
+ * @param records batches that contain every locked record, and possibly others
+ * @param remaining what the request may still acquire from other partitions
+ */
+public record Delivery(List<AcquiredRange> ranges, BaseRecords records, AcquireLimits remaining) {
+
+  static Delivery none(AcquireLimits limits) {
+    return new Delivery(List.of(), MemoryRecords.EMPTY, limits);
+  }
+}

@@ -1,0 +1,120 @@
+package io.milena.share.actor;
+
+import io.milena.coordinator.Moment;
+import io.milena.log.batch.BatchLayout;
+import io.milena.log.segment.LogView;
+import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.replication.ReplicaView;
+import io.milena.share.DeliveryHeaders;
+import io.milena.share.DeliveryTerms;
+import io.milena.share.SharePartition;
+import java.io.IOException;
+import java.util.function.Predicate;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.record.internal.Record;
+
+/**
+ * Advances the cursor of a share-partition through the log. Unless the group's settings depend on
+ * the content of records, it reads only batch headers.
+ */
+final class LogScanner {
+
+  /**
+   * The work of one call, so that a long run of filtered or delayed records does not delay
+   * acknowledgements.
+   */
+  private static final int SCAN_BYTES_MAX = 4 * 1024 * 1024;
+
+  private final SharePartition partition;
+  private final BatchDecoder decoder;
+  private final ShareEnvironment environment;
+  private final String topic;
+  private String filterText = "";
+  private Predicate<Record> filter = _ -> true;
+
+  LogScanner(
+      SharePartition partition, BatchDecoder decoder, ShareEnvironment environment, String topic) {
+    this.partition = partition;
+    this.decoder = decoder;
+    this.environment = environment;
+    this.topic = topic;
+  }
+
+  /**
+   * Reads until a request of this size can be served.
+   *
+   * @return whether it stopped early, and should be called again
+   */
+  boolean scan(ReplicaView view, ShareGroupConfig config, int requested, Moment now)
+      throws IOException {
+    boolean isCommitted = config.isolationLevel() == IsolationLevel.READ_COMMITTED;
+    long endOffset = isCommitted ? view.lastStableOffset() : view.highWatermark();
+    if (partition.cursor() >= endOffset || partition.needsRecords(requested) == 0) {
+      return false;
+    }
+    if (!config.filter().equals(filterText)) {
+      filter = config.filter().isEmpty() ? _ -> true : environment.filters().apply(config.filter());
+      filterText = config.filter();
+    }
+    long retentionMs = config.isDelayEnabled() ? environment.retentionMs().applyAsLong(topic) : -1;
+    BatchFinder batches = new BatchFinder(view.log(), endOffset, true);
+    long scannedBytes = 0;
+    while (partition.needsRecords(requested) > 0) {
+      if (scannedBytes >= SCAN_BYTES_MAX) {
+        return true;
+      }
+      StoredBatch batch = batches.find(partition.cursor());
+      if (batch == null) {
+        break;
+      }
+      scannedBytes += batch.sizeBytes();
+      if (!batch.has(BatchLayout.CONTROL_FLAG) && !(isCommitted && isAborted(view.log(), batch))) {
+        add(batch, config, retentionMs, now);
+      }
+      partition.skipTo(batch.lastOffset() + 1);
+    }
+    return false;
+  }
+
+  private static boolean isAborted(LogView log, StoredBatch batch) throws IOException {
+    return batch.has(BatchLayout.TRANSACTIONAL_FLAG)
+        && log.abortedTransactions(batch.baseOffset(), batch.baseOffset() + 1).stream()
+            .anyMatch(aborted -> aborted.producerId() == batch.producerId());
+  }
+
+  private void add(StoredBatch batch, ShareGroupConfig config, long retentionMs, Moment now)
+      throws IOException {
+    if (!batch.hasGaps() && !dependsOnContent(config)) {
+      int sizeBytes = Math.ceilDiv(batch.sizeBytes(), batch.recordCount());
+      long firstOffset = Math.max(batch.baseOffset(), partition.cursor());
+      for (long offset = firstOffset; offset <= batch.lastOffset(); offset++) {
+        partition.onRecord(offset, sizeBytes, offset == firstOffset, DeliveryTerms.NONE, now);
+      }
+      return;
+    }
+    boolean[] startsBatch = {true};
+    decoder.forEach(
+        batch,
+        record -> {
+          if (record.offset() < partition.cursor()) {
+            return;
+          }
+          if (filter.test(record)) {
+            DeliveryTerms terms =
+                DeliveryHeaders.termsOf(
+                    config, record.key(), record.headers(), record.timestamp(), retentionMs);
+            partition.onRecord(record.offset(), record.sizeInBytes(), startsBatch[0], terms, now);
+            startsBatch[0] = false;
+          } else {
+            partition.onFiltered(record.offset());
+          }
+        });
+  }
+
+  private static boolean dependsOnContent(ShareGroupConfig config) {
+    return config.isOrderedByKey()
+        || config.isDelayEnabled()
+        || config.isExpiryEnabled()
+        || !config.filter().isEmpty();
+  }
+}

@@ -1,0 +1,33 @@
+package io.milena.share.actor;
+
+import io.milena.common.Clock;
+import io.milena.coordinator.Moment;
+import io.milena.metadata.config.group.GroupConfigLookup;
+import io.milena.share.state.ShareStateStore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import org.apache.kafka.common.record.internal.Record;
+
+/**
+ * What share-partitions need from their node.
+ *
+ * @param filters parses a value of {@code share.filter}
+ * @param retentionMs returns how long a topic keeps its records, or -1 if there is no time limit
+ * @param memoryBytesMax the heap size of all share-partitions together at which those with many
+ *     delayed or blocked records stop reading
+ */
+public record ShareEnvironment(
+    ShareStateStore store,
+    GroupConfigLookup configs,
+    Function<String, Predicate<Record>> filters,
+    ToLongFunction<String> retentionMs,
+    DeadLetterSink deadLetters,
+    long memoryBytesMax,
+    Clock clock) {
+
+  Moment now() {
+    return new Moment(TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos()), clock.wallClockMs());
+  }
+}

@@ -1,0 +1,315 @@
+package io.milena.share.actor;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.milena.coordinator.Moment;
+import io.milena.replication.Replica;
+import io.milena.replication.ReplicaRole;
+import io.milena.replication.ReplicaView;
+import io.milena.share.FailureCause;
+import io.milena.share.actor.ShareCommand.Signal;
+import io.milena.share.state.SharePartitionKey;
+import io.milena.share.state.ShareStateWriter;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Owns one share-partition for one leader epoch. It loads the state, passes requests to the {@link
+ * ActivePartition}, and wakes the requests that wait for records. Whenever the state in memory may
+ * be wrong, the actor stops, and the next request starts a new one from the stored state.
+ */
+final class SharePartitionActor {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SharePartitionActor.class);
+  private static final long TICK_MS = 1_000;
+  private static final long OPEN_RETRY_MS = 200;
+  private static final long EPOCH_CHECK_MS = 5_000;
+  private static final long IDLE_MS = 60_000;
+
+  private final SharePartitions owner;
+  private final ShareEnvironment environment;
+  private final SharePartitionKey key;
+  private final Replica replica;
+  private final int leaderEpoch;
+  private final ActorRef<ShareCommand> self;
+  private final TimerScheduler<ShareCommand> timers;
+
+  /** The waiting requests by lock owner, the oldest first. */
+  private final SequencedMap<String, Waiter> waiters = new LinkedHashMap<>();
+
+  /** Whether the next change of the replica sends a message. This limits them to one at a time. */
+  private final AtomicBoolean isWatching = new AtomicBoolean();
+
+  private final Runnable replicaListener = this::onReplicaChanged;
+
+  /** The writer that is open or being opened. */
+  private @Nullable ShareStateWriter writer;
+
+  private @Nullable ActivePartition active;
+  private boolean isClosed;
+  private boolean isScanQueued;
+  private long openAtMs = Long.MIN_VALUE;
+  private long dueAtMs = Long.MAX_VALUE;
+  private long epochCheckAtMs;
+  private long lastRequestMs;
+  private long memoryBytes;
+
+  private SharePartitionActor(
+      SharePartitions owner,
+      ShareEnvironment environment,
+      SharePartitionKey key,
+      Replica replica,
+      ActorRef<ShareCommand> self,
+      TimerScheduler<ShareCommand> timers) {
+    this.owner = owner;
+    this.environment = environment;
+    this.key = key;
+    this.replica = replica;
+    this.leaderEpoch = replica.view().leaderEpoch();
+    this.self = self;
+    this.timers = timers;
+    this.lastRequestMs = environment.now().monotonicMs();
+  }
+
+  static Behavior<ShareCommand> create(
+      SharePartitions owner, ShareEnvironment environment, SharePartitionKey key, Replica replica) {
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers ->
+            new SharePartitionActor(owner, environment, key, replica, context.getSelf(), timers)
+                .start()));
+  }
+
+  private Behavior<ShareCommand> start() {
+    replica.addListener(replicaListener);
+    timers.startTimerWithFixedDelay(Signal.TICK, Duration.ofMillis(TICK_MS));
+    return Behaviors.receive(ShareCommand.class)
+        .onMessageEquals(Signal.STOP, Behaviors::stopped)
+        .onAnyMessage(command -> {
+          receive(command);
+          return Behaviors.same();
+        })
+        .onSignal(
+            PostStop.class,
+            _ -> {
+              close();
+              return Behaviors.same();
+            })
+        .build();
+  }
+
+  private void onReplicaChanged() {
+    if (isWatching.compareAndSet(true, false)) {
+      self.tell(Signal.POLL);
+    }
+  }
+
+  private void receive(ShareCommand command) {
+    try {
+      Moment now = environment.now();
+      ReplicaView view = refresh(now);
+      if (isClosed) {
+        command.onClosed(key);
+        return;
+      }
+      boolean mayWake = handle(command, view, now);
+      settle(mayWake, now);
+    } catch (RuntimeException failure) {
+      LOG.error(
+          "Share group {} failed on {}, and reloads its state",
+          key.groupId(),
+          replica.partition(),
+          failure);
+      close();
+      command.onClosed(key);
+    }
+  }
+
+  /** Returns the current view, after closing this share-partition if it is no longer valid. */
+  private ReplicaView refresh(Moment now) {
+    ReplicaView view = replica.view();
+    if (!isClosed
+        && (view.role() != ReplicaRole.LEADER
+            || view.leaderEpoch() != leaderEpoch
+            || (active != null && !active.refresh(view, now)))) {
+      close();
+    }
+    return view;
+  }
+
+  /** Returns false if the command has shown that a waiter would acquire nothing. */
+  private boolean handle(ShareCommand command, ReplicaView view, Moment now) {
+    switch (command) {
+      case ShareCommand.Acquire request -> {
+        return acquire(request, view, now);
+      }
+      case ShareCommand.Acknowledge request -> {
+        if (active == null) {
+          request.result().completeExceptionally(SharePartitions.noLocks());
+        } else {
+          active.acknowledge(request, now);
+        }
+      }
+      case ShareCommand.Release(String ownerId, FailureCause cause) -> {
+        waiters.remove(ownerId);
+        if (active != null) {
+          active.rules().releaseAll(ownerId, cause, now);
+        }
+      }
+      case ShareCommand.Resume(Runnable task) -> task.run();
+      case Signal.VERIFY -> {
+        if (active != null) {
+          active.rules().verify(now);
+        }
+      }
+      case Signal.SCAN -> isScanQueued = false;
+      case Signal.DUE -> dueAtMs = Long.MAX_VALUE;
+      case Signal.TICK -> tick(now);
+      case Signal.POLL, Signal.STOP -> {}
+    }
+    return true;
+  }
+
+  private boolean acquire(ShareCommand.Acquire request, ReplicaView view, Moment now) {
+    lastRequestMs = now.monotonicMs();
+    waiters.remove(request.owner().id());
+    if (active == null) {
+      request.result().complete(Delivery.none(request.limits()));
+    } else {
+      active.acquire(request, view, now);
+    }
+    boolean isEmpty =
+        request.result().state() == Future.State.SUCCESS
+            && request.result().resultNow().ranges().isEmpty();
+    if (isEmpty && request.limits().isFirst()) {
+      waiters.put(request.owner().id(), request.waiter());
+      return false;
+    }
+    return true;
+  }
+
+  private void tick(Moment now) {
+    waiters.values().removeIf(waiter -> !waiter.isWaiting());
+    long idleMs = waiters.isEmpty() ? now.monotonicMs() - lastRequestMs : 0;
+    if (idleMs >= IDLE_MS && (active == null || active.rules().isIdle())) {
+      close();
+    } else if (active != null) {
+      active.dropCache();
+      if (idleMs < EPOCH_CHECK_MS && now.monotonicMs() >= epochCheckAtMs) {
+        epochCheckAtMs = now.monotonicMs() + EPOCH_CHECK_MS;
+        active.checkStateEpoch();
+      }
+    }
+  }
+
+  /** Does the work that follows from any command: reading ahead, writing, waking and timers. */
+  private void settle(boolean mayWake, Moment now) {
+    // This precedes reading the view, so that no append is missed.
+    isWatching.set(!waiters.isEmpty());
+    ReplicaView view = refresh(now);
+    ActivePartition partition = active;
+    if (isClosed) {
+      return;
+    }
+    if (partition == null) {
+      openIfNeeded(now);
+      return;
+    }
+    if (!waiters.isEmpty()) {
+      boolean hadRecords = partition.hasRecords();
+      if (!isScanQueued && partition.scan(view, 1, now)) {
+        isScanQueued = true;
+        self.tell(Signal.SCAN);
+      }
+      if (partition.hasRecords() && (mayWake || !hadRecords)) {
+        wakeOne();
+      }
+    }
+    partition.flush(view, now);
+    long usedBytes = partition.memoryBytes();
+    partition.rules().setMemoryExhausted(owner.addMemory(usedBytes - memoryBytes));
+    memoryBytes = usedBytes;
+    schedule(partition.rules().delayUntilNextEventMs(now), now);
+  }
+
+  private void wakeOne() {
+    while (!waiters.isEmpty()) {
+      Waiter waiter = waiters.pollFirstEntry().getValue();
+      if (waiter.isWaiting()) {
+        waiter.wake(key);
+        return;
+      }
+    }
+  }
+
+  /** Sets the timer for an event before the next tick. Later events need no timer yet. */
+  private void schedule(long delayMs, Moment now) {
+    if (delayMs <= TICK_MS && now.monotonicMs() + delayMs < dueAtMs) {
+      dueAtMs = now.monotonicMs() + delayMs;
+      timers.startSingleTimer(Signal.DUE, Duration.ofMillis(Math.max(1, delayMs)));
+    }
+  }
+
+  private void openIfNeeded(Moment now) {
+    if (writer != null || waiters.isEmpty()) {
+      return;
+    }
+    if (now.monotonicMs() < openAtMs) {
+      schedule(openAtMs - now.monotonicMs(), now);
+      return;
+    }
+    ShareStateWriter opening = environment.store().writer(key, leaderEpoch);
+    writer = opening;
+    var _ =
+        opening
+            .open()
+            .whenComplete((state, failure) ->
+                execute(() -> {
+                  if (failure == null) {
+                    active =
+                        new ActivePartition(
+                            environment, key, replica, opening, state, this::execute);
+                    epochCheckAtMs = environment.now().monotonicMs() + EPOCH_CHECK_MS;
+                  } else {
+                    // The coordinator has not created the state yet, or another node has become the
+                    // leader.
+                    LOG.debug("Cannot open {}: {}", key, failure.toString());
+                    opening.close();
+                    writer = null;
+                    openAtMs = environment.now().monotonicMs() + OPEN_RETRY_MS;
+                  }
+                }));
+  }
+
+  private void execute(Runnable task) {
+    self.tell(new ShareCommand.Resume(task));
+  }
+
+  private void close() {
+    if (isClosed) {
+      return;
+    }
+    isClosed = true;
+    owner.remove(key, self);
+    self.tell(Signal.STOP);
+    owner.addMemory(-memoryBytes);
+    replica.removeListener(replicaListener);
+    if (writer != null) {
+      writer.close();
+    }
+    if (active != null) {
+      active.close();
+    }
+    while (!waiters.isEmpty()) {
+      wakeOne();
+    }
+  }
+}

@@ -1,0 +1,345 @@
+package io.milena.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.network.WireClient;
+import io.milena.share.state.SharePartitionKey;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData.AcknowledgementBatch;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests share sessions and the contents of ShareFetch responses over a socket. */
+class ShareFetchTest {
+
+  private static final int SESSIONS_MAX = 8;
+  private static final byte ACCEPT = 1;
+
+  @TempDir static Path data;
+  private static TestNode node;
+  private static Admin admin;
+
+  @AfterAll
+  static void stop() {
+    admin.close();
+    node.close();
+  }
+
+  @BeforeAll
+  static void start() {
+    node =
+        TestNode.start(
+            data,
+            Map.of(
+                "share.coordinator.state.topic.num.partitions",
+                "1",
+                "log.cleaner.backoff.ms",
+                "100",
+                "group.share.max.share.sessions",
+                Integer.toString(SESSIONS_MAX)));
+    admin = node.admin();
+  }
+
+  /** A connection with one share session. */
+  private static final class Member implements AutoCloseable {
+    final WireClient client;
+    final SharePartitionKey key;
+    String id = Uuid.randomUuid().toString();
+    int version = 2;
+    int epoch;
+
+    Member(SharePartitionKey key) throws Exception {
+      this(node, key);
+    }
+
+    Member(TestNode target, SharePartitionKey key) throws Exception {
+      this.client = new WireClient(URI.create("kafka://" + target.bootstrap()).getPort());
+      this.key = key;
+    }
+
+    ShareFetchResponseData send(int maxRecords, int maxWaitMs, AcknowledgementBatch... batches)
+        throws Exception {
+      FetchTopic topic = new FetchTopic().setTopicId(key.topicId());
+      topic.partitions().add(new FetchPartition().setAcknowledgementBatches(List.of(batches)));
+      ShareFetchRequestData request =
+          new ShareFetchRequestData()
+              .setGroupId(key.groupId())
+              .setMemberId(id)
+              .setShareSessionEpoch(epoch++)
+              .setMaxRecords(maxRecords)
+              .setMaxWaitMs(maxWaitMs)
+              .setShareAcquireMode((byte) (version - 1));
+      request.topics().add(topic);
+
+      return client.call(ApiKeys.SHARE_FETCH, version, request, new ShareFetchResponseData());
+    }
+
+    PartitionData fetch(int maxRecords, AcknowledgementBatch... batches) throws Exception {
+      ShareFetchResponseData response = send(maxRecords, 60_000, batches);
+      assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.NONE);
+      return response.responses().iterator().next().partitions().getFirst();
+    }
+
+    @Override
+    public void close() throws IOException {
+      client.close();
+    }
+  }
+
+  /** Creates a topic with one batch of ten records, and the state of a group of the same name. */
+  private static SharePartitionKey queue(String name) throws Exception {
+    Uuid topicId =
+        admin.createTopics(List.of(new NewTopic(name, 1, (short) 1))).topicId(name).get();
+    produceBatch(name);
+    SharePartitionKey key = new SharePartitionKey(name, topicId, 0);
+    node.node().shareState().initialize(key, 1, 0).get();
+    return key;
+  }
+
+  private static void produceBatch(String topic) {
+    try (var producer = node.producer(Map.of("linger.ms", "60000"))) {
+      IntStream.range(0, 10)
+          .forEach(i -> producer.send(new ProducerRecord<>(topic, "k" + i % 5, "v" + i)));
+    }
+  }
+
+  private static AcknowledgementBatch acknowledge(long first, long last, Byte... types) {
+    return new AcknowledgementBatch()
+        .setFirstOffset(first)
+        .setLastOffset(last)
+        .setAcknowledgeTypes(List.of(types));
+  }
+
+  /** Returns the acquired ranges in the form "FIRST-LAST xDELIVERY_COUNT". */
+  private static List<String> acquired(PartitionData data) {
+    return data.acquiredRecords().stream()
+        .map(range ->
+            "%d-%d x%d".formatted(range.firstOffset(), range.lastOffset(), range.deliveryCount()))
+        .toList();
+  }
+
+  private static List<Long> sentOffsets(PartitionData data) {
+    List<Long> offsets = new ArrayList<>();
+    ((MemoryRecords) data.records()).records().forEach(record -> offsets.add(record.offset()));
+    return offsets;
+  }
+
+  @Test
+  void batchIsSentWholeUnlessLessThanHalfIsAcquired() throws Exception {
+    try (Member member = new Member(queue("subset"))) {
+      produceBatch("subset");
+      assertThat(sentOffsets(member.fetch(2))).containsExactly(0L, 1L);
+
+      PartitionData mixed = member.fetch(9);
+      assertThat(acquired(mixed)).containsExactly("2-10 x1");
+      assertThat(sentOffsets(mixed)).isEqualTo(LongStream.rangeClosed(0, 10).boxed().toList());
+
+      member.version = 1; // It has no record_limit mode.
+      PartitionData rest = member.fetch(1);
+      assertThat(acquired(rest)).containsExactly("11-19 x1");
+      assertThat(sentOffsets(rest)).hasSize(10);
+    }
+  }
+
+  @Test
+  void onlyLostConnectionCountsAsDeliveryAttempt() throws Exception {
+    SharePartitionKey key = queue("closes");
+    try (Member clean = new Member(key);
+        Member last = new Member(key)) {
+      try (Member lost = new Member(key)) {
+        assertThat(acquired(lost.fetch(10))).containsExactly("0-9 x1");
+      }
+      assertThat(acquired(clean.fetch(10))).containsExactly("0-9 x2");
+
+      clean.epoch = -1;
+      assertThat(clean.fetch(10, acknowledge(0, 3, ACCEPT)).acknowledgeErrorCode()).isZero();
+      assertThat(acquired(last.fetch(10))).containsExactly("4-9 x2");
+      assertThat(node.node().shareState().summary(key).get().startOffset()).isEqualTo(4);
+    }
+  }
+
+  @Test
+  void invalidAcknowledgementsAreRejected() throws Exception {
+    try (Member member = new Member(queue("invalid"))) {
+      member.fetch(5);
+
+      assertThat(member.fetch(0, acknowledge(0, 5, ACCEPT)).acknowledgeErrorCode())
+          .isEqualTo(Errors.INVALID_RECORD_STATE.code());
+      for (AcknowledgementBatch malformed :
+          List.of(
+              acknowledge(1, 0, ACCEPT),
+              acknowledge(0, 0),
+              acknowledge(0, 2, ACCEPT, ACCEPT),
+              acknowledge(0, 0, (byte) 4),
+              acknowledge(0, 0, (byte) 9))) {
+        assertThat(member.fetch(0, malformed).acknowledgeErrorCode())
+            .isEqualTo(Errors.INVALID_REQUEST.code());
+      }
+      assertThat(
+              acquired(
+                  member.fetch(
+                      1, acknowledge(0, 2, ACCEPT, (byte) 2, ACCEPT), acknowledge(3, 4, ACCEPT))))
+          .containsAnyOf("1-1 x2", "5-5 x1")
+          .hasSize(1);
+    }
+  }
+
+  @Test
+  void sessionEpochsAndLimitAreEnforced() throws Exception {
+    try (Member member = new Member(new SharePartitionKey("sessions", Uuid.randomUuid(), 0))) {
+      member.epoch = 1;
+      assertThat(member.send(1, 0).errorCode()).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND.code());
+      member.epoch = 0;
+      assertThat(member.fetch(1).errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_ID.code());
+      member.epoch = 2;
+      assertThat(member.send(1, 0).errorCode())
+          .isEqualTo(Errors.INVALID_SHARE_SESSION_EPOCH.code());
+
+      short error = 0;
+      for (int i = 0; i < SESSIONS_MAX && error == 0; i++) {
+        member.id = "member-" + i;
+        member.epoch = 0;
+        error = member.send(1, 0).errorCode();
+      }
+      assertThat(error).isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED.code());
+    }
+    try (Member member = new Member(new SharePartitionKey("sessions", Uuid.randomUuid(), 0))) {
+      Await.until(
+          () -> {
+            member.epoch = 0;
+            return member.send(1, 0).errorCode() == 0;
+          },
+          "the sessions of the closed connection to end");
+    }
+  }
+
+  @Test
+  void resetAndDeletedRecordsTakeEffect() throws Exception {
+    SharePartitionKey key = queue("reset");
+    try (Member before = new Member(key);
+        Member after = new Member(key)) {
+      before.fetch(5);
+      before.fetch(0, acknowledge(0, 4, ACCEPT));
+      node.node().shareState().reset(key, 2, 0).get();
+      admin
+          .deleteRecords(Map.of(new TopicPartition("reset", 0), RecordsToDelete.beforeOffset(2)))
+          .all()
+          .get();
+
+      assertThat(acquired(after.fetch(10))).containsExactly("2-9 x1");
+    }
+  }
+
+  @Test
+  void compactedRecordsAreNotAcquired() throws Exception {
+    SharePartitionKey key = queue("compacted");
+    SharePartitionKey later = new SharePartitionKey("later", key.topicId(), 0);
+    node.node().shareState().initialize(later, 1, 0).get();
+    try (Member early = new Member(key);
+        Member late = new Member(later);
+        var consumer = node.consumer(Map.of("fetch.max.wait.ms", "100"))) {
+      early.fetch(1); // The cursor passes the whole batch before it is compacted.
+      List<AlterConfigOp> changes =
+          Stream.of(
+                  new ConfigEntry("cleanup.policy", "compact"),
+                  new ConfigEntry("max.compaction.lag.ms", "1"))
+              .map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
+              .toList();
+      admin
+          .incrementalAlterConfigs(
+              Map.of(new ConfigResource(ConfigResource.Type.TOPIC, "compacted"), changes))
+          .all()
+          .get();
+      try (var producer = node.producer(Map.of())) {
+        consumer.assign(List.of(new TopicPartition("compacted", 0)));
+        Await.until(
+            () -> {
+              producer.send(new ProducerRecord<>("compacted", "rolls", "")).get();
+              consumer.seek(new TopicPartition("compacted", 0), 0);
+              var records = consumer.poll(Duration.ofSeconds(1)).iterator();
+              return records.hasNext() && records.next().offset() == 5;
+            },
+            "the compaction");
+      }
+
+      PartitionData data = early.fetch(6);
+      assertThat(acquired(data)).containsExactly("5-5 x1", "6-6 x1");
+      assertThat(sentOffsets(data)).containsExactly(5L, 6L);
+      assertThat(acquired(late.fetch(5))).containsExactly("5-9 x1");
+    }
+  }
+
+  @Test
+  void connectionWithLocksIsNotClosedWhenIdle(@TempDir Path directory) throws Exception {
+    Map<String, String> settings =
+        Map.of(
+            "share.coordinator.state.topic.num.partitions",
+            "1",
+            "connections.max.idle.ms",
+            "1500",
+            "group.share.record.lock.duration.ms",
+            "60000");
+    try (TestNode strict = TestNode.start(directory, settings);
+        var producer = strict.producer(Map.of())) {
+      producer.send(new ProducerRecord<>("idle", "job")).get();
+      Uuid topicId = strict.node().metadata().service().image().topic("idle").id();
+      SharePartitionKey key = new SharePartitionKey("idle", topicId, 0);
+      strict.node().shareState().initialize(key, 1, 0).get();
+      try (Member busy = new Member(strict, key)) {
+        busy.fetch(1);
+        try (Member idle = new Member(strict, key)) {
+          idle.send(1, 0);
+          assertThat(idle.client.isClosedByServer()).isTrue();
+        }
+
+        assertThat(busy.fetch(0, acknowledge(0, 0, ACCEPT)).acknowledgeErrorCode()).isZero();
+      }
+    }
+  }
+
+  @Test
+  void waitingFetchIsWokenByAppendAndByTopicDeletion() throws Exception {
+    try (Member member = new Member(queue("waits"));
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      member.fetch(10);
+      Future<PartitionData> appended = threads.submit(() -> member.fetch(10));
+      produceBatch("waits");
+      assertThat(acquired(appended.get())).containsExactly("10-19 x1");
+
+      Future<PartitionData> deleted = threads.submit(() -> member.fetch(10));
+      admin.deleteTopics(List.of("waits")).all().get();
+      assertThat(Errors.forCode(deleted.get().errorCode()))
+          .isIn(Errors.UNKNOWN_TOPIC_ID, Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+  }
+}
