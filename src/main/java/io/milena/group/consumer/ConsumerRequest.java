@@ -72,7 +72,7 @@ public sealed interface ConsumerRequest<R extends Message> extends ProtocolReque
 
     /**
      * Clients treat GROUP_ID_NOT_FOUND as fatal. A member whose group has since been deleted or
-     * converted is told that it is unknown instead, so that it rejoins.
+     * converted receives UNKNOWN_MEMBER_ID instead, so that it rejoins.
      */
     @Override
     public ConsumerGroupHeartbeatResponseData notFound(String message) {

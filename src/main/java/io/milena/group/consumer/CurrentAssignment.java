@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param previousEpoch the epoch that the member still has if it missed the last response
  * @param assigned the partitions that the member may consume
- * @param revoking the partitions that the member has been told to give up, but may still own
+ * @param revoking the partitions that the member must give up, but may still own
  */
 record CurrentAssignment(
     int epoch,
@@ -92,7 +92,7 @@ record CurrentAssignment(
 
   /**
    * Returns the next step towards the target. A member first revokes what it must give up, and only
-   * then receives the target's epoch and those new partitions that nobody else holds.
+   * then receives the target's epoch and those new partitions that no other member holds.
    *
    * @param owned the partitions that the member reports, or null if it did not report them
    * @param isHeld whether any member holds a partition

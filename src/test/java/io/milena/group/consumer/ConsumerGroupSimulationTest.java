@@ -145,7 +145,7 @@ class ConsumerGroupSimulationTest {
       }
     }
 
-    /** A client either dies or says goodbye. A static member may be restarted. */
+    /** A client either dies or leaves. A static member may be restarted. */
     private void stop(SimulatedClient client) {
       if (!oneIn(3)) {
         driver.send(client.leaveRequest(), _ -> {});

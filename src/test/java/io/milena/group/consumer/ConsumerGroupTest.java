@@ -96,7 +96,7 @@ class ConsumerGroupTest {
     return Errors.forCode(response.topics().getFirst().partitions().getFirst().errorCode());
   }
 
-  /** Leaves member a at epoch 2, told to give partition 1 to member b, which is at epoch 3. */
+  /** Leaves member a at epoch 2, revoking partition 1 for member b, which is at epoch 3. */
   private void startRevocation() {
     assertThat(assigned(send(join("a")))).isEqualTo(partitions(0, 1));
     assertThat(assigned(send(join("b")))).isEmpty();
