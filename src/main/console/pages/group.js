@@ -79,6 +79,11 @@ const REBALANCES = [
   { label: 'Reason', cell: row => html`<span class="wrap-text">${row.cause}</span>` },
 ];
 
+function lagNote(group) {
+  if (group.type === 'share') return 'see bin/milena groups describe';
+  return group.lag === null ? `${count(group.unknown_lag_partitions, 'partition')} without a valid commit or a leader` : 'records';
+}
+
 function Details({ view, query }) {
   const { group, partitions, members, rebalances, at_ms } = view;
   const [times, records, ms] = useSamples(view, () => [group.lag, lagMs(group, at_ms)]);
@@ -90,7 +95,7 @@ function Details({ view, query }) {
       [
         'Lag',
         lagText(group),
-        group.lag === null ? `${count(group.unknown_lag_partitions, 'partition')} without a valid commit or a leader` : 'records',
+        lagNote(group),
       ],
       ['Time lag', duration(ms.at(-1))],
     ]} />

@@ -4,6 +4,7 @@ import io.milena.group.CommittedOffset;
 import io.milena.group.GroupState;
 import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;
+import io.milena.group.GroupType;
 import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.Finding.Severity;
 import io.milena.monitor.Finding.Subject;
@@ -47,6 +48,9 @@ public record GroupDiagnosis(
 
   /** Returns the most urgent problem of a group in some topics, if it has one. */
   public Optional<Finding> of(GroupStatus whole, Predicate<String> topics) {
+    if (whole.type() == GroupType.SHARE) {
+      return Optional.empty(); // It has no committed offsets, and a rebalance pauses no member.
+    }
     GroupStatus group = whole.within(topics);
     return slowRebalance(group)
         .or(() -> frequentRebalances(group))

@@ -3,6 +3,8 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.cli.Commands;
+import io.milena.cli.ExitCode;
 import io.milena.network.WireClient;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.SharePartitionKey;
@@ -66,7 +68,6 @@ class ShareGroupMembershipTest {
         TestNode.start(
             data,
             Map.of(
-                "milena.http", "127.0.0.1:0",
                 "share.coordinator.state.topic.num.partitions", "2",
                 "group.share.assignment.interval.ms", "0"));
     admin = node.admin();
@@ -214,6 +215,26 @@ class ShareGroupMembershipTest {
     writer.write(2, List.of(new StateRange(4, 6, DeliveryState.ACKNOWLEDGED, 1, 0))).get();
 
     assertThat(offsets().get(new TopicPartition(name, 0)).lag()).contains(5L);
+  }
+
+  @Test
+  void toolsDoNotMistakeShareGroupForConsumerGroup() throws Exception {
+    join("a", 2);
+    produce(0, 7, Duration.ZERO);
+
+    assertThat(groups(ExitCode.OK, "describe " + name))
+        .contains("share group")
+        .containsPattern(name + " +0 +0 +7 +1");
+    assertThat(groups(ExitCode.USAGE, "reset-offsets " + name + " --all-topics --to earliest"))
+        .contains("is a share group");
+    leave("a");
+    groups(ExitCode.OK, "delete " + name);
+    groups(ExitCode.NOT_FOUND, "describe " + name);
+  }
+
+  private static String groups(int exitCode, String arguments) {
+    return Commands.run(
+        exitCode, ("groups " + arguments + " --bootstrap " + node.bootstrap()).split(" "));
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -23,11 +24,13 @@ import org.apache.kafka.clients.admin.ClassicGroupDescription;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.ShareGroupDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -79,14 +82,20 @@ final class DescribeCommand implements Callable<Integer> {
   private Consumer<ObjectNode> description(
       Admin admin, String id, KafkaFuture<ConsumerGroupDescription> pending) {
     String operation = "describe group '" + id + "'";
+    Throwable failure =
+        pending.toCompletionStage().handle((_, cause) -> cause).toCompletableFuture().join();
+    Optional<ShareGroupDescription> share =
+        failure instanceof GroupIdNotFoundException
+            ? ShareGroups.find(admin, id)
+            : Optional.empty();
+    if (share.isPresent()) {
+      return report -> {
+        Table table = ShareGroups.describe(admin, share.get(), report);
+        show(id, report, "share group, epoch " + share.get().groupEpoch(), table);
+      };
+    }
     // The admin client throws IllegalArgumentException if the group is not a consumer group.
-    boolean isOther =
-        pending
-            .toCompletionStage()
-            .handle((_, failure) -> failure instanceof IllegalArgumentException)
-            .toCompletableFuture()
-            .join();
-    if (isOther) {
+    if (failure instanceof IllegalArgumentException) {
       ClassicGroupDescription group =
           Failures.await(
               admin.describeClassicGroups(List.of(id)).describedGroups().get(id), operation);

@@ -90,6 +90,10 @@ final class ResetOffsetsCommand implements Callable<Integer> {
       throw CliException.usage("specify either --topic TOPIC or --all-topics");
     }
     try (Admin admin = connection.admin()) {
+      if (ShareGroups.find(admin, group).isPresent()) {
+        throw CliException.usage(
+            "'" + group + "' is a share group: use kafka-share-groups.sh --reset-offsets");
+      }
       Map<TopicPartition, OffsetAndMetadata> committed = GroupOffsets.committed(admin, group);
       List<TopicPartition> partitions =
           isAllTopics ? List.copyOf(committed.keySet()) : partitions(admin);

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.slf4j.Logger;
@@ -106,7 +107,12 @@ final class GroupLags implements MultiCollector {
     }
     groupsByState = states;
     List<String> measured =
-        listed.stream().map(ListedGroup::groupId).sorted().limit(GROUPS_MAX).toList();
+        listed.stream()
+            .filter(group -> GroupType.parse(group.groupType()) != GroupType.SHARE)
+            .map(ListedGroup::groupId)
+            .sorted()
+            .limit(GROUPS_MAX)
+            .toList();
     return committed(measured)
         .thenAcceptAsync(
             positions -> {
