@@ -22,6 +22,8 @@ public final class NetworkSettings {
    */
   public static NetworkConfig of(NodeConfig config, Map<String, String> values) {
     NetworkConfig defaults = NetworkConfig.defaults();
+    // Kafka's default, -1, means no limit, but a node always has one.
+    long queuedBytes = config.kafkaLong("queued.max.request.bytes", -1);
     try {
       return new NetworkConfig(
           config.akka().hasPath(THREADS)
@@ -31,7 +33,7 @@ public final class NetworkSettings {
           config.kafkaInt("socket.receive.buffer.bytes", defaults.receiveBufferBytes()),
           config.kafkaInt("socket.listen.backlog.size", defaults.backlog()),
           config.kafkaInt("socket.request.max.bytes", defaults.requestMaxBytes()),
-          config.kafkaLong("queued.max.request.bytes", defaults.queuedRequestMaxBytes()),
+          queuedBytes > 0 ? queuedBytes : defaults.queuedRequestMaxBytes(),
           config.kafkaLong("connections.max.idle.ms", defaults.idleMaxMs()),
           NodeSettings.connections(values));
     } catch (IllegalArgumentException outOfRange) {
