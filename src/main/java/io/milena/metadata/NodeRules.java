@@ -60,7 +60,9 @@ final class NodeRules {
     if (known != null && !known.fenced()) {
       fence(draft, known, context);
     }
-    if (known == null || command.recordsMayBeLost()) {
+    if (known != null && command.history() != null && command.history().predates(known)) {
+      removeOldCopyFromElrs(draft, command.nodeId());
+    } else if (known == null || command.recordsMayBeLost()) {
       removeFromElrs(draft, command.nodeId(), known);
     }
     OfflineRules.clearOffline(draft, command.nodeId());
@@ -84,6 +86,17 @@ final class NodeRules {
                     ? 0
                     : command.heapBytes())));
     return draft.decided(new MetadataReply.NodeRegistered(Errors.NONE, "", nodeEpoch));
+  }
+
+  /**
+   * Removes a node that starts on an old copy of its data directory from each ELR. If it became the
+   * leader, the other replicas would truncate the committed records that it lacks. It can still
+   * lead the sets that have no other replica.
+   */
+  private static void removeOldCopyFromElrs(Draft draft, int nodeId) {
+    for (ReplicaSetImage set : setsOf(draft.image(), nodeId)) {
+      change(draft, set, Leadership.withoutRecords(set, nodeId, set.replicas().size() == 1));
+    }
   }
 
   /**

@@ -461,7 +461,8 @@ final class NodeStarter {
       registration.register(
           KafkaListeners.endpoints(kafka.settings(), config.cluster().address().host()),
           clusterAddress(system),
-          directories.mayHaveLostRecords());
+          directories.mayHaveLostRecords(),
+          data.root());
       registration.addUsers(() -> InitialUsers.of(config));
     }
   }

@@ -81,6 +81,7 @@ public final class DirectMetadata implements MetadataService {
                 false,
                 ClusterFeatures.ofThisRelease(),
                 0,
+                null,
                 null))
             .nodeEpoch();
     now(new MetadataCommand.UnfenceNode(id, nodeEpoch));

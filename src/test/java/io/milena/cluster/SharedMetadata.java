@@ -80,6 +80,7 @@ public final class SharedMetadata implements MetadataService {
             false,
             ClusterFeatures.ofThisRelease(),
             0,
+            null,
             null));
   }
 

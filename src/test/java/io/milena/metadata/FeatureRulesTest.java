@@ -114,6 +114,7 @@ class FeatureRulesTest {
         newest.fsyncByDefault(),
         features,
         0,
+        null,
         null);
   }
 
@@ -136,6 +137,7 @@ class FeatureRulesTest {
                 false,
                 null,
                 0,
+                null,
                 null));
     assertThat(rejected.error()).isEqualTo(Errors.UNSUPPORTED_VERSION);
     assertThat(rejected.message())

@@ -143,6 +143,7 @@ public final class MetadataFixture {
         fsyncByDefault,
         ClusterFeatures.ofThisRelease(),
         0,
+        null,
         null);
   }
 
@@ -191,6 +192,7 @@ public final class MetadataFixture {
         command.fsyncByDefault(),
         command.features(),
         heapBytes,
+        null,
         null);
   }
 

@@ -124,6 +124,7 @@ class NodeRulesTest {
         false,
         ClusterFeatures.ofThisRelease(),
         0,
+        null,
         null);
   }
 
@@ -167,6 +168,7 @@ class NodeRulesTest {
             false,
             ClusterFeatures.ofThisRelease(),
             0,
+            null,
             null);
     assertThat(group.submit(noListener).error()).isEqualTo(Errors.INVALID_REGISTRATION);
     var negative = MetadataFixture.registration(-1, new Uuid(1, 1), Optional.empty());

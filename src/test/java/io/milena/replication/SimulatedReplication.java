@@ -265,6 +265,7 @@ final class SimulatedReplication {
         fsync,
         ClusterFeatures.ofThisRelease(),
         0,
+        null,
         null);
   }
 

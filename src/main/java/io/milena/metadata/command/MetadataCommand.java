@@ -63,6 +63,7 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
    *     not reported
    * @param heapBytes the maximum heap size; 0 if not reported
    * @param settings the static settings that other nodes need to know; null from an older release
+   * @param history what the data directory knows of its earlier registrations; null if nothing
    */
   record RegisterNode(
       int nodeId,
@@ -76,8 +77,25 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       boolean fsyncByDefault,
       @Nullable Map<String, ClusterFeatures.Levels> features,
       long heapBytes,
-      @Nullable Map<String, String> settings)
+      @Nullable Map<String, String> settings,
+      @Nullable RegistrationHistory history)
       implements MetadataCommand<MetadataReply.NodeRegistered> {}
+
+  /**
+   * The registrations that a data directory knows of. If the quorum has a later one, the directory
+   * is an old copy, such as a backup, and lacks the records written since. Compare {@code
+   * PreviousBrokerEpoch} in KIP-966.
+   *
+   * @param nodeEpoch the epoch of the latest registration that is known to have completed
+   * @param attempts the incarnations that have tried to register since
+   */
+  record RegistrationHistory(long nodeEpoch, List<Uuid> attempts) {
+
+    /** Returns whether the node has registered since the directory was copied. */
+    public boolean predates(NodeImage registration) {
+      return registration.nodeEpoch() > nodeEpoch && !attempts.contains(registration.incarnation());
+    }
+  }
 
   /**
    * Changes the cluster ID, so that a copy of a cluster's data directories runs as a separate

@@ -15,6 +15,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.StartupException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -92,13 +93,16 @@ public final class Registration {
    * @param clusterAddress the address at which other nodes reach its actor system
    * @param mayHaveLostRecords whether its logs may have lost records that were written but not
    *     flushed
+   * @param dataDirectory stores the history of registrations
    * @throws NodeIdTakenException if another node has its ID
    * @throws StartupException if the quorum rejects it, or if the wait is aborted
    */
   public void register(
       List<NodeImage.Endpoint> endpoints,
       NodeImage.ClusterAddress clusterAddress,
-      boolean mayHaveLostRecords) {
+      boolean mayHaveLostRecords,
+      Path dataDirectory) {
+    RegistrationFile history = new RegistrationFile(dataDirectory);
     MetadataCommand.RegisterNode command =
         new MetadataCommand.RegisterNode(
             self.nodeId(),
@@ -113,7 +117,8 @@ public final class Registration {
                 staticConfig.get(ConfigDefinitions.LOG_DURABILITY)),
             ClusterFeatures.ofThisRelease(),
             Runtime.getRuntime().maxMemory(),
-            RegisteredSettings.select(staticConfig));
+            RegisteredSettings.select(staticConfig),
+            history.beginAttempt(self.incarnation()));
     if (clusterIdentity.copyOf().isPresent()) {
       MetadataReply.Done renamed =
           submitUntilDecided(
@@ -127,6 +132,7 @@ public final class Registration {
     }
     throwIfRejected(reply.error(), reply.message(), "register");
     nodeEpoch = reply.nodeEpoch();
+    history.complete(nodeEpoch);
     warnOfIgnored(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, metadata.image());
     warnOfIgnored("default.replication.factor", metadata.image());
     warnOfUnenforced(EffectiveConfigs.nodeDefault());

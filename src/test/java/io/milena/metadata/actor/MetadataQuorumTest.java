@@ -138,6 +138,7 @@ class MetadataQuorumTest {
         false,
         ClusterFeatures.ofThisRelease(),
         0,
+        null,
         null);
   }
 
