@@ -11,7 +11,7 @@ import java.util.function.ToLongFunction;
 import org.apache.kafka.common.record.internal.Record;
 
 /**
- * What share-partitions need from their node.
+ * The services and settings that a node provides to its share-partitions.
  *
  * @param filters parses a value of {@code share.filter}
  * @param retentionMs returns how long a topic keeps its records, or -1 if there is no time limit
