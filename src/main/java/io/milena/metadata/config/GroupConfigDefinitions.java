@@ -135,7 +135,7 @@ public final class GroupConfigDefinitions {
         "none",
         ValidString.in("none", "key"),
         "With 'key', the records of a partition that have the same key are processed one at a time"
-            + " and in order. It can be changed only while the group has no members.");
+            + " and in order. A change makes the group deliver its locked records again.");
     define(
         "share.order.on.failure",
         ConfigDef.Type.STRING,
