@@ -30,7 +30,12 @@ export const lagText = ({ lag, known_lag }) => (lag !== null ? number(lag) : kno
 export const lagColumns = nowMs => [
   {
     ...sorted(figure('Lag', 'lag')),
-    cell: row => (row.type === 'share' ? 'not reported' : row.lag === null ? html`<${Badge} tone="warning">${lagText(row)}<//>` : figure('Lag', 'lag').cell(row)),
+    cell: row =>
+      row.type === 'share'
+        ? 'not reported'
+        : row.lag === null
+          ? html`<${Badge} tone="warning">${lagText(row)}<//>`
+          : figure('Lag', 'lag').cell(row),
   },
   { label: 'Time lag', isNumber: true, cell: row => html`<span class=${row.lag ? '' : 'muted'}>${duration(lagMs(row, nowMs))}</span>` },
 ];

@@ -92,11 +92,7 @@ function Details({ view, query }) {
     <${Figures} of=${[
       ['State', words(group.state), view.epoch === undefined ? group.protocol_type : `${group.type} protocol, epoch ${view.epoch}`],
       ['Members', number(group.members)],
-      [
-        'Lag',
-        lagText(group),
-        lagNote(group),
-      ],
+      ['Lag', lagText(group), lagNote(group)],
       ['Time lag', duration(ms.at(-1))],
     ]} />
     <div class="plots">
