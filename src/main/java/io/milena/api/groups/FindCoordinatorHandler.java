@@ -23,8 +23,8 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * Handles FindCoordinator, which returns the coordinator of a group or transactional ID, or of
  * several from version 4 (KIP-699). The first request creates the coordinator's internal topic and
- * waits for it. Share groups are not supported and return INVALID_REQUEST, as in Kafka without a
- * share coordinator.
+ * waits for it. The key type SHARE returns INVALID_REQUEST, because only Kafka's brokers use it.
+ * Clients find the coordinator of a share group with the key type GROUP.
  */
 public final class FindCoordinatorHandler implements ApiHandler {
 
