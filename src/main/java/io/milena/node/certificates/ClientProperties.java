@@ -1,5 +1,7 @@
 package io.milena.node.certificates;
 
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
 import io.milena.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
 import java.io.IOException;
@@ -42,6 +44,9 @@ public final class ClientProperties {
           "\\s*org\\.apache\\.kafka\\.common\\.security\\.scram\\.ScramLoginModule\\s+required"
               + "(\\s+(username|password)=\"([^\"\\\\\r\n]|\\\\.)*+\"){2}\\s*;\\s*");
 
+  private static final Pattern DEFAULT_TRUST_STORE =
+      Pattern.compile("(?m)^ssl\\.truststore\\.location=(/[^\\\\\r\n]*/security/trusted\\.pem)$");
+
   private ClientProperties() {}
 
   /**
@@ -75,6 +80,7 @@ public final class ClientProperties {
   static void write(Path dataDirectory) throws IOException {
     Path file = dataDirectory.resolve(NAME);
     if (Files.exists(file)) {
+      updateMovedTrustStore(file, dataDirectory);
       return;
     }
     AtomicFileWriter.writeSecret(
@@ -90,9 +96,20 @@ public final class ClientProperties {
             .formatted(
                 SecuredDefaults.ADMINISTRATOR,
                 password(dataDirectory),
-                SecuredDefaults.directory(dataDirectory)
-                    .resolve(SecuredDefaults.TRUSTED)
-                    .toString()
-                    .replace("\\", "\\\\")));
+                trustStore(dataDirectory)));
+  }
+
+  /** The path in the file is absolute, so it breaks when the data directory is moved or restored elsewhere. */
+  private static void updateMovedTrustStore(Path file, Path dataDirectory) throws IOException {
+    String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    Matcher location = DEFAULT_TRUST_STORE.matcher(text);
+    if (location.find() && Files.notExists(Path.of(location.group(1)))) {
+      AtomicFileWriter.writeSecret(file, text.replace(location.group(1), trustStore(dataDirectory)));
+    }
+  }
+
+  /** Returns the path of the cluster's trust store, escaped for a properties file. */
+  private static String trustStore(Path dataDirectory) {
+    return SecuredDefaults.directory(dataDirectory).resolve(SecuredDefaults.TRUSTED).toString().replace("\\", "\\\\");
   }
 }
