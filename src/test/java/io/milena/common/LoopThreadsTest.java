@@ -82,7 +82,10 @@ class LoopThreadsTest {
     disk.release();
     Await.until(() -> !blocked.isAlive(), "the replaced thread ends");
     clock.advanceMs(59_000);
-    assertThat(inDiskTask(() -> Thread.currentThread().getName())).startsWith("milena-disk-");
+    Thread pooled = inDiskTask(Thread::currentThread);
+    assertThat(pooled.getName()).startsWith("milena-disk-");
+    // If the clock advanced before the task's duration is measured, it would count as slow too.
+    Await.until(() -> pooled.getState() != Thread.State.RUNNABLE, "the task ends");
     clock.advanceMs(2_000);
     assertThat(inDiskTask(() -> Thread.currentThread().getName())).isEqualTo("loop");
   }
