@@ -20,7 +20,15 @@ public final class RegexSize {
   /** A repetition behind such a token repeats what stands before it. */
   private static final Pattern NO_OPERAND = Pattern.compile("[*+?]|\\(\\?.*|\\\\Q\\\\E");
 
+  private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[msU]*i");
+  private static final Pattern NON_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\x\\{|\\\\u");
+
   private RegexSize() {}
+
+  /** Returns whether RE2/J might never finish compiling a pattern. It loops forever when it folds the case of some non-ASCII characters, such as U+1C80. */
+  public static boolean mayHangCompiler(String regex) {
+    return IGNORES_CASE.matcher(regex).find() && NON_ASCII.matcher(regex).find();
+  }
 
   /**
    * Returns the approximate number of instructions of a pattern once its repetitions are expanded.

@@ -1,5 +1,6 @@
 package io.milena.api.transactions;
 
+import io.milena.common.RegexSize;
 import io.milena.common.Clock;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
@@ -27,6 +28,9 @@ import org.apache.kafka.common.resource.ResourceType;
  * by state, producer ID, duration and name (KIP-664, KIP-994, KIP-1152).
  */
 public final class ListTransactionsHandler implements ApiHandler {
+
+  /** The maximum size of a pattern with its repetitions expanded. RE2/J has no limit of its own. */
+  private static final int PATTERN_SIZE_MAX = 4_096;
 
   private static final Set<String> STATES =
       Arrays.stream(TransactionState.values())
@@ -70,6 +74,9 @@ public final class ListTransactionsHandler implements ApiHandler {
     Predicate<String> hasName = _ -> true;
     String pattern = request.transactionalIdPattern();
     if (pattern != null && !pattern.isEmpty()) {
+      if (pattern.length() > PATTERN_SIZE_MAX || RegexSize.of(pattern, PATTERN_SIZE_MAX) > PATTERN_SIZE_MAX || RegexSize.mayHangCompiler(pattern)) {
+        return response.setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
+      }
       try {
         // RE2/J has the same syntax as in the Kafka clients and matches in linear time.
         hasName = com.google.re2j.Pattern.compile(pattern)::matches;

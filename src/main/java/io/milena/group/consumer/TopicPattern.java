@@ -33,6 +33,9 @@ final class TopicPattern {
     if (regex.length() > SIZE_MAX || RegexSize.of(regex, SIZE_MAX) > SIZE_MAX) {
       throw invalid(regex, "it exceeds " + SIZE_MAX + " characters with its repetitions expanded");
     }
+    if (RegexSize.mayHangCompiler(regex)) {
+      throw invalid(regex, "the flag i supports only ASCII characters");
+    }
     try {
       pattern = Pattern.compile(regex);
     } catch (PatternSyntaxException e) {

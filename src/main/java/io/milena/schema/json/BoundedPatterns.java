@@ -48,6 +48,9 @@ public final class BoundedPatterns implements RegularExpressionFactory {
 
   private RegularExpression compile(String regex) {
     String spelt = regex.length() > SIZE_MAX ? regex : EcmaPattern.forRe2(regex);
+    if (RegexSize.mayHangCompiler(regex)) {
+      throw new UndecidedException("the flag i supports only ASCII characters: " + regex);
+    }
     long own = spelt.length() > SIZE_MAX ? spelt.length() : size(spelt);
     if (size.addAndGet(own) > SIZE_MAX) {
       size.addAndGet(-own);
