@@ -1,5 +1,6 @@
 package io.milena.api.groups;
 
+import java.util.LinkedHashSet;
 import io.milena.api.AuthorizedOperations;
 import io.milena.api.Stages;
 import io.milena.group.actor.GroupCoordinator;
@@ -47,7 +48,7 @@ public final class DescribeGroupsHandler implements ApiHandler {
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     DescribeGroupsRequestData data = (DescribeGroupsRequestData) message;
     List<CompletableFuture<DescribedGroup>> responses = new ArrayList<>(data.groups().size());
-    for (String groupId : data.groups()) {
+    for (String groupId : new LinkedHashSet<>(data.groups())) {
       ClassicRequest.Describe request = new ClassicRequest.Describe(groupId, context.apiVersion());
       Errors error = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, groupId);
       responses.add(

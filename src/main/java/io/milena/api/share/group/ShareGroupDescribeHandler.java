@@ -1,5 +1,6 @@
 package io.milena.api.share.group;
 
+import java.util.LinkedHashSet;
 import io.milena.api.AuthorizedOperations;
 import io.milena.api.Stages;
 import io.milena.group.actor.GroupCoordinator;
@@ -33,7 +34,7 @@ final class ShareGroupDescribeHandler extends ShareGroupHandler {
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     ShareGroupDescribeRequestData data = (ShareGroupDescribeRequestData) message;
     List<CompletableFuture<DescribedGroup>> groups = new ArrayList<>();
-    for (String groupId : data.groupIds()) {
+    for (String groupId : new LinkedHashSet<>(data.groupIds())) {
       ShareRequest.Describe request = new ShareRequest.Describe(groupId);
       groups.add(
           submit(context, AclOperation.DESCRIBE, request)
