@@ -132,7 +132,10 @@ final class StateChanges {
       if (topic == null) {
         missing.add(name);
       } else if (!topics.containsKey(topic.id())) {
-        topics.put(topic.id(), newEntry(topic, missingTopics.contains(name)));
+        // A topic that was deleted and created again between two heartbeats was never missing.
+        boolean isNew = missingTopics.contains(name)
+            || !roster.topics().matching(it -> it.name().equals(name) && !it.isDeleting()).isEmpty();
+        topics.put(topic.id(), newEntry(topic, isNew));
       }
     }
     missingTopics = missing;
