@@ -1,5 +1,7 @@
 package io.milena.api.share;
 
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import java.util.concurrent.atomic.AtomicLong;
 import io.milena.replication.Replica;
 import io.milena.share.AcquireLimits;
 import io.milena.share.FailureCause;
@@ -31,9 +33,10 @@ final class ShareSession {
   static final int FINAL_EPOCH = -1;
 
   private static final int PARTITIONS_MAX = 10_000;
+  private static final long NODE_BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
 
-  /** Identifies a session on a node. */
-  record Id(String groupId, String memberId) {}
+  /** Identifies a session on a node. The principal keeps a client from taking over the locks of another user's member. */
+  record Id(String groupId, String memberId, KafkaPrincipal principal) {}
 
   final Id id;
   private final LockOwner owner;
@@ -45,11 +48,16 @@ final class ShareSession {
    */
   private final Set<SharePartitionKey> used = new HashSet<>();
 
+  /** The estimated memory of the partitions of all sessions on this node. */
+  private final AtomicLong nodeBytes;
+
+  private long chargedBytes;
   private int nextEpoch = 1;
   private boolean isClosed;
   private long locksEndNanos;
 
-  ShareSession(Id id, String clientId, SharePartitions service, long nowNanos) {
+  ShareSession(Id id, String clientId, SharePartitions service, AtomicLong nodeBytes, long nowNanos) {
+    this.nodeBytes = nodeBytes;
     this.id = id;
     this.owner = new LockOwner(id.memberId(), clientId);
     this.service = service;
@@ -68,6 +76,10 @@ final class ShareSession {
   /** Changes the partitions, and returns them in the order in which this request reads them. */
   synchronized List<SharePartitionKey> update(
       Collection<SharePartitionKey> added, Collection<SharePartitionKey> forgotten) {
+    if (isClosed) {
+      return List.of();
+    }
+    charge(partitions.size() + added.stream().filter(key -> !partitions.contains(key)).count());
     for (SharePartitionKey key : added) {
       if (partitions.size() >= PARTITIONS_MAX && !partitions.contains(key)) {
         throw Errors.INVALID_REQUEST.exception(
@@ -79,7 +91,19 @@ final class ShareSession {
       }
     }
     forgotten.forEach(partitions::remove);
+    charge(partitions.size());
     return List.copyOf(partitions);
+  }
+
+  /** Sets this session's share of the node's memory budget to that of a number of partitions. */
+  private void charge(long partitionCount) {
+    long growth = partitionCount * (128 + 2L * id.groupId().length()) - chargedBytes;
+    if (nodeBytes.addAndGet(growth) > NODE_BYTES_MAX && growth > 0) {
+      nodeBytes.addAndGet(-growth);
+      throw Errors.SHARE_SESSION_LIMIT_REACHED.exception(
+          "The share sessions of this node have too many partitions. Increase its heap.");
+    }
+    chargedBytes += growth;
   }
 
   /**
@@ -118,6 +142,7 @@ final class ShareSession {
   /** Ends this session, and passes the member's locks to a new one that is not in use yet. */
   synchronized void handOverTo(ShareSession successor) {
     isClosed = true;
+ charge(0);
     synchronized (successor) {
       successor.used.addAll(used);
       successor.locksEndNanos = locksEndNanos;
@@ -132,6 +157,7 @@ final class ShareSession {
   synchronized void close(@Nullable FailureCause cause) {
     if (!isClosed) {
       isClosed = true;
+ charge(0);
       used.forEach(key -> service.release(key, owner.id(), cause));
     }
   }

@@ -1,5 +1,6 @@
 package io.milena.api.share;
 
+import java.util.concurrent.atomic.AtomicLong;
 import io.milena.common.Clock;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.RequestContext;
@@ -25,6 +26,7 @@ final class ShareSessions {
   private final SharePartitions service;
   private final int sessionsMax;
   private final Clock clock;
+  private final AtomicLong partitionBytes = new AtomicLong();
 
   /** Changed only under the lock of this object. */
   private final Map<ShareSession.Id, Entry> sessions = new ConcurrentHashMap<>();
@@ -48,7 +50,7 @@ final class ShareSessions {
       throw Errors.INVALID_REQUEST.exception(
           "The member ID must have 1 to %d characters.".formatted(MEMBER_ID_LENGTH_MAX));
     }
-    return new ShareSession.Id(groupId, memberId);
+    return new ShareSession.Id(groupId, memberId, context.principal());
   }
 
   /**
@@ -64,7 +66,7 @@ final class ShareSessions {
         context.attachment() instanceof OfConnection present ? present : new OfConnection();
     context.attach(connection);
     ShareSession session =
-        new ShareSession(id, context.clientId(), service, clock.monotonicNanos());
+        new ShareSession(id, context.clientId(), service, partitionBytes, clock.monotonicNanos());
     if (previous != null) {
       previous.connection().opened.remove(previous.session());
       previous.session().handOverTo(session);

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordWalk {
 
+  /** An empty header takes 2 bytes in a record but about 90 on the heap of any reader. */
+  private static final int HEADERS_MAX = 100_000;
+
   private static final int NULL_LENGTH = -1;
 
   private final ByteBuffer buffer;
@@ -132,7 +135,7 @@ final class RecordWalk {
     skipNullable(keyLength);
     skipNullable(varint());
     int headers = varint();
-    if (broken || offsetDelta != index || headers < 0) {
+    if (broken || offsetDelta != index || headers < 0 || headers > HEADERS_MAX) {
       return false;
     }
     for (int i = 0; i < headers && !broken; i++) {

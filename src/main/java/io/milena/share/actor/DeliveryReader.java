@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeliveryReader {
 
+  /** A larger batch is sent whole only if all of its records are acquired, because the others do not count against the size limit of the fetch. */
+  private static final int PARTIAL_BATCH_BYTES_MAX = 32 * 1024;
+
   private final Acquisition acquisition;
   private final BatchDecoder decoder;
 
@@ -83,7 +86,8 @@ final class DeliveryReader {
   }
 
   private void add(StoredBatch batch, int from, int to) throws IOException {
-    if (!batch.hasGaps() && 2 * (to - from) >= batch.recordCount()) {
+    boolean isWorthSendingWhole = to - from == batch.recordCount() || (2 * (to - from) >= batch.recordCount() && batch.sizeBytes() <= PARTIAL_BATCH_BYTES_MAX);
+    if (!batch.hasGaps() && isWorthSendingWhole) {
       found.set(from, to);
       addWhole(batch);
       return;
