@@ -25,7 +25,10 @@ public final class RegexSize {
 
   private RegexSize() {}
 
-  /** Returns whether RE2/J might never finish compiling a pattern. It loops forever when it folds the case of some non-ASCII characters, such as U+1C80. */
+  /**
+   * Returns whether RE2/J might never finish compiling a pattern. It loops forever when it folds
+   * the case of some non-ASCII characters, such as U+1C80.
+   */
   public static boolean mayHangCompiler(String regex) {
     return IGNORES_CASE.matcher(regex).find() && NON_ASCII.matcher(regex).find();
   }

@@ -49,7 +49,8 @@ final class ConsumerGroupDescribeHandler implements ApiHandler {
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     ConsumerGroupDescribeRequestData data = (ConsumerGroupDescribeRequestData) message;
     return Stages.all(
-            data.groupIds().stream().distinct()
+            data.groupIds().stream()
+                .distinct()
                 .map(groupId ->
                     describe(context, groupId, data.includeAuthorizedOperations())
                         .toCompletableFuture())

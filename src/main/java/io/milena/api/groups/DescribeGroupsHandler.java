@@ -1,6 +1,5 @@
 package io.milena.api.groups;
 
-import java.util.LinkedHashSet;
 import io.milena.api.AuthorizedOperations;
 import io.milena.api.Stages;
 import io.milena.group.actor.GroupCoordinator;
@@ -8,6 +7,7 @@ import io.milena.group.classic.ClassicRequest;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

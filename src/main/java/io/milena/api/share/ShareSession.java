@@ -1,7 +1,5 @@
 package io.milena.api.share;
 
-import org.apache.kafka.common.security.auth.KafkaPrincipal;
-import java.util.concurrent.atomic.AtomicLong;
 import io.milena.replication.Replica;
 import io.milena.share.AcquireLimits;
 import io.milena.share.FailureCause;
@@ -17,7 +15,9 @@ import java.util.List;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +35,10 @@ final class ShareSession {
   private static final int PARTITIONS_MAX = 10_000;
   private static final long NODE_BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
 
-  /** Identifies a session on a node. The principal keeps a client from taking over the locks of another user's member. */
+  /**
+   * Identifies a session on a node. The principal keeps a client from taking over the locks of
+   * another user's member.
+   */
   record Id(String groupId, String memberId, KafkaPrincipal principal) {}
 
   final Id id;
@@ -56,7 +59,8 @@ final class ShareSession {
   private boolean isClosed;
   private long locksEndNanos;
 
-  ShareSession(Id id, String clientId, SharePartitions service, AtomicLong nodeBytes, long nowNanos) {
+  ShareSession(
+      Id id, String clientId, SharePartitions service, AtomicLong nodeBytes, long nowNanos) {
     this.nodeBytes = nodeBytes;
     this.id = id;
     this.owner = new LockOwner(id.memberId(), clientId);
@@ -142,7 +146,7 @@ final class ShareSession {
   /** Ends this session, and passes the member's locks to a new one that is not in use yet. */
   synchronized void handOverTo(ShareSession successor) {
     isClosed = true;
- charge(0);
+    charge(0);
     synchronized (successor) {
       successor.used.addAll(used);
       successor.locksEndNanos = locksEndNanos;
@@ -157,7 +161,7 @@ final class ShareSession {
   synchronized void close(@Nullable FailureCause cause) {
     if (!isClosed) {
       isClosed = true;
- charge(0);
+      charge(0);
       used.forEach(key -> service.release(key, owner.id(), cause));
     }
   }

@@ -1,7 +1,7 @@
 package io.milena.api.transactions;
 
-import io.milena.common.RegexSize;
 import io.milena.common.Clock;
+import io.milena.common.RegexSize;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import io.milena.transaction.TransactionMetadata;
@@ -74,7 +74,9 @@ public final class ListTransactionsHandler implements ApiHandler {
     Predicate<String> hasName = _ -> true;
     String pattern = request.transactionalIdPattern();
     if (pattern != null && !pattern.isEmpty()) {
-      if (pattern.length() > PATTERN_SIZE_MAX || RegexSize.of(pattern, PATTERN_SIZE_MAX) > PATTERN_SIZE_MAX || RegexSize.mayHangCompiler(pattern)) {
+      if (pattern.length() > PATTERN_SIZE_MAX
+          || RegexSize.of(pattern, PATTERN_SIZE_MAX) > PATTERN_SIZE_MAX
+          || RegexSize.mayHangCompiler(pattern)) {
         return response.setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
       }
       try {

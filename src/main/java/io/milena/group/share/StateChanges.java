@@ -133,8 +133,12 @@ final class StateChanges {
         missing.add(name);
       } else if (!topics.containsKey(topic.id())) {
         // A topic that was deleted and created again between two heartbeats was never missing.
-        boolean isNew = missingTopics.contains(name)
-            || !roster.topics().matching(it -> it.name().equals(name) && !it.isDeleting()).isEmpty();
+        boolean isNew =
+            missingTopics.contains(name)
+                || !roster
+                    .topics()
+                    .matching(it -> it.name().equals(name) && !it.isDeleting())
+                    .isEmpty();
         topics.put(topic.id(), newEntry(topic, isNew));
       }
     }

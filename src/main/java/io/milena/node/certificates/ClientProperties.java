@@ -1,10 +1,9 @@
 package io.milena.node.certificates;
 
-import java.nio.charset.StandardCharsets;
-import java.util.regex.Matcher;
 import io.milena.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -94,22 +94,27 @@ public final class ClientProperties {
         ssl.truststore.location=%s
         """
             .formatted(
-                SecuredDefaults.ADMINISTRATOR,
-                password(dataDirectory),
-                trustStore(dataDirectory)));
+                SecuredDefaults.ADMINISTRATOR, password(dataDirectory), trustStore(dataDirectory)));
   }
 
-  /** The path in the file is absolute, so it breaks when the data directory is moved or restored elsewhere. */
+  /**
+   * The path in the file is absolute, so it breaks when the data directory is moved or restored
+   * elsewhere.
+   */
   private static void updateMovedTrustStore(Path file, Path dataDirectory) throws IOException {
     String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     Matcher location = DEFAULT_TRUST_STORE.matcher(text);
     if (location.find() && Files.notExists(Path.of(location.group(1)))) {
-      AtomicFileWriter.writeSecret(file, text.replace(location.group(1), trustStore(dataDirectory)));
+      AtomicFileWriter.writeSecret(
+          file, text.replace(location.group(1), trustStore(dataDirectory)));
     }
   }
 
   /** Returns the path of the cluster's trust store, escaped for a properties file. */
   private static String trustStore(Path dataDirectory) {
-    return SecuredDefaults.directory(dataDirectory).resolve(SecuredDefaults.TRUSTED).toString().replace("\\", "\\\\");
+    return SecuredDefaults.directory(dataDirectory)
+        .resolve(SecuredDefaults.TRUSTED)
+        .toString()
+        .replace("\\", "\\\\");
   }
 }

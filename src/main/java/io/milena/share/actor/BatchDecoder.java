@@ -46,7 +46,8 @@ final class BatchDecoder {
         bytes.streamingIterator(BufferSupplier.NO_CACHING, CompressedBatches.RECORD_BYTES_MAX)) {
       while (records.hasNext()) {
         Record record = records.next();
-        decodedBytes += record.sizeInBytes() + RECORD_OVERHEAD_BYTES * (1L + record.headers().length);
+        decodedBytes +=
+            record.sizeInBytes() + RECORD_OVERHEAD_BYTES * (1L + record.headers().length);
         if (decodedBytes <= CACHED_BYTES_MAX) {
           decoded.add(record);
         }

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeliveryReader {
 
-  /** A larger batch is sent whole only if all of its records are acquired, because the others do not count against the size limit of the fetch. */
+  /**
+   * A larger batch is sent whole only if all of its records are acquired, because the others do not
+   * count against the size limit of the fetch.
+   */
   private static final int PARTIAL_BATCH_BYTES_MAX = 32 * 1024;
 
   private final Acquisition acquisition;
@@ -86,7 +89,10 @@ final class DeliveryReader {
   }
 
   private void add(StoredBatch batch, int from, int to) throws IOException {
-    boolean isWorthSendingWhole = to - from == batch.recordCount() || (2 * (to - from) >= batch.recordCount() && batch.sizeBytes() <= PARTIAL_BATCH_BYTES_MAX);
+    boolean isWorthSendingWhole =
+        to - from == batch.recordCount()
+            || (2 * (to - from) >= batch.recordCount()
+                && batch.sizeBytes() <= PARTIAL_BATCH_BYTES_MAX);
     if (!batch.hasGaps() && isWorthSendingWhole) {
       found.set(from, to);
       addWhole(batch);

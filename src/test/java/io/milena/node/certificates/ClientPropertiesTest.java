@@ -60,10 +60,14 @@ class ClientPropertiesTest {
   @Test
   void trustStoreFollowsMovedDataDirectory() throws Exception {
     Path file = data.resolve(ClientProperties.NAME);
-    Files.writeString(file, "sasl.mechanism=edited\nssl.truststore.location=/gone/security/trusted.pem\n");
+    Files.writeString(
+        file, "sasl.mechanism=edited\nssl.truststore.location=/gone/security/trusted.pem\n");
 
     ClientProperties.write(data);
 
-    assertThat(file).hasContent("sasl.mechanism=edited\nssl.truststore.location=" + data.resolve("security/trusted.pem"));
+    assertThat(file)
+        .hasContent(
+            "sasl.mechanism=edited\nssl.truststore.location="
+                + data.resolve("security/trusted.pem"));
   }
 }
