@@ -280,6 +280,12 @@ public final class BatchValidator {
       long nowMs,
       RecordFaults faults,
       ByteBufferOutputStream out) {
+    // Rewriting creates objects for each record, so its limits are checked on the bytes first.
+    AppendOutcome.Rejected malformed =
+        checkRecords(buffer, position, sizeBytes, RecordFaults.withoutRules());
+    if (malformed != null) {
+      return malformed;
+    }
     return CompressedBatches.rewrite(
         buffer,
         position,

@@ -102,7 +102,13 @@ final class RecordWalk {
     int count = BatchLayout.recordCount(batch, position);
     for (int i = 0; i < count; i++) {
       if (!record(i, baseTimestamp, faults)) {
-        return "record " + i + " of " + count + " is malformed";
+        return "record "
+            + i
+            + " of "
+            + count
+            + " is malformed or has more than "
+            + HEADERS_MAX
+            + " headers";
       }
     }
     outsideOfRecords();

@@ -63,6 +63,17 @@ class BatchValidatorTest {
     return records;
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"producer", "lz4"})
+  void rejectsRecordWithTooManyHeaders(String topicCompression) {
+    Header[] headers = new Header[100_001];
+    Arrays.fill(headers, new RecordHeader("", null));
+    MemoryRecords records = Batches.batch().of(new SimpleRecord(NOW, (byte[]) null, null, headers));
+
+    assertThat(rejected(validate(records, "compression.type", topicCompression)).error())
+        .isEqualTo(Errors.INVALID_RECORD);
+  }
+
   private static MemoryRecords changed(MemoryRecords records, int position, int xor, boolean crc) {
     ByteBuffer buffer = ByteBuffer.wrap(Batches.copyOf(records));
     buffer.put(position, (byte) (buffer.get(position) ^ xor));
