@@ -72,6 +72,19 @@ class ShareGroupTest {
   }
 
   @Test
+  void topicRecreatedBetweenHeartbeatsStartsAtZero() {
+    cluster.setTopic("jobs", 1);
+    int epoch = heartbeat("a", 0, JOBS).memberEpoch();
+    cluster.setTopic("jobs", 0);
+    cluster.setTopic("jobs", 1);
+    heartbeat("a", epoch, null);
+    cluster.runFor(100);
+
+    Uuid topicId = Objects.requireNonNull(cluster.image().topic("jobs")).id();
+    assertThat(cluster.startOffset(topicId, 0)).isZero();
+  }
+
+  @Test
   void limitsAndUnknownEpochsAreRejected() {
     List<String> tooMany =
         IntStream.rangeClosed(0, ShareGroup.TOPICS_MAX).mapToObj(i -> "t" + i).toList();
