@@ -303,7 +303,7 @@ class BrowsingTest {
     assertThat(preview.get(0).toString())
         .endsWith("\"cause\":\"bad\",\"to\":{\"topic\":\"origin\",\"partition\":0}}");
     assertThat(preview.at("/1/error").asText()).contains("do not specify its source");
-    assertThat(preview.at("/2/error").asText()).contains("gone, which does not exist");
+    assertThat(preview.at("/2/error").asText()).contains("source topic gone does not exist");
     assertThat(preview.at("/3/error").asText()).isEqualTo("dead-1 has no record at offset 3");
     assertThat(all("origin")).isEmpty();
 
