@@ -9,11 +9,12 @@ import org.junit.jupiter.api.Test;
 class NodeLibrariesIT {
 
   @Test
-  void nodeClassPathHasNoConnectLibraries() {
+  void nodeClassPathHasNoConnectOrFlinkLibraries() {
     assertThat(new File("target/connect").list())
-        .contains("connect-runtime.jar", "jetty-server.jar");
+        .contains("connect-runtime.jar", "jetty-server.jar")
+        .noneMatch(jar -> jar.startsWith("flink"));
     assertThat(new File("target/lib").list())
         .anyMatch(jar -> jar.startsWith("kafka-clients"))
-        .noneMatch(jar -> jar.matches("(connect|jetty|jersey|hk2|classgraph)-.*"));
+        .noneMatch(jar -> jar.matches("(connect|jetty|jersey|hk2|classgraph|flink)-.*"));
   }
 }
