@@ -40,9 +40,9 @@ import org.eclipse.aether.util.repository.SimpleArtifactDescriptorPolicy;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downloads the jars of a plugin with Maven Resolver. It needs no Maven installation, but uses the
- * mirrors, proxies, credentials and local repository in {@code ~/.m2/settings.xml}. A download with
- * a missing or wrong checksum is rejected.
+ * Downloads the jars of a plugin, or of the SQL server, with Maven Resolver. It needs no Maven
+ * installation, but uses the mirrors, proxies, credentials and local repository in {@code
+ * ~/.m2/settings.xml}. A download with a missing or wrong checksum is rejected.
  */
 public final class PluginDownloader {
 
@@ -98,8 +98,9 @@ public final class PluginDownloader {
    * Copies artifacts into a directory.
    *
    * @param coordinates each either GROUP:ARTIFACT:VERSION, which stands for a jar and its runtime
-   *     dependencies, or GROUP:ARTIFACT:VERSION:TYPE[:CLASSIFIER], which stands for the jars in a
-   *     zip or tar.gz archive
+   *     dependencies, GROUP:ARTIFACT:VERSION:jar, which stands for the jar alone, or
+   *     GROUP:ARTIFACT:VERSION:TYPE[:CLASSIFIER], which stands for the jars in a zip or tar.gz
+   *     archive
    */
   static void download(List<String> coordinates, Path directory, ContextOverrides.Builder settings)
       throws IOException, RepositoryException {
@@ -109,15 +110,18 @@ public final class PluginDownloader {
         .snapshotUpdatePolicy(ContextOverrides.SnapshotUpdatePolicy.ALWAYS);
     try (Context maven = Runtimes.INSTANCE.getRuntime().create(settings.build())) {
       List<Dependency> jars = new ArrayList<>();
+      List<ArtifactRequest> singleJars = new ArrayList<>();
       for (String each : coordinates) {
         String[] parts = each.split(":");
         String type = parts.length > 3 ? parts[3] : "jar";
         String classifier = parts.length > 4 ? parts[4] : "";
         Artifact artifact = new DefaultArtifact(parts[0], parts[1], classifier, type, parts[2]);
-        if (type.equals("jar")) {
+        ArtifactRequest request = new ArtifactRequest(artifact, maven.remoteRepositories(), null);
+        if (parts.length == 3) {
           jars.add(new Dependency(artifact, JavaScopes.RUNTIME, false, PROVIDED_BY_WORKER));
+        } else if (type.equals("jar")) {
+          singleJars.add(request);
         } else {
-          ArtifactRequest request = new ArtifactRequest(artifact, maven.remoteRepositories(), null);
           extractJars(
               maven
                   .repositorySystem()
@@ -127,6 +131,9 @@ public final class PluginDownloader {
         }
       }
       copyWithDependencies(maven, jars, directory);
+      copy(
+          maven.repositorySystem().resolveArtifacts(maven.repositorySystemSession(), singleJars),
+          directory);
     }
   }
 
@@ -141,8 +148,13 @@ public final class PluginDownloader {
         new DependencyRequest(
             new CollectRequest(jars, List.of(), maven.remoteRepositories()),
             DependencyFilterUtils.classpathFilter(JavaScopes.RUNTIME));
-    for (ArtifactResult result :
-        maven.repositorySystem().resolveDependencies(session, request).getArtifactResults()) {
+    copy(
+        maven.repositorySystem().resolveDependencies(session, request).getArtifactResults(),
+        directory);
+  }
+
+  private static void copy(List<ArtifactResult> results, Path directory) throws IOException {
+    for (ArtifactResult result : results) {
       Artifact artifact = result.getArtifact();
       // Artifacts of different groups can have the same file name.
       Files.copy(

@@ -36,6 +36,13 @@ class PluginDownloaderTest {
   }
 
   @Test
+  void downloadsJarWithoutItsDependenciesIfItsTypeIsSpecified() throws Exception {
+    publishJar("library", dependency("acme", "missing", "compile"));
+
+    assertThat(download("acme:library:1:jar")).containsExactly("acme.library-1.jar");
+  }
+
+  @Test
   void extractsOnlyThePluginsJarsAndKeepsThemInTheDirectory() throws Exception {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ZipOutputStream zip = new ZipOutputStream(bytes)) {

@@ -12,16 +12,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Parses Maven coordinates, and downloads the artifacts in a separate process. */
-final class MavenArtifacts {
+public final class MavenArtifacts {
 
   private static final Pattern COORDINATES =
-      Pattern.compile("(\\w[\\w.-]*):(\\w[\\w.-]*):(\\w[\\w.+-]*)(:(zip|tar\\.gz)(:[\\w-]+)?)?");
+      Pattern.compile(
+          "(\\w[\\w.-]*):(\\w[\\w.-]*):(\\w[\\w.+-]*)(:(jar|zip|tar\\.gz)(:[\\w-]+)?)?");
 
   private MavenArtifacts() {}
 
   /**
-   * Parses GROUP:ARTIFACT:VERSION into groups 1 to 3. For an archive, group 4 holds the type and
-   * classifier.
+   * Parses GROUP:ARTIFACT:VERSION into groups 1 to 3. Group 4 holds the type and classifier, if
+   * any.
    */
   static MatchResult parse(String coordinates) {
     Matcher parts = COORDINATES.matcher(coordinates);
@@ -35,7 +36,7 @@ final class MavenArtifacts {
    * Downloads artifacts and their dependencies into a directory. Its parent may be used for
    * temporary files.
    */
-  static void download(List<String> coordinates, Path directory)
+  public static void download(List<String> coordinates, Path directory)
       throws IOException, InterruptedException {
     Files.createDirectories(directory);
     if (coordinates.isEmpty()) {
@@ -52,7 +53,7 @@ final class MavenArtifacts {
           ExitCode.FAILURE,
           "cannot download %s: %s. Check the coordinates; configure a mirror or proxy in ~/.m2/settings.xml"
               .formatted(
-                  String.join(" ", coordinates),
+                  Causes.shortened(String.join(" ", coordinates), 200),
                   reason.isEmpty() ? "see the error above" : Causes.shortened(reason, 600)));
     }
   }
