@@ -1,5 +1,6 @@
 package io.milena.cli;
 
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -21,6 +22,13 @@ public record Installation(Path home) {
     return Path.of(System.getProperty("java.home"), "bin", "java");
   }
 
+  /** Returns the jar or directory that contains Milena's classes. */
+  public static Path classes() {
+    return Path.of(
+        URI.create(
+            Installation.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+  }
+
   /** Returns a file in the {@code config} directory. */
   public Path config(String name) {
     return home.resolve("config").resolve(name);
@@ -34,6 +42,11 @@ public record Installation(Path home) {
   /** Returns the directory of the libraries that only Connect workers use. */
   public Path connectLibraries() {
     return home.resolve(isArchive() ? "lib/connect" : "target/connect");
+  }
+
+  /** Returns the directory into which the libraries of the SQL server are downloaded. */
+  public Path sqlLibraries() {
+    return isArchive() ? stateDirectory("sql-libraries") : home.resolve("target/sql");
   }
 
   /**

@@ -2,26 +2,21 @@ package io.milena.cli.connect.local;
 
 import io.milena.cli.DataDirectory;
 import io.milena.cli.Installation;
+import io.milena.cli.launch.BackgroundProcess;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.files.AtomicFileWriter;
 import java.io.IOException;
 import java.io.StringWriter;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.Map;
-import java.util.OptionalLong;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The option that selects a local worker by its data directory. */
 final class LocalWorker {
-
-  static final Duration POLL_PAUSE = Duration.ofMillis(50);
 
   @Option(
       names = "--data",
@@ -39,16 +34,9 @@ final class LocalWorker {
             : data.toAbsolutePath().normalize());
   }
 
-  /** Returns the process ID of the worker that is running on the directory, if any. */
-  OptionalLong running() throws IOException {
-    try (FileChannel file = FileChannel.open(directory().pid())) {
-      String pid = Files.readString(directory().pid()).strip();
-      return !pid.isEmpty() && file.tryLock(0, Long.MAX_VALUE, true) == null
-          ? OptionalLong.of(Long.parseLong(pid))
-          : OptionalLong.empty();
-    } catch (NoSuchFileException _) {
-      return OptionalLong.empty();
-    }
+  BackgroundProcess process() {
+    return new BackgroundProcess(
+        "worker", directory().pid(), directory().ready(), directory().log(""));
   }
 
   /** Writes a properties file that only its owner can read. */

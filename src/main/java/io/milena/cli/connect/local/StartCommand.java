@@ -3,6 +3,7 @@ package io.milena.cli.connect.local;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
+import io.milena.cli.Installation;
 import io.milena.cli.Output;
 import io.milena.cli.launch.ProcessReplacement;
 import io.milena.connect.pipeline.PipelineFile;
@@ -10,7 +11,6 @@ import io.milena.connect.pipeline.WorkerDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -39,8 +39,6 @@ import picocli.CommandLine.Option;
       "  bin/milena connect start --data second --listen 127.0.0.1:8084 --daemon"
     })
 public final class StartCommand implements Callable<Integer> {
-
-  private static final Duration READY_WAIT = Duration.ofMinutes(5);
 
   @Option(
       names = "--dir",
@@ -92,6 +90,7 @@ public final class StartCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     WorkerDirectory directory = worker.directory();
     worker
+        .process()
         .running()
         .ifPresent(pid -> {
           throw new CliException(
@@ -168,7 +167,7 @@ public final class StartCommand implements Callable<Integer> {
 
   private static List<String> flags(WorkerDirectory directory) {
     List<String> flags = new ArrayList<>();
-    if (!"off".equals(System.getenv("MILENA_AOT")) && Files.isRegularFile(WorkerJava.own())) {
+    if (!"off".equals(System.getenv("MILENA_AOT")) && Files.isRegularFile(Installation.classes())) {
       flags.addAll(
           List.of(
               "-XX:+AutoCreateSharedArchive",
@@ -182,39 +181,9 @@ public final class StartCommand implements Callable<Integer> {
 
   private int spawn(List<String> command, WorkerDirectory directory)
       throws IOException, InterruptedException {
-    Path outputFile = directory.path().resolve("worker.out");
-    // Detach the worker so that it does not receive the terminal's signals.
-    List<String> detached =
-        new ArrayList<>(
-            List.of(
-                "sh",
-                "-c",
-                "exec \"$(command -v setsid || echo nohup)\" \"$@\" < /dev/null",
-                "sh"));
-    detached.addAll(command);
-    Process process =
-        new ProcessBuilder(detached)
-            .redirectErrorStream(true)
-            .redirectOutput(outputFile.toFile())
-            .start();
-    long deadlineNanos = System.nanoTime() + READY_WAIT.toNanos();
-    while (directory.ready().toFile().length() == 0) {
-      if (process.waitFor(LocalWorker.POLL_PAUSE)) {
-        String last = Files.readString(outputFile).strip().replace("milena: ", "");
-        throw new CliException(
-            process.exitValue() == ExitCode.USAGE ? ExitCode.USAGE : ExitCode.FAILURE,
-            last.isEmpty() ? "the worker has exited: see " + directory.log("") : last);
-      }
-      if (System.nanoTime() - deadlineNanos > 0) {
-        throw new CliException(
-            ExitCode.UNREACHABLE,
-            "the worker is not ready yet, and still trying (pid %d): see %s"
-                .formatted(process.pid(), directory.log("")));
-      }
-    }
+    long pid = worker.process().start(command, directory.path().resolve("worker.out"));
     if (output.isJson()) {
-      output.json(
-          Output.object().put("pid", process.pid()).put("data", directory.path().toString()));
+      output.json(Output.object().put("pid", pid).put("data", directory.path().toString()));
     } else {
       output.line(Files.readString(directory.ready()).strip());
     }

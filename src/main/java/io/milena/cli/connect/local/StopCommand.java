@@ -1,13 +1,10 @@
 package io.milena.cli.connect.local;
 
 import io.milena.cli.BulkOperation;
-import io.milena.cli.CliException;
 import io.milena.cli.DurationConverter;
-import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,29 +34,7 @@ public final class StopCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    long pid =
-        worker
-            .running()
-            .orElseThrow(() ->
-                new CliException(
-                    ExitCode.NOT_FOUND,
-                    "no worker is running on %s: nothing to stop"
-                        .formatted(worker.directory().path())));
-    ProcessHandle process =
-        ProcessHandle.of(pid)
-            .filter(ProcessHandle::destroy)
-            .orElseThrow(() ->
-                new CliException(
-                    ExitCode.FAILURE,
-                    "cannot stop process %d: stop it as the user who started it".formatted(pid)));
-    long deadlineNanos = System.nanoTime() + wait.toNanos();
-    boolean isKilled = false;
-    while (worker.running().equals(OptionalLong.of(pid))) {
-      if (!isKilled && System.nanoTime() - deadlineNanos > 0) {
-        isKilled = process.destroyForcibly();
-      }
-      Thread.sleep(LocalWorker.POLL_PAUSE);
-    }
+    boolean isKilled = worker.process().stop(wait);
     BulkOperation several = new BulkOperation(output, "worker");
     several.done(worker.directory().path().toString(), isKilled ? "killed" : "stopped");
     return several.finish();

@@ -5,7 +5,6 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Installation;
 import java.io.File;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,13 +62,6 @@ final class WorkerJava {
     return command;
   }
 
-  /** Returns the jar or directory that contains Milena's classes. */
-  static Path own() {
-    return Path.of(
-        URI.create(
-            WorkerJava.class.getProtectionDomain().getCodeSource().getLocation().toString()));
-  }
-
   private static String classPath() throws IOException {
     Path connect = Installation.current().connectLibraries();
     if (!Files.isDirectory(connect)) {
@@ -77,7 +69,7 @@ final class WorkerJava {
           ExitCode.FAILURE, connect + " does not exist: build it with 'mvn package -DskipTests'");
     }
     try (Stream<Path> libraries = Files.list(Installation.current().nodeLibraries())) {
-      List<Path> all = new ArrayList<>(List.of(own(), connect.resolve("*")));
+      List<Path> all = new ArrayList<>(List.of(Installation.classes(), connect.resolve("*")));
       libraries
           .filter(jar -> SHARED.matcher(jar.getFileName().toString()).matches())
           .sorted()
