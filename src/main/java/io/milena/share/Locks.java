@@ -62,6 +62,10 @@ final class Locks {
     return byDeadline.stream().filter(lock -> lock.owner.id().equals(ownerId)).toList();
   }
 
+  boolean hasOwner(String idPrefix) {
+    return byDeadline.stream().anyMatch(lock -> lock.owner.id().startsWith(idPrefix));
+  }
+
   /** Returns the lock that expires first, or null if there is none. */
   @Nullable Lock first() {
     return byDeadline.isEmpty() ? null : byDeadline.first();

@@ -541,6 +541,16 @@ public final class SharePartition {
     return locks.hasAcquiredBefore(monotonicMs);
   }
 
+  /** Returns whether a record is locked by an owner whose ID has a prefix. */
+  public boolean hasLockOf(String ownerIdPrefix) {
+    return locks.hasOwner(ownerIdPrefix);
+  }
+
+  /** Returns whether deliveries wait for a write that proves that this state is still valid. */
+  public boolean awaitsLease() {
+    return needsLease;
+  }
+
   /** Returns whether discarding this object would lose no lock, change or dead letter. */
   public boolean isIdle() {
     return locks.first() == null

@@ -432,7 +432,9 @@ public final class ShareGroup implements GroupProtocol {
     for (StateTopics.Entry entry : roster.topics().byId().values()) {
       List<String> members = subscribers.get(entry.name());
       if (members != null && image.topic(entry.id()) != null && !entry.initialized().isEmpty()) {
-        assignable.add(new SimpleAssignor.Topic(entry.id(), entry.initialized(), members));
+        List<String> assignees =
+            members.stream().filter(id -> !id.startsWith(ShareRequest.HTTP_MEMBER_PREFIX)).toList();
+        assignable.add(new SimpleAssignor.Topic(entry.id(), entry.initialized(), assignees));
         // The set of a topic's initialized partitions only grows, so its size identifies it.
         hash = (hash + entry.id().getLeastSignificantBits()) * 31 + entry.initialized().size();
       }

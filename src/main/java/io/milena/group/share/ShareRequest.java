@@ -23,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface ShareRequest<R extends Message> extends ProtocolRequest<R> {
 
+  /**
+   * The start of the ID of a member that represents the HTTP workers at a node. They take records
+   * from all partitions, so such a member is assigned none.
+   */
+  String HTTP_MEMBER_PREFIX = "http-workers-";
+
   @Override
   default GroupType type() {
     return GroupType.SHARE;

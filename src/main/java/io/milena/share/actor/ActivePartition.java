@@ -129,7 +129,9 @@ final class ActivePartition {
 
   void acquire(ShareCommand.Acquire request, ReplicaView view, Moment now) {
     AcquireLimits limits = request.limits();
-    scan(view, Math.min(limits.maxRecords(), config.maxRecordsPerFetch()), now);
+    boolean isScanning =
+        scan(view, Math.min(limits.maxRecords(), config.maxRecordsPerFetch()), now);
+    boolean hadRecords = partition.hasReadyRecords();
     Acquisition acquisition = partition.acquire(request.owner(), limits, now);
     if (!acquisition.ranges().isEmpty()) {
       try {
@@ -143,7 +145,9 @@ final class ActivePartition {
       }
     }
     if (readError == Errors.NONE) {
-      request.result().complete(Delivery.none(limits));
+      boolean haveAllExpired = hadRecords && !partition.hasReadyRecords();
+      boolean isPending = isScanning || haveAllExpired || partition.awaitsLease();
+      request.result().complete(Delivery.none(limits, isPending));
     } else {
       request.result().completeExceptionally(readError.exception());
     }

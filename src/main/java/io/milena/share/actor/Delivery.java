@@ -12,10 +12,17 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * @param ranges the locked records in offset order; may be empty
  * @param records batches that contain every locked record, and possibly others
  * @param remaining what the request may still acquire from other partitions
+ * @param isPending whether there may be records although none is delivered, because the state is
+ *     being loaded or verified, or the search for the next record has not finished
  */
-public record Delivery(List<AcquiredRange> ranges, BaseRecords records, AcquireLimits remaining) {
+public record Delivery(
+    List<AcquiredRange> ranges, BaseRecords records, AcquireLimits remaining, boolean isPending) {
 
-  static Delivery none(AcquireLimits limits) {
-    return new Delivery(List.of(), MemoryRecords.EMPTY, limits);
+  Delivery(List<AcquiredRange> ranges, BaseRecords records, AcquireLimits remaining) {
+    this(ranges, records, remaining, false);
+  }
+
+  static Delivery none(AcquireLimits limits, boolean isPending) {
+    return new Delivery(List.of(), MemoryRecords.EMPTY, limits, isPending);
   }
 }

@@ -22,7 +22,7 @@ sealed interface ShareCommand {
 
     @Override
     public void onClosed(SharePartitionKey key) {
-      result.complete(Delivery.none(limits));
+      result.complete(Delivery.none(limits, true));
       waiter.wake(key);
     }
   }
@@ -38,6 +38,14 @@ sealed interface ShareCommand {
   }
 
   record Release(String ownerId, @Nullable FailureCause cause) implements ShareCommand {}
+
+  record HasLocks(String ownerIdPrefix, CompletableFuture<Boolean> result) implements ShareCommand {
+
+    @Override
+    public void onClosed(SharePartitionKey key) {
+      result.complete(false);
+    }
+  }
 
   /** The outcome of an asynchronous call, as a task that runs in the actor. */
   record Resume(Runnable task) implements ShareCommand {}

@@ -164,6 +164,10 @@ final class SharePartitionActor {
           active.rules().releaseAll(ownerId, cause, now);
         }
       }
+      case ShareCommand.HasLocks request ->
+          request
+              .result()
+              .complete(active != null && active.rules().hasLockOf(request.ownerIdPrefix()));
       case ShareCommand.Resume(Runnable task) -> task.run();
       case Signal.VERIFY -> {
         if (active != null) {
@@ -182,7 +186,7 @@ final class SharePartitionActor {
     lastRequestMs = now.monotonicMs();
     waiters.remove(request.owner().id());
     if (active == null) {
-      request.result().complete(Delivery.none(request.limits()));
+      request.result().complete(Delivery.none(request.limits(), true));
     } else {
       active.acquire(request, view, now);
     }

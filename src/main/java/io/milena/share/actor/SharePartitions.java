@@ -88,6 +88,15 @@ public final class SharePartitions {
     tell(key, new ShareCommand.Release(ownerId, cause));
   }
 
+  /** Returns whether a record is locked by an owner whose ID has a prefix. It never fails. */
+  public CompletableFuture<Boolean> hasLocks(SharePartitionKey key, String ownerIdPrefix) {
+    CompletableFuture<Boolean> result = new CompletableFuture<>();
+    if (!tell(key, new ShareCommand.HasLocks(ownerIdPrefix, result))) {
+      result.complete(false);
+    }
+    return result;
+  }
+
   /** Makes the next delivery wait for proof that the group's offsets have not been reset. */
   public void verify(SharePartitionKey key) {
     tell(key, ShareCommand.Signal.VERIFY);

@@ -61,6 +61,19 @@ class ShareGroupTest {
   }
 
   @Test
+  void memberForHttpWorkersInitializesStateButTakesNoPartitionFromConsumers() {
+    cluster.setTopic("jobs", 2);
+
+    var workers = heartbeat(ShareRequest.HTTP_MEMBER_PREFIX + "1", 0, JOBS);
+
+    assertThat(workers.assignment().topicPartitions()).isEmpty();
+    Uuid topicId = Objects.requireNonNull(cluster.image().topic("jobs")).id();
+    assertThat(cluster.startOffset(topicId, 1)).isNotNegative();
+    assertThat(heartbeat("a", 0, JOBS).assignment().topicPartitions().getFirst().partitions())
+        .containsExactly(0, 1);
+  }
+
+  @Test
   void topicCreatedAfterSubscriptionStartsAtZero() {
     int epoch = heartbeat("a", 0, JOBS).memberEpoch();
     cluster.setTopic("jobs", 1);
