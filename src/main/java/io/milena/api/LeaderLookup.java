@@ -173,6 +173,21 @@ public final class LeaderLookup {
   }
 
   /**
+   * Returns the replica of a partition that this node leads.
+   *
+   * @throws org.apache.kafka.common.errors.ApiException with the error of {@link #check}
+   */
+  public Replica leaderOf(TopicImage topic, int partition) {
+    Replica replica = find(topic.name(), partition);
+    check(topic.name(), partition, replica, replica == null ? null : replica.view(), -1)
+        .maybeThrow();
+    if (replica == null || !replica.topicId().equals(topic.id())) {
+      throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
+    }
+    return replica;
+  }
+
+  /**
    * Returns whether another replica may have become the leader of a partition while this node was
    * isolated from the metadata leader.
    */

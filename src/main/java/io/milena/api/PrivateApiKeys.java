@@ -62,5 +62,8 @@ public final class PrivateApiKeys {
   /** Reads or changes the state of share-partitions; see the package {@code api.share.state}. */
   public static final short SHARE_STATE = 0x4D20;
 
+  /** Takes and acknowledges jobs for HTTP workers; see the package {@code api.share.jobs}. */
+  public static final short JOBS = 0x4D22;
+
   private PrivateApiKeys() {}
 }

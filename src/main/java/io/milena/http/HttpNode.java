@@ -1,6 +1,7 @@
 package io.milena.http;
 
 import io.milena.api.NodeIdentity;
+import io.milena.api.share.jobs.JobApi;
 import io.milena.cluster.LoadInfo;
 import io.milena.common.Clock;
 import io.milena.http.transport.HttpQuotas;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param schemas the schema registry, which is loaded on first use
  * @param reporter provides the monitoring reports of this node and the others
  * @param nodes the client for the inter-node APIs
+ * @param jobs takes and acknowledges the jobs of share groups at their leaders
  */
 public record HttpNode(
     String clusterId,
@@ -56,6 +58,7 @@ public record HttpNode(
     Supplier<SchemaStore> schemas,
     NodeReporter reporter,
     PrivateClient nodes,
+    JobApi jobs,
     Clock clock) {
 
   /**

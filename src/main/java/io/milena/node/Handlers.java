@@ -1,6 +1,5 @@
 package io.milena.node;
 
-import akka.actor.typed.ActorSystem;
 import io.milena.api.LeaderLookup;
 import io.milena.api.NodeIdentity;
 import io.milena.api.Policies;
@@ -58,7 +57,7 @@ import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.settings.NodeConfig;
-import io.milena.security.Authorizer;
+import io.milena.share.actor.SharePartitions;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -104,8 +103,7 @@ final class Handlers {
       TokenHandlers.Settings tokens,
       ConfigCheck configCheck,
       Policies policies,
-      ActorSystem<?> system,
-      Authorizer authorizer,
+      SharePartitions sharePartitions,
       Clock clock) {
     MetadataService metadata = services.metadata();
     LeaderLookup lookup = services.lookup();
@@ -127,8 +125,7 @@ final class Handlers {
             fetchBytesMax,
             new ClosestReplica(identity.staticConfig().get("replica.selector.class"))));
     handlers.addAll(
-        ShareDelivery.handlers(
-            system, identity, services, policies, authorizer, fetchBytesMax, clock));
+        ShareDelivery.handlers(sharePartitions, identity, services, fetchBytesMax, clock));
     handlers.add(new ListOffsetsHandler(lookup));
     handlers.add(new DeleteRecordsHandler(lookup));
     handlers.add(new OffsetForLeaderEpochHandler(lookup));

@@ -16,6 +16,7 @@ import io.milena.api.nodes.QuotaUtilizationApi;
 import io.milena.api.peer.PeerCalls;
 import io.milena.api.share.group.LeaderOffsets;
 import io.milena.api.share.group.StateTaskRunner;
+import io.milena.api.share.jobs.JobApi;
 import io.milena.api.share.state.ShareStateClient;
 import io.milena.cluster.ClusterJoiner;
 import io.milena.cluster.ClusterLoad;
@@ -86,6 +87,7 @@ import io.milena.replication.actor.LogDirectories;
 import io.milena.schema.store.SchemaRegistry;
 import io.milena.security.Authorizer;
 import io.milena.security.ServerPlugins;
+import io.milena.share.actor.SharePartitions;
 import io.milena.share.state.ShareStateKind;
 import io.milena.transaction.actor.ProducerIds;
 import java.time.Duration;
@@ -260,6 +262,9 @@ final class NodeStarter {
         AuthorizerSettings.create(identity.staticConfig(), config.listeners(), plugins, clock);
     NodeAccess access =
         NodeAccess.of(config, fixedValues, authorizer, clusterIdentity.secret(), metadata, clock);
+    Policies policies = new Policies(metadata, identity, plugins);
+    SharePartitions sharePartitions =
+        ShareDelivery.partitions(system, identity, services, policies, authorizer, clock);
     List<ApiHandler> apis =
         Handlers.clientApis(
             config,
@@ -269,9 +274,8 @@ final class NodeStarter {
             access.tokens(),
             new CertificateCheck(
                 config.security(), metadata, identity.staticConfig(), threads.io()),
-            new Policies(metadata, identity, plugins),
-            system,
-            authorizer,
+            policies,
+            sharePartitions,
             clock);
     services.schemas().readBy(apis);
     HttpListener http = new HttpListener(config);
@@ -285,6 +289,8 @@ final class NodeStarter {
             rollCall,
             new QuotaUtilizationApi(access.guard().quotas(), clock));
     apisOfNodes.add(new QuarantinedLogsApi(directories::quarantined, threads.io()));
+    JobApi jobs = ShareDelivery.jobs(system, sharePartitions, identity, services, clock);
+    apisOfNodes.add(jobs);
     apisOfNodes.addAll(access.joinApis(config, metadata, clock, threads.io()));
     KafkaListeners kafka =
         KafkaListeners.bind(
@@ -320,7 +326,7 @@ final class NodeStarter {
       if (config.http().port() >= 0) {
         http.bind(
             system,
-            httpNode(services, access, apis, server),
+            httpNode(services, jobs, access, apis, server),
             kafka.settings().clientListener().connectAddress().host());
       }
       serve(system, services, server);
@@ -533,7 +539,11 @@ final class NodeStarter {
   }
 
   private HttpNode httpNode(
-      Services services, NodeAccess access, List<ApiHandler> apis, KafkaServer server) {
+      Services services,
+      JobApi jobs,
+      NodeAccess access,
+      List<ApiHandler> apis,
+      KafkaServer server) {
     Authorizer authorizer = access.guard().authorizer();
     return new HttpNode(
         clusterIdentity.clusterId().toString(),
@@ -557,6 +567,7 @@ final class NodeStarter {
         services.schemas()::store,
         services.reporter(),
         services.nodes(),
+        jobs,
         clock);
   }
 

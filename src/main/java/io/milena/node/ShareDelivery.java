@@ -1,10 +1,13 @@
 package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
 import io.milena.api.NodeIdentity;
 import io.milena.api.Policies;
 import io.milena.api.share.DeadLetterWriter;
 import io.milena.api.share.ShareHandlers;
+import io.milena.api.share.jobs.JobApi;
+import io.milena.api.share.jobs.JobEnvironment;
 import io.milena.common.Clock;
 import io.milena.log.batch.LogConfig;
 import io.milena.metadata.command.MetadataService;
@@ -26,14 +29,13 @@ final class ShareDelivery {
 
   private ShareDelivery() {}
 
-  /** Returns the handlers of ShareFetch and ShareAcknowledge. */
-  static List<ApiHandler> handlers(
+  /** Returns the share-partitions of a node. */
+  static SharePartitions partitions(
       ActorSystem<?> system,
       NodeIdentity identity,
       Services services,
       Policies policies,
       Authorizer authorizer,
-      int fetchBytesMax,
       Clock clock) {
     MetadataService metadata = services.metadata();
     GroupConfigLookup configs = new GroupConfigCache(metadata::image, identity.staticConfig());
@@ -55,12 +57,42 @@ final class ShareDelivery {
                 clock),
             Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
             clock);
+    return new SharePartitions(system, environment);
+  }
+
+  /** Returns the handlers of ShareFetch and ShareAcknowledge. */
+  static List<ApiHandler> handlers(
+      SharePartitions partitions,
+      NodeIdentity identity,
+      Services services,
+      int fetchBytesMax,
+      Clock clock) {
+    MetadataService metadata = services.metadata();
     return ShareHandlers.all(
         services.lookup(),
-        new SharePartitions(system, environment),
-        configs,
+        partitions,
+        new GroupConfigCache(metadata::image, identity.staticConfig()),
         Integer.parseInt(identity.config(metadata.image(), "group.share.max.share.sessions")),
         fetchBytesMax,
         clock);
+  }
+
+  /** Returns the inter-node API through which HTTP workers take and acknowledge jobs. */
+  static JobApi jobs(
+      ActorSystem<?> system,
+      SharePartitions partitions,
+      NodeIdentity identity,
+      Services services,
+      Clock clock) {
+    return new JobApi(
+        new JobEnvironment(
+            identity.nodeId(),
+            services.lookup(),
+            partitions,
+            new GroupConfigCache(services.metadata()::image, identity.staticConfig()),
+            services.groups().offsetsTopic(),
+            services.transactions().peers(),
+            system.dispatchers().lookup(DispatcherSelector.blocking()),
+            clock));
   }
 }

@@ -98,6 +98,13 @@ class HttpPermissionsTest {
       GET /produce                                            | topic=guarded | | WRITE TOPIC
       POST /transactions                                      | | {"records": [{"topic": "guarded", "value": 1}]} | WRITE TOPIC
       POST /transactions                                      | | {"records": [{"topic": "free", "value": 1}], "group": "watchers", "position": "guarded:0=1"} | READ TOPIC, READ GROUP
+      POST /jobs:take                                         | group=workers&topic=guarded&timeout=0 | | READ GROUP workers, READ TOPIC
+      POST /jobs:accept                                       | | {"receipts": ["{receipt}"]} | READ GROUP workers, READ TOPIC
+      POST /jobs:release                                      | | {"receipts": ["{receipt}"]} | READ GROUP workers, READ TOPIC
+      POST /jobs:reject                                       | | {"receipts": ["{receipt}"]} | READ GROUP workers, READ TOPIC
+      POST /jobs:renew                                        | | {"receipts": ["{receipt}"]} | READ GROUP workers, READ TOPIC
+      POST /jobs:reply                                        | | {"receipt": "{receipt}"} | READ GROUP workers, READ TOPIC, WRITE TOPIC replies
+      POST /requests                                          | topic=guarded&reply_topic=replies&timeout=1 | {"value": 1} | WRITE TOPIC, READ TOPIC replies
       GET /subjects                                           | | | DESCRIBE TOPIC -> NOTHING
       POST /subjects/{subject}                                | | {"schema": "{\\"type\\": \\"record\\", \\"name\\": \\"guarded\\", \\"fields\\": []}"} | DESCRIBE TOPIC
       DELETE /subjects/{subject}                              | | | DELETE TOPIC
@@ -224,6 +231,7 @@ class HttpPermissionsTest {
   private static TestNode node;
   private static HttpClients http;
   private static Admin admin;
+  private static String receipt = "";
 
   @BeforeAll
   static void start() throws Exception {
@@ -235,12 +243,18 @@ class HttpPermissionsTest {
                 "127.0.0.1:0",
                 "authorizer.class.name",
                 "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "share.coordinator.state.topic.num.partitions",
+                "1",
                 "super.users",
                 "User:ANONYMOUS"));
     http = new HttpClients(node.http());
     admin = node.admin();
     node.setPassword("guest", "secret");
-    admin.createTopics(List.of(new NewTopic("free", 1, (short) 1))).all().get();
+    admin
+        .createTopics(
+            List.of(new NewTopic("free", 1, (short) 1), new NewTopic("replies", 1, (short) 1)))
+        .all()
+        .get();
   }
 
   @AfterAll
@@ -281,7 +295,7 @@ class HttpPermissionsTest {
               type,
               switch (type) {
                 case TOPIC -> right.split(" ").length > 2 ? right.split(" ")[2] : TOPIC;
-                case GROUP -> GROUP;
+                case GROUP -> right.split(" ").length > 2 ? right.split(" ")[2] : GROUP;
                 default -> Resource.CLUSTER_NAME;
               }));
     }
@@ -323,7 +337,7 @@ class HttpPermissionsTest {
                 parts[0],
                 body == null
                     ? HttpRequest.BodyPublishers.noBody()
-                    : HttpRequest.BodyPublishers.ofString(body));
+                    : HttpRequest.BodyPublishers.ofString(body.replace("{receipt}", receipt)));
     if (body != null) {
       request.header("Content-Type", type);
     }
@@ -419,6 +433,18 @@ class HttpPermissionsTest {
     if (resource.contains("/instances/")) {
       createInstance();
     }
+    if (resource.contains("/jobs:") && receipt.isEmpty()) {
+      takeRequest();
+    }
+  }
+
+  /** Obtains a receipt that has a reply address. It is authorized before it is found stale. */
+  private static void takeRequest() throws Exception {
+    TestWorker worker = new TestWorker(http, "workers", null);
+    String take = "/jobs:take?group=workers&topic=guarded&timeout=0";
+    worker.post(take, "");
+    worker.post("/requests?topic=guarded&reply_topic=replies&timeout=1", "{}");
+    receipt = TestWorker.jobsOf(worker.post(take, "")).getFirst().path("receipt").asText();
   }
 
   @Test

@@ -56,6 +56,8 @@ class HttpQuotasTest {
             Map.of(
                 "milena.http",
                 "127.0.0.1:0",
+                "share.coordinator.state.topic.num.partitions",
+                "1",
                 "quota.window.num",
                 "100",
                 "group.initial.rebalance.delay.ms",
@@ -178,6 +180,23 @@ class HttpQuotasTest {
     assertThat(http.get("/records?topic=large").statusCode()).isEqualTo(200);
     assertThat(http.get("/records?topic=large").statusCode()).isEqualTo(429);
     assertThat(http.get("/topics").statusCode()).isEqualTo(200);
+    limit("consumer_byte_rate", null);
+  }
+
+  @Test
+  void workerOverQuotaTakesNoJobButCanAcknowledge() throws Exception {
+    assertThat(produce("jobs", LARGE).statusCode()).isEqualTo(200);
+    TestWorker worker = new TestWorker(http, "jobs", null);
+    worker.configure(
+        admin, "share.auto.offset.reset", "earliest", "share.record.lock.duration.ms", "600000");
+    limit("consumer_byte_rate", 1000.0);
+
+    var jobs = worker.take(1);
+
+    assertThat(worker.post(worker.takePath("timeout=0"), "").statusCode()).isEqualTo(429);
+    assertThat(worker.post("/requests?topic=jobs&reply_topic=large", "{}").statusCode())
+        .isEqualTo(429);
+    worker.accept(jobs);
     limit("consumer_byte_rate", null);
   }
 

@@ -43,14 +43,7 @@ record ShareAccess(
       throw Errors.UNKNOWN_TOPIC_ID.exception();
     }
     context.check(AclOperation.READ, ResourceType.TOPIC, topic.name()).maybeThrow();
-    Replica replica = lookup.find(topic.name(), key.partition());
-    lookup
-        .check(topic.name(), key.partition(), replica, replica == null ? null : replica.view(), -1)
-        .maybeThrow();
-    if (replica == null || !replica.topicId().equals(key.topicId())) {
-      throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
-    }
-    return replica;
+    return lookup.leaderOf(topic, key.partition());
   }
 
   /**

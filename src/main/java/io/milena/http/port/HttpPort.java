@@ -27,6 +27,8 @@ import io.milena.http.Partitions;
 import io.milena.http.console.ConsoleEndpoints;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.group.Groups;
+import io.milena.http.jobs.JobEndpoints;
+import io.milena.http.jobs.RequestEndpoint;
 import io.milena.http.live.LiveEndpoints;
 import io.milena.http.login.HostNames;
 import io.milena.http.login.HttpAuthenticator;
@@ -149,6 +151,9 @@ public final class HttpPort {
     whenReady.addAll(new LiveEndpoints(node).endpoints());
     whenReady.addAll(new ProduceSocket(topics, producer, materializer).endpoints());
     whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());
+    whenReady.addAll(new JobEndpoints(node, apis, bodies, producer, decoder, executor).endpoints());
+    whenReady.addAll(
+        new RequestEndpoint(node, bodies, producer, feeds, decoder, executor).endpoints());
     whenReady.addAll(new AclEndpoint(node).endpoints());
     whenReady.addAll(new UserEndpoints(node, bodies).endpoints());
     // Checked, unlike in the REST Proxy: a misspelled filter could delete everyone's ACLs.

@@ -41,6 +41,12 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
     JSON
   }
 
+  /** Writes the fields that follow those of the record. */
+  @FunctionalInterface
+  public interface ExtraFields {
+    void writeTo(JsonGenerator json) throws IOException;
+  }
+
   /**
    * Creates a writer from the query parameters {@code value} and {@code truncate}.
    *
@@ -75,6 +81,21 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
       DecodedRecord decoded,
       Supplier<String> position,
       @Nullable String transaction) {
+    return write(
+        partition,
+        decoded,
+        json -> {
+          if (transaction != null) {
+            json.writeStringField("transaction", transaction);
+          }
+          if (positions) {
+            json.writeStringField(POSITION, position.get());
+          }
+        });
+  }
+
+  /** Returns the line for a record that has further fields, without a line terminator. */
+  public byte[] write(TopicPartition partition, DecodedRecord decoded, ExtraFields extra) {
     Record record = decoded.stored();
     ByteArrayOutputStream bytes =
         new ByteArrayOutputStream(128 + Math.min(truncatedBytes, record.sizeInBytes()));
@@ -88,12 +109,7 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
       if (headers.length > 0) {
         JsonRecord.writeHeaders(json, headers);
       }
-      if (transaction != null) {
-        json.writeStringField("transaction", transaction);
-      }
-      if (positions) {
-        json.writeStringField(POSITION, position.get());
-      }
+      extra.writeTo(json);
       json.writeEndObject();
     } catch (IOException impossible) {
       throw new IllegalStateException("writing to memory", impossible);

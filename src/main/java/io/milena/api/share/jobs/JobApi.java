@@ -1,0 +1,122 @@
+package io.milena.api.share.jobs;
+
+import io.milena.api.PrivateApiKeys;
+import io.milena.api.peer.PeerCalls;
+import io.milena.common.UnreadableBytesException;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
+import io.milena.share.state.SharePartitionKey;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Both sides of the inter-node API JOBS. No request waits for jobs, so waiting workers occupy no
+ * connection between nodes. A leader calls back instead when it has jobs.
+ *
+ * <p>This class is thread-safe. Its stages complete on any thread, and fail like {@link
+ * PeerCalls#call}.
+ */
+public final class JobApi extends SingleVersionApi {
+
+  /** The client ID of HTTP workers in group descriptions, dead letters and statistics. */
+  static final String CLIENT_ID = "milena-http";
+
+  /**
+   * How long a leader assumes that workers are waiting after a take. A node must repeat its take
+   * well within this time.
+   */
+  public static final Duration WATCH = Duration.ofSeconds(5);
+
+  /** Longer than a leader waits for the replication of an acknowledgement. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  private static final CompletionStage<byte[]> EMPTY =
+      CompletableFuture.completedFuture(new byte[0]);
+
+  private final JobEnvironment environment;
+  private final LeaderJobs leader;
+  private volatile Consumer<SharePartitionKey> wakeListener = _ -> {};
+
+  /** Creates the API, which has no timer or connection until it is used. */
+  public JobApi(JobEnvironment environment) {
+    super(PrivateApiKeys.JOBS, "JOBS", JobFrames.VERSION, AccessLevel.NODE);
+    this.environment = environment;
+    this.leader = new LeaderJobs(environment, this::send);
+  }
+
+  /** Sets the receiver of the {@link JobRequest.Wake} requests to this node. It must not block. */
+  public void onWake(Consumer<SharePartitionKey> listener) {
+    wakeListener = listener;
+  }
+
+  /** Takes jobs from a leader. If the stage fails, jobs may have been locked nevertheless. */
+  public CompletionStage<TakeResult> take(int leaderId, JobRequest.Take request) {
+    return call(leaderId, request).thenApply(JobFrames::decodeTakeResult);
+  }
+
+  /**
+   * Sends decisions to a leader, and returns the outcome of each once it is replicated. The error
+   * for a job that its holder has not locked is INVALID_RECORD_STATE.
+   */
+  public CompletionStage<List<ApiError>> acknowledge(
+      int leaderId, List<JobRequest.Decision> decisions) {
+    return call(leaderId, new JobRequest.Acknowledge(decisions)).thenApply(JobFrames::decodeErrors);
+  }
+
+  /** Unlocks jobs. If the request is lost, their locks expire instead. */
+  public void giveBack(int leaderId, JobRequest.GiveBack request) {
+    send(leaderId, request);
+  }
+
+  private void send(int nodeId, JobRequest request) {
+    var _ = call(nodeId, request);
+  }
+
+  private CompletionStage<byte[]> call(int nodeId, JobRequest request) {
+    return nodeId == environment.nodeId()
+        ? serve(request)
+        : environment
+            .peers()
+            .call(
+                nodeId,
+                key(),
+                JobFrames.VERSION,
+                ByteBuffer.wrap(JobFrames.encode(request)),
+                TIMEOUT)
+            .thenApply(Utils::toArray);
+  }
+
+  @Override
+  public CompletionStage<PrivateResponse> handle(
+      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
+    try {
+      return serve(JobFrames.decodeRequest(Utils.toArray(body))).thenApply(PrivateResponse::of);
+    } catch (UnreadableBytesException malformed) {
+      throw new MalformedFrameException(String.valueOf(malformed.getMessage()));
+    }
+  }
+
+  private CompletionStage<byte[]> serve(JobRequest request) {
+    return switch (request) {
+      case JobRequest.Take take -> leader.take(take).thenApply(JobFrames::encode);
+      case JobRequest.Acknowledge(List<JobRequest.Decision> decisions) ->
+          leader.acknowledge(decisions).thenApply(JobFrames::encode);
+      case JobRequest.GiveBack giveBack -> {
+        leader.giveBack(giveBack);
+        yield EMPTY;
+      }
+      case JobRequest.Wake(SharePartitionKey partition) -> {
+        wakeListener.accept(partition);
+        yield EMPTY;
+      }
+    };
+  }
+}

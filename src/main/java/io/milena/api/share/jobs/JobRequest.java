@@ -1,0 +1,45 @@
+package io.milena.api.share.jobs;
+
+import io.milena.share.Acknowledgement;
+import io.milena.share.AcquireLimits;
+import io.milena.share.state.SharePartitionKey;
+import java.net.InetAddress;
+import java.util.List;
+
+/**
+ * A request of {@link JobApi}. The sender has already authorized the worker. A <em>holder</em> is
+ * the unguessable name under which jobs are locked, and is used for only one {@link Take}.
+ */
+public sealed interface JobRequest {
+
+  /**
+   * Locks the jobs that are available now. If there are none, the leader sends a {@link Wake} to
+   * the sender when that changes within {@link JobApi#WATCH}.
+   *
+   * @param partitions the partitions that the receiver leads, in the order in which it tries them
+   * @param senderId the ID of the node at which the worker waits
+   * @param user the worker's user name, for the traffic statistics
+   * @param address the worker's address, for the traffic statistics
+   */
+  record Take(
+      QueueId queue,
+      List<Integer> partitions,
+      String holder,
+      AcquireLimits limits,
+      int senderId,
+      String user,
+      InetAddress address)
+      implements JobRequest {}
+
+  /** Applies decisions independently of each other. The response has an error code for each. */
+  record Acknowledge(List<Decision> decisions) implements JobRequest {}
+
+  /** A worker's decision about one job. */
+  record Decision(SharePartitionKey partition, String holder, Acknowledgement acknowledgement) {}
+
+  /** Unlocks jobs that never reached a worker, without counting an attempt. */
+  record GiveBack(QueueId queue, List<Integer> partitions, String holder) implements JobRequest {}
+
+  /** Notifies a node with waiting workers that a partition may have jobs. */
+  record Wake(SharePartitionKey partition) implements JobRequest {}
+}
