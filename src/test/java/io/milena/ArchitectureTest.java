@@ -38,6 +38,9 @@ class ArchitectureTest {
   /** The group packages without their actors. */
   private static final String GROUP_RULES = "io.milena.group(|.assignor|.classic|.consumer|.share)";
 
+  /** The share packages without their actors. */
+  private static final String SHARE_RULES = "io.milena.share(|.partition|.state)";
+
   /** The schema registry without its store. */
   private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";
 
@@ -94,7 +97,7 @@ class ArchitectureTest {
           .layer("transaction")
           .definedBy("io.milena.transaction")
           .layer("share")
-          .definedBy("io.milena.share", "io.milena.share.state")
+          .definedBy(SHARE_RULES)
           .layer("journal")
           .definedBy("io.milena.journal")
           .layer("actors")
@@ -207,8 +210,7 @@ class ArchitectureTest {
               "io.milena.coordinator",
               GROUP_RULES,
               "io.milena.transaction",
-              "io.milena.share",
-              "io.milena.share.state",
+              SHARE_RULES,
               "io.milena.schema")
           .should()
           .dependOnClassesThat()
@@ -226,8 +228,7 @@ class ArchitectureTest {
               "io.milena.quota",
               GROUP_RULES,
               "io.milena.transaction",
-              "io.milena.share",
-              "io.milena.share.state",
+              SHARE_RULES,
               "io.milena.monitor",
               SCHEMA_RULES)
           .should()

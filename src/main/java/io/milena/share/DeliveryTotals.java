@@ -24,20 +24,4 @@ public record DeliveryTotals(
 
   /** The totals of a share-partition that has just been loaded. */
   public static final DeliveryTotals NONE = new DeliveryTotals(0, 0, 0, 0, 0, 0, 0);
-
-  /** The mutable form. */
-  static final class Counter {
-    long delivered;
-    long accepted;
-    long retried;
-    long deadLettered;
-    long expired;
-    long filtered;
-    long lost;
-
-    DeliveryTotals snapshot() {
-      return new DeliveryTotals(
-          delivered, accepted, retried, deadLettered, expired, filtered, lost);
-    }
-  }
 }

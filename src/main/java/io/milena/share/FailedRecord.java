@@ -12,7 +12,7 @@ public record FailedRecord(
     long offset, int deliveryCount, FailureCause cause, String message, String clientId) {
 
   /** Returns the estimated heap size. */
-  long memoryBytes() {
+  public long memoryBytes() {
     return 96L + message.length();
   }
 }

@@ -1,8 +1,7 @@
 /**
- * The delivery rules of share groups (KIP-932): which record is locked by whom, which records wait
- * for a due time or for their key, and what must be stored. {@link io.milena.share.SharePartition}
- * is the state machine. It uses no I/O, clock or wire protocol type. See
- * docs/internals/share-groups.md.
+ * The values that consumers and operators exchange with a share group (KIP-932): acquisitions,
+ * acknowledgements, failures, counts, and the headers that control delivery. They are independent
+ * of the wire protocol. See docs/internals/share-groups.md.
  */
 @NullMarked
 package io.milena.share;

@@ -5,7 +5,7 @@ import io.milena.metadata.config.group.DeadLetterConfig;
 import io.milena.replication.ReplicaView;
 import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
-import io.milena.share.SharePartition;
+import io.milena.share.partition.SharePartition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.ReplicaView;
 import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
-import io.milena.share.SharePartition;
+import io.milena.share.partition.SharePartition;
 import java.io.IOException;
 import java.util.function.Predicate;
 import org.apache.kafka.common.IsolationLevel;

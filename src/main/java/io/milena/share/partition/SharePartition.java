@@ -1,7 +1,18 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 import io.milena.coordinator.Moment;
 import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.share.Acknowledgement;
+import io.milena.share.AcquireLimits;
+import io.milena.share.AcquiredRange;
+import io.milena.share.Acquisition;
+import io.milena.share.DeliveryTerms;
+import io.milena.share.DeliveryTotals;
+import io.milena.share.FailedRecord;
+import io.milena.share.FailureCause;
+import io.milena.share.LockOwner;
+import io.milena.share.PauseReason;
+import io.milena.share.RecordCounts;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.StateRange;
@@ -53,7 +64,7 @@ public final class SharePartition {
   private final Backlog backlog = new Backlog(table);
   private final Locks locks = new Locks(table);
   private final StateChanges changes = new StateChanges();
-  private final DeliveryTotals.Counter totals = new DeliveryTotals.Counter();
+  private final Totals totals = new Totals();
   private final ArrayDeque<FailedRecord> failures = new ArrayDeque<>();
   private final Cursor cursor;
   private final RangeLimits rangeLimits;

@@ -1,6 +1,7 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 import io.milena.coordinator.Moment;
+import io.milena.share.LockOwner;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;

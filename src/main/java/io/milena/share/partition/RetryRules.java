@@ -1,6 +1,7 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.share.FailureCause;
 
 /** Decides when a failed record is delivered again, and together with how many others. */
 final class RetryRules {

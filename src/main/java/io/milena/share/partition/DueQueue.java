@@ -1,4 +1,4 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 import java.util.Arrays;
 import java.util.function.LongPredicate;

@@ -1,4 +1,4 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 import io.milena.share.state.ShareState;
 import io.milena.share.state.StateRange;

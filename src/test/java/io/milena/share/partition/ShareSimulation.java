@@ -1,11 +1,19 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.coordinator.Moment;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.share.Acknowledgement;
 import io.milena.share.Acknowledgement.Type;
+import io.milena.share.AcquireLimits;
+import io.milena.share.AcquiredRange;
+import io.milena.share.DeliveryTerms;
+import io.milena.share.FailedRecord;
+import io.milena.share.FailureCause;
+import io.milena.share.LockOwner;
+import io.milena.share.RecordCounts;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.StateRange;
 import java.util.ArrayList;

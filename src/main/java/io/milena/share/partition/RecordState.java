@@ -1,4 +1,4 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 /** The state of a record that the cursor has passed. */
 enum RecordState {

@@ -1,6 +1,9 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.share.AcquireLimits;
+import io.milena.share.AcquiredRange;
+import io.milena.share.Acquisition;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,9 +1,9 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.Seeds;
-import io.milena.share.ShareSimulation.Bug;
+import io.milena.share.partition.ShareSimulation.Bug;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

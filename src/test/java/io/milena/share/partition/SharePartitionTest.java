@@ -1,10 +1,17 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.coordinator.Moment;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
+import io.milena.share.Acknowledgement;
 import io.milena.share.Acknowledgement.Type;
+import io.milena.share.AcquireLimits;
+import io.milena.share.AcquiredRange;
+import io.milena.share.DeliveryTerms;
+import io.milena.share.FailureCause;
+import io.milena.share.LockOwner;
+import io.milena.share.PauseReason;
 import io.milena.share.state.ShareState;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.milena.share;
+package io.milena.share.partition;
 
 /**
  * Sizes the arrays of this package. Small arrays double, so that steady traffic rarely copies them.

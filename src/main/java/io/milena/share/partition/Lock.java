@@ -1,4 +1,6 @@
-package io.milena.share;
+package io.milena.share.partition;
+
+import io.milena.share.LockOwner;
 
 /** The lock on the records that one consumer acquired or renewed at the same time. */
 final class Lock implements Comparable<Lock> {

@@ -1,0 +1,18 @@
+package io.milena.share.partition;
+
+import io.milena.share.DeliveryTotals;
+
+/** The mutable form of {@link DeliveryTotals}. */
+final class Totals {
+  long delivered;
+  long accepted;
+  long retried;
+  long deadLettered;
+  long expired;
+  long filtered;
+  long lost;
+
+  DeliveryTotals snapshot() {
+    return new DeliveryTotals(delivered, accepted, retried, deadLettered, expired, filtered, lost);
+  }
+}
