@@ -73,7 +73,7 @@ public final class DeliveryHeaders {
   }
 
   /** Returns a positive time, or 0 if the header is missing. */
-  private static long timeMs(Header[] headers, String name) {
+  static long timeMs(Header[] headers, String name) {
     String text = last(headers, name);
     if (text == null) {
       return 0;
@@ -90,13 +90,13 @@ public final class DeliveryHeaders {
   }
 
   /** Accepts at most 18 digits, so that adding a timestamp cannot overflow. */
-  private static boolean isNumber(String text) {
+  static boolean isNumber(String text) {
     return !text.isEmpty()
         && text.length() <= 18
         && text.chars().allMatch(c -> c >= '0' && c <= '9');
   }
 
-  private static @Nullable String last(Header[] headers, String name) {
+  static @Nullable String last(Header[] headers, String name) {
     for (int i = headers.length - 1; i >= 0; i--) {
       if (headers[i].key().equals(name)) {
         byte[] value = headers[i].value();
@@ -118,7 +118,7 @@ public final class DeliveryHeaders {
   }
 
   /** Returns the 64-bit FNV-1a hash of a key, but never 0, which stands for no key. */
-  private static long hash(ByteBuffer key) {
+  public static long hash(ByteBuffer key) {
     long hash = 0xCBF29CE484222325L;
     for (int i = key.position(); i < key.limit(); i++) {
       hash = (hash ^ (key.get(i) & 0xFF)) * 0x100000001B3L;

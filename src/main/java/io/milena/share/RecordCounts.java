@@ -24,6 +24,28 @@ public record RecordCounts(
   /** The counts of a share-partition without incomplete records. */
   public static final RecordCounts NONE = new RecordCounts(0, 0, 0, 0, 0, 0, 0);
 
+  /** Returns the sums of both counts. */
+  public RecordCounts plus(RecordCounts other) {
+    return new RecordCounts(
+        unread + other.unread,
+        ready + other.ready,
+        locked + other.locked,
+        delayed + other.delayed,
+        blocked + other.blocked,
+        awaitingDeadLetter + other.awaitingDeadLetter,
+        blockingKeys + other.blockingKeys);
+  }
+
+  /** Returns the number of records that wait only for a consumer, including the unread ones. */
+  public long available() {
+    return unread + ready;
+  }
+
+  /** Returns the number of failed records that wait for their dead letter or for an operator. */
+  public int failed() {
+    return awaitingDeadLetter + blockingKeys;
+  }
+
   /** Returns the number of incomplete records, which is the lag as Kafka defines it. */
   public long lag() {
     return unread + ready + locked + delayed + blocked + awaitingDeadLetter + blockingKeys;

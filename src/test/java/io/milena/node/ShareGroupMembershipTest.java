@@ -10,6 +10,7 @@ import io.milena.share.state.DeliveryState;
 import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
+import io.milena.share.state.SkipCounts;
 import io.milena.share.state.StateRange;
 import java.net.URI;
 import java.nio.file.Path;
@@ -212,7 +213,9 @@ class ShareGroupMembershipTest {
     produce(0, 10, Duration.ZERO);
     ShareStateWriter writer = node.node().shareState().writer(key(0), 0);
     writer.open().get();
-    writer.write(2, List.of(new StateRange(4, 6, DeliveryState.ACKNOWLEDGED, 1, 0))).get();
+    writer
+        .write(2, List.of(new StateRange(4, 6, DeliveryState.ACKNOWLEDGED, 1, 0)), SkipCounts.NONE)
+        .get();
 
     assertThat(offsets().get(new TopicPartition(name, 0)).lag()).contains(5L);
   }

@@ -9,6 +9,7 @@ import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateStore;
 import io.milena.share.state.ShareStateSummary;
 import io.milena.share.state.ShareStateWriter;
+import io.milena.share.state.SkipCounts;
 import io.milena.share.state.StateRange;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,6 +31,8 @@ class ShareStateTest {
       List.of(
           new StateRange(7, 7, DeliveryState.AVAILABLE, 2, 1234),
           new StateRange(8, 9, DeliveryState.ACKNOWLEDGED, 1, 0));
+
+  private static final SkipCounts SKIPPED = new SkipCounts(1, 2, 3);
 
   @TempDir Path directory;
 
@@ -65,16 +68,19 @@ class ShareStateTest {
     other.initialize(key, 2, 99).get();
     ShareStateWriter old = one.writer(key, 0);
     assertThat(old.open().get()).isEqualTo(new ShareState(1, 5, List.of()));
-    old.write(6, RANGES).get();
-    assertThat(other.summary(key).get()).isEqualTo(new ShareStateSummary(1, 0, 6, 2));
+    assertThat(other.read(key).get()).isEqualTo(new ShareState(1, 5, List.of()));
+    old.write(6, RANGES, SKIPPED).get(); // The read has not fenced the writer.
+    assertThat(other.read(key).get()).isEqualTo(new ShareState(1, 6, RANGES, SKIPPED));
+    assertThat(other.summary(key).get()).isEqualTo(new ShareStateSummary(1, 0, 6, 2, SKIPPED));
 
     ShareStateWriter current = other.writer(key, 1);
-    assertThat(current.open().get()).isEqualTo(new ShareState(1, 6, RANGES));
-    assertThatThrownBy(() -> old.write(10, List.of()).get())
+    assertThat(current.open().get()).isEqualTo(new ShareState(1, 6, RANGES, SKIPPED));
+    assertThatThrownBy(() -> old.write(10, List.of(), SKIPPED).get())
         .hasCauseInstanceOf(FencedLeaderEpochException.class);
 
     one.reset(key, 3, 0).get();
-    assertThatThrownBy(() -> current.write(10, List.of()).get())
+    assertThat(other.read(key).get()).isEqualTo(new ShareState(3, 0, List.of()));
+    assertThatThrownBy(() -> current.write(10, List.of(), SKIPPED).get())
         .hasCauseInstanceOf(FencedStateEpochException.class);
 
     one.delete(key, 4).get();

@@ -12,6 +12,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.security.Authorizer;
 import io.milena.share.FailedRecord;
+import io.milena.share.ShareDeadLetter;
 import io.milena.share.actor.DeadLetterSink;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +49,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeadLetterWriter implements DeadLetterSink {
 
-  private static final String HEADER_PREFIX = "__dlq.errors.";
   private static final String OPT_IN = TopicConfig.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG;
   private static final short PRODUCE_VERSION = 12;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -114,10 +114,12 @@ public final class DeadLetterWriter implements DeadLetterSink {
     }
     boolean mayCopy = DeadLetterPermissions.mayCopy(authorizer, config, source.topic());
     int bytesMax = Integer.parseInt(topicValue(image, topic, TopicConfig.MAX_MESSAGE_BYTES_CONFIG));
+    TopicImage origin = image.topic(source.topic());
+    String sourceId = origin == null ? "" : origin.id().toString();
     List<SimpleRecord> records = new ArrayList<>();
     long sizeBytes = 0;
     for (Letter letter : letters) {
-      List<Header> context = contextOf(groupId, source, letter.failure());
+      List<Header> context = contextOf(groupId, source, sourceId, letter.failure());
       SimpleRecord record = recordOf(letter.original(), context, config, mayCopy);
       if (sizeOf(record) > bytesMax) {
         record =
@@ -172,9 +174,10 @@ public final class DeadLetterWriter implements DeadLetterSink {
   }
 
   private static List<Header> contextOf(
-      String groupId, TopicPartition source, FailedRecord failure) {
+      String groupId, TopicPartition source, String sourceId, FailedRecord failure) {
     return List.of(
         header("topic", source.topic()),
+        header("topic.id", sourceId),
         header("partition", source.partition()),
         header("offset", failure.offset()),
         header("group", groupId),
@@ -186,7 +189,7 @@ public final class DeadLetterWriter implements DeadLetterSink {
 
   private static Header header(String name, Object value) {
     return new RecordHeader(
-        HEADER_PREFIX + name, value.toString().getBytes(StandardCharsets.UTF_8));
+        ShareDeadLetter.HEADER_PREFIX + name, value.toString().getBytes(StandardCharsets.UTF_8));
   }
 
   private CompletionStage<Void> send(

@@ -8,12 +8,15 @@ import io.milena.replication.ReplicaView;
 import io.milena.share.AcquireLimits;
 import io.milena.share.Acquisition;
 import io.milena.share.PauseReason;
+import io.milena.share.SharePartitionStatus;
+import io.milena.share.Unblock;
 import io.milena.share.partition.SharePartition;
 import io.milena.share.partition.StateWrite;
 import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
@@ -69,7 +72,8 @@ final class ActivePartition {
     this.config = environment.configs().of(key.groupId()).share();
     this.partition =
         new SharePartition(state, config, SharePartition.RangeLimits.DEFAULT, environment.now());
-    this.scanner = new LogScanner(partition, decoder, environment, replica.partition().topic());
+    this.scanner =
+        new LogScanner(partition, decoder, environment, key.groupId(), replica.partition().topic());
     this.deadLetters =
         new DeadLetterRelay(
             partition, decoder, environment, key.groupId(), replica.partition(), actor);
@@ -183,6 +187,38 @@ final class ActivePartition {
             () -> confirmations.add(request.result(), now));
   }
 
+  /** Unblocks a key, after reading the next part of the records that earlier leaders delivered. */
+  void unblock(ShareCommand.UnblockKey command, ReplicaView view, Moment now) {
+    boolean isReading = partition.isRestoring() && scan(view, Integer.MAX_VALUE, now);
+    long offset = partition.unblock(command.request(), now);
+    if (offset != Unblock.NOT_FOUND) {
+      CompletableFuture<Void> written = new CompletableFuture<>();
+      confirmations.add(written, now);
+      var _ =
+          written.whenComplete((_, failure) -> {
+            if (failure == null) {
+              command.result().complete(offset);
+            } else {
+              command.result().completeExceptionally(failure);
+            }
+          });
+    } else if (readError != Errors.NONE) {
+      command.result().completeExceptionally(readError.exception());
+    } else if (isReading) {
+      command.retryLater();
+    } else {
+      command.result().complete(offset);
+    }
+  }
+
+  SharePartitionStatus status(ReplicaView view) {
+    return partition.status(LogScanner.endOffset(view, config), deadLetters.problem());
+  }
+
+  int stateEpoch() {
+    return stateEpoch;
+  }
+
   /** Starts the writes that the latest changes require. */
   void flush(ReplicaView view, Moment now) {
     deadLetters.advance(view, config.deadLetters(), now);
@@ -199,7 +235,7 @@ final class ActivePartition {
     isWriting = true;
     var _ =
         writer
-            .write(write.startOffset(), write.ranges())
+            .write(write.startOffset(), write.ranges(), partition.skipped())
             .whenCompleteAsync((_, failure) -> onWritten(failure), actor);
   }
 

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -40,6 +41,7 @@ final class DeadLetterRelay {
   private boolean isWriting;
   private long retryAtMs = Long.MIN_VALUE;
   private long logAtMs = Long.MIN_VALUE;
+  private String problem = "";
 
   DeadLetterRelay(
       SharePartition partition,
@@ -82,7 +84,13 @@ final class DeadLetterRelay {
     }
   }
 
+  /** Returns why the latest write failed, or an empty string if it did not. */
+  String problem() {
+    return problem;
+  }
+
   private void discard(List<FailedRecord> failures, Moment now) {
+    problem = "";
     partition.onDeadLettered(failures.size());
     if (mayLog(now)) {
       FailedRecord first = failures.getFirst();
@@ -127,6 +135,7 @@ final class DeadLetterRelay {
   private void onWritten(Integer count, @Nullable Throwable failure) {
     isWriting = false;
     if (failure == null) {
+      problem = "";
       partition.onDeadLettered(count);
     } else {
       onFailure(Errors.maybeUnwrapException(failure));
@@ -136,6 +145,7 @@ final class DeadLetterRelay {
   private void onFailure(Throwable failure) {
     Moment now = environment.now();
     retryAtMs = now.monotonicMs() + RETRY_MS;
+    problem = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
     if (mayLog(now)) {
       LOG.warn(
           "Share group {} cannot write the dead letters of {}, and keeps the failed records until"

@@ -7,6 +7,7 @@ import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.ReplicaView;
 import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
+import io.milena.share.Redrive;
 import io.milena.share.partition.SharePartition;
 import java.io.IOException;
 import java.util.function.Predicate;
@@ -28,15 +29,21 @@ final class LogScanner {
   private final SharePartition partition;
   private final BatchDecoder decoder;
   private final ShareEnvironment environment;
+  private final String groupId;
   private final String topic;
   private String filterText = "";
   private Predicate<Record> filter = _ -> true;
 
   LogScanner(
-      SharePartition partition, BatchDecoder decoder, ShareEnvironment environment, String topic) {
+      SharePartition partition,
+      BatchDecoder decoder,
+      ShareEnvironment environment,
+      String groupId,
+      String topic) {
     this.partition = partition;
     this.decoder = decoder;
     this.environment = environment;
+    this.groupId = groupId;
     this.topic = topic;
   }
 
@@ -48,7 +55,7 @@ final class LogScanner {
   boolean scan(ReplicaView view, ShareGroupConfig config, int requested, Moment now)
       throws IOException {
     boolean isCommitted = config.isolationLevel() == IsolationLevel.READ_COMMITTED;
-    long endOffset = isCommitted ? view.lastStableOffset() : view.highWatermark();
+    long endOffset = endOffset(view, config);
     if (partition.cursor() >= endOffset || partition.needsRecords(requested) == 0) {
       return false;
     }
@@ -76,6 +83,13 @@ final class LogScanner {
     return false;
   }
 
+  /** Returns the exclusive end of the part of the log that a group may read. */
+  static long endOffset(ReplicaView view, ShareGroupConfig config) {
+    return config.isolationLevel() == IsolationLevel.READ_COMMITTED
+        ? view.lastStableOffset()
+        : view.highWatermark();
+  }
+
   private static boolean isAborted(LogView log, StoredBatch batch) throws IOException {
     return batch.has(BatchLayout.TRANSACTIONAL_FLAG)
         && log.abortedTransactions(batch.baseOffset(), batch.baseOffset() + 1).stream()
@@ -84,7 +98,8 @@ final class LogScanner {
 
   private void add(StoredBatch batch, ShareGroupConfig config, long retentionMs, Moment now)
       throws IOException {
-    if (!batch.hasGaps() && !dependsOnContent(config)) {
+    boolean isRedrive = batch.isRedrive();
+    if (!batch.hasGaps() && !isRedrive && !dependsOnContent(config)) {
       int sizeBytes = Math.ceilDiv(batch.sizeBytes(), batch.recordCount());
       long firstOffset = Math.max(batch.baseOffset(), partition.cursor());
       for (long offset = firstOffset; offset <= batch.lastOffset(); offset++) {
@@ -99,7 +114,8 @@ final class LogScanner {
           if (record.offset() < partition.cursor()) {
             return;
           }
-          if (filter.test(record)) {
+          if (filter.test(record)
+              && !(isRedrive && Redrive.isForOtherGroup(record.headers(), groupId))) {
             DeliveryTerms terms =
                 DeliveryHeaders.termsOf(
                     config, record.key(), record.headers(), record.timestamp(), retentionMs);

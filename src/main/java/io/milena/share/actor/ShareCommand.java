@@ -4,8 +4,10 @@ import io.milena.share.Acknowledgement;
 import io.milena.share.AcquireLimits;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
+import io.milena.share.Unblock;
 import io.milena.share.state.SharePartitionKey;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,29 @@ sealed interface ShareCommand {
     @Override
     public void onClosed(SharePartitionKey key) {
       result.complete(false);
+    }
+  }
+
+  /** The result is empty unless the state is loaded. The command does not cause it to be loaded. */
+  record Inspect(CompletableFuture<Optional<Inspector.Loaded>> result) implements ShareCommand {
+
+    @Override
+    public void onClosed(SharePartitionKey key) {
+      result.complete(Optional.empty());
+    }
+  }
+
+  record UnblockKey(Unblock request, CompletableFuture<Long> result) implements ShareCommand {
+
+    @Override
+    public void onClosed(SharePartitionKey key) {
+      retryLater();
+    }
+
+    void retryLater() {
+      result.completeExceptionally(
+          Errors.COORDINATOR_LOAD_IN_PROGRESS.exception(
+              "The state of the share-partition is being loaded."));
     }
   }
 

@@ -15,6 +15,7 @@ import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareStateWriter;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -57,6 +58,10 @@ final class SharePartitionActor {
   private @Nullable ActivePartition active;
   private boolean isClosed;
   private boolean isScanQueued;
+
+  /** Whether the state is needed although no request is waiting for records. */
+  private boolean isLoadRequested;
+
   private long openAtMs = Long.MIN_VALUE;
   private long dueAtMs = Long.MAX_VALUE;
   private long epochCheckAtMs;
@@ -168,6 +173,23 @@ final class SharePartitionActor {
           request
               .result()
               .complete(active != null && active.rules().hasLockOf(request.ownerIdPrefix()));
+      case ShareCommand.Inspect request -> {
+        request
+            .result()
+            .complete(
+                Optional.ofNullable(active)
+                    .map(it -> new Inspector.Loaded(it.stateEpoch(), it.status(view))));
+        return false;
+      }
+      case ShareCommand.UnblockKey request -> {
+        lastRequestMs = now.monotonicMs();
+        if (active == null) {
+          isLoadRequested = true;
+          request.retryLater();
+        } else {
+          active.unblock(request, view, now);
+        }
+      }
       case ShareCommand.Resume(Runnable task) -> task.run();
       case Signal.VERIFY -> {
         if (active != null) {
@@ -263,7 +285,7 @@ final class SharePartitionActor {
   }
 
   private void openIfNeeded(Moment now) {
-    if (writer != null || waiters.isEmpty()) {
+    if (writer != null || (waiters.isEmpty() && !isLoadRequested)) {
       return;
     }
     if (now.monotonicMs() < openAtMs) {
@@ -272,6 +294,7 @@ final class SharePartitionActor {
     }
     ShareStateWriter opening = environment.store().writer(key, leaderEpoch);
     writer = opening;
+    isLoadRequested = false;
     var _ =
         opening
             .open()

@@ -8,9 +8,12 @@ import io.milena.share.Acknowledgement;
 import io.milena.share.AcquireLimits;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
+import io.milena.share.SharePartitionStatus;
+import io.milena.share.Unblock;
 import io.milena.share.state.SharePartitionKey;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,6 +32,7 @@ public final class SharePartitions {
 
   private final ActorSystem<?> system;
   private final ShareEnvironment environment;
+  private final Inspector inspector;
   private final AtomicLong spawned = new AtomicLong();
   private final AtomicLong memoryBytes = new AtomicLong();
 
@@ -39,6 +43,7 @@ public final class SharePartitions {
   public SharePartitions(ActorSystem<?> system, ShareEnvironment environment) {
     this.system = system;
     this.environment = environment;
+    this.inspector = new Inspector(environment);
   }
 
   /**
@@ -55,14 +60,43 @@ public final class SharePartitions {
       AcquireLimits limits,
       Waiter waiter) {
     CompletableFuture<Delivery> result = new CompletableFuture<>();
+    startAndTell(key, replica, new ShareCommand.Acquire(owner, limits, waiter, result));
+    return result;
+  }
+
+  /**
+   * Returns the status of a share-partition, whether or not it has consumers. This changes nothing.
+   * It fails with GROUP_ID_NOT_FOUND if the partition has records but the group has no state for
+   * it.
+   */
+  public CompletableFuture<SharePartitionStatus> status(SharePartitionKey key, Replica replica) {
+    CompletableFuture<Optional<Inspector.Loaded>> loaded = new CompletableFuture<>();
+    if (!tell(key, new ShareCommand.Inspect(loaded))) {
+      loaded.complete(Optional.empty());
+    }
+    return loaded.thenCompose(found -> inspector.status(key, replica, found.orElse(null)));
+  }
+
+  /**
+   * Unblocks a key, and completes when that is replicated. It fails with
+   * COORDINATOR_LOAD_IN_PROGRESS while the state is being loaded, and must then be called again.
+   *
+   * @return the offset of the failed record, or {@link Unblock#NOT_FOUND}
+   */
+  public CompletableFuture<Long> unblock(SharePartitionKey key, Replica replica, Unblock request) {
+    CompletableFuture<Long> result = new CompletableFuture<>();
+    startAndTell(key, replica, new ShareCommand.UnblockKey(request, result));
+    return result;
+  }
+
+  private void startAndTell(SharePartitionKey key, Replica replica, ShareCommand command) {
     actors.compute(
         key,
         (_, present) -> {
           ActorRef<ShareCommand> actor = present != null ? present : spawn(key, replica);
-          actor.tell(new ShareCommand.Acquire(owner, limits, waiter, result));
+          actor.tell(command);
           return actor;
         });
-    return result;
   }
 
   /**

@@ -2,6 +2,7 @@ package io.milena.share.actor;
 
 import io.milena.log.batch.BatchLayout;
 import io.milena.log.segment.FileRegion;
+import io.milena.share.Redrive;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.apache.kafka.common.compress.Compression;
@@ -38,6 +39,10 @@ record StoredBatch(FileRegion region, int position, ByteBuffer header) {
 
   long producerId() {
     return BatchLayout.producerId(header, 0);
+  }
+
+  boolean isRedrive() {
+    return Redrive.isMarked(producerId(), BatchLayout.baseSequence(header, 0));
   }
 
   /** Returns whether an attribute is set, such as {@link BatchLayout#CONTROL_FLAG}. */

@@ -6,6 +6,7 @@ import io.milena.share.Acknowledgement;
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
 import io.milena.share.Acquisition;
+import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
 import io.milena.share.DeliveryTotals;
 import io.milena.share.FailedRecord;
@@ -13,13 +14,18 @@ import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
 import io.milena.share.PauseReason;
 import io.milena.share.RecordCounts;
+import io.milena.share.SharePartitionStatus;
+import io.milena.share.Unblock;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.ShareState;
+import io.milena.share.state.SkipCounts;
 import io.milena.share.state.StateRange;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +74,7 @@ public final class SharePartition {
   private final ArrayDeque<FailedRecord> failures = new ArrayDeque<>();
   private final Cursor cursor;
   private final RangeLimits rangeLimits;
+  private final SkipCounts skippedBeforeLoad;
   private ShareGroupConfig config;
 
   /** The COMPLETING records: first those of the write in flight, then those of the next one. */
@@ -88,6 +95,7 @@ public final class SharePartition {
     this.cursor = new Cursor(state);
     this.config = config;
     this.rangeLimits = rangeLimits;
+    this.skippedBeforeLoad = state.skipped();
     this.leaseEndMs = now.monotonicMs() + LEASE_MS;
   }
 
@@ -470,6 +478,43 @@ public final class SharePartition {
     return held;
   }
 
+  /**
+   * Unblocks one key.
+   *
+   * @return the offset of the failed record that blocked it, or {@link Unblock#NOT_FOUND}
+   */
+  public long unblock(Unblock request, Moment now) {
+    ByteBuffer key = request.key();
+    long hash = key == null ? 0 : DeliveryHeaders.hash(key);
+    int index =
+        held()
+            .filter(i -> key == null ? table.offset(i) == request.offset() : table.key(i) == hash)
+            .findFirst()
+            .orElse(-1);
+    if (index < 0) {
+      return Unblock.NOT_FOUND;
+    }
+    if (request.retries()) {
+      table.setDeliveryCount(index, 0);
+      store(index, DeliveryState.AVAILABLE, 0);
+      // After a leader change, the record may be queued behind a delayed one that has become due.
+      table.setState(index, RecordState.BLOCKED);
+      if (table.has(index, RecordTable.HOLDS_KEY)) {
+        backlog.schedule(index, 0, now.wallClockMs());
+      }
+    } else {
+      complete(index);
+    }
+    return table.offset(index);
+  }
+
+  /** Returns the indexes of the failed records that block their keys. */
+  private IntStream held() {
+    return IntStream.iterate(table.first(), i -> i >= 0, table::next)
+        .filter(i -> table.state(i) == RecordState.HELD)
+        .limit(table.count(RecordState.HELD));
+  }
+
   // Storing
 
   private void store(int index, DeliveryState state, long dueAtMs) {
@@ -585,6 +630,40 @@ public final class SharePartition {
   /** Returns the totals since this object was created. */
   public DeliveryTotals totals() {
     return totals.snapshot();
+  }
+
+  /** Returns the counts to store with the next write. */
+  public SkipCounts skipped() {
+    return skippedBeforeLoad.plus(
+        new SkipCounts(totals.deadLettered, totals.filtered, totals.lost));
+  }
+
+  /** Returns whether the cursor has not yet passed everything that earlier leaders stored. */
+  public boolean isRestoring() {
+    return cursor.isRestoring();
+  }
+
+  /**
+   * Returns the status for operators.
+   *
+   * @param endOffset the exclusive end of the readable log
+   */
+  public SharePartitionStatus status(long endOffset, String deadLetterProblem) {
+    RecordCounts counts = counts(endOffset);
+    boolean mayHideWaiting =
+        config.isOrderedByKey()
+            || config.isDelayEnabled()
+            || !config.filter().isEmpty()
+            || isRestoring();
+    return new SharePartitionStatus(
+        startOffset(),
+        counts,
+        counts.unread() == 0 || !mayHideWaiting,
+        skipped(),
+        totals(),
+        counts.available() == 0 ? PauseReason.NONE : pauseReason(),
+        deadLetterProblem,
+        held().limit(SharePartitionStatus.HELD_OFFSETS_MAX).mapToObj(table::offset).toList());
   }
 
   /** Returns the estimated heap size. */

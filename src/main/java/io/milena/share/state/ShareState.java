@@ -10,11 +10,17 @@ import java.util.List;
  *     start.
  * @param ranges sorted and disjoint; the offsets between them have never been delivered
  */
-public record ShareState(int stateEpoch, long startOffset, List<StateRange> ranges) {
+public record ShareState(
+    int stateEpoch, long startOffset, List<StateRange> ranges, SkipCounts skipped) {
 
   /** The maximum number of ranges, with which a snapshot takes at most 13 MB. */
   public static final int RANGES_MAX = 400_000;
 
   /** The start offset of a share-partition that has no state. */
   public static final long NO_OFFSET = -1;
+
+  /** Creates a state in which no record has been skipped. */
+  public ShareState(int stateEpoch, long startOffset, List<StateRange> ranges) {
+    this(stateEpoch, startOffset, ranges, SkipCounts.NONE);
+  }
 }

@@ -44,7 +44,8 @@ sealed interface ShareStateRecord extends CoordinatorRecord {
       long sequence,
       long writtenAtMs,
       long startOffset,
-      List<StateRange> ranges)
+      List<StateRange> ranges,
+      SkipCounts skipped)
       implements ShareStateRecord {
     @Override
     public int slot() {
@@ -52,7 +53,11 @@ sealed interface ShareStateRecord extends CoordinatorRecord {
     }
   }
 
-  /** Kafka's ShareUpdate, which changes the state of the snapshot with the same epoch. */
+  /**
+   * Kafka's ShareUpdate, which changes the state of the snapshot with the same epoch.
+   *
+   * @param skipped the new counts, or {@link SkipCounts#NONE} if they have not changed
+   */
   record Update(
       SharePartitionKey partition,
       int slot,
@@ -60,7 +65,8 @@ sealed interface ShareStateRecord extends CoordinatorRecord {
       int leaderEpoch,
       long sequence,
       long startOffset,
-      List<StateRange> ranges)
+      List<StateRange> ranges,
+      SkipCounts skipped)
       implements ShareStateRecord {}
 
   /** Removes a snapshot or an update. */

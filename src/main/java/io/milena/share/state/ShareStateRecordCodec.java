@@ -49,13 +49,15 @@ final class ShareStateRecordCodec {
         out.int32(snapshot.snapshotEpoch()).int32(header.stateEpoch()).int32(header.leaderEpoch());
         out.int64(snapshot.startOffset()).int64(header.createdAtMs()).int64(snapshot.writtenAtMs());
         writeRanges(out, snapshot.ranges());
-        beginTag(out, SNAPSHOT_TAG_BYTES).int64(snapshot.sequence());
-        yield out.int32(header.writerEpoch()).int64(header.metadataIndex()).toBuffer();
+        beginTag(out, SNAPSHOT_TAG_BYTES + sizeOf(snapshot.skipped())).int64(snapshot.sequence());
+        out.int32(header.writerEpoch()).int64(header.metadataIndex());
+        yield write(out, snapshot.skipped()).toBuffer();
       }
       case Update update -> {
         out.int32(update.snapshotEpoch()).int32(update.leaderEpoch()).int64(update.startOffset());
         writeRanges(out, update.ranges());
-        yield beginTag(out, Long.BYTES).int64(update.sequence()).toBuffer();
+        beginTag(out, Long.BYTES + sizeOf(update.skipped())).int64(update.sequence());
+        yield write(out, update.skipped()).toBuffer();
       }
       case Tombstone _ -> null;
     };
@@ -72,6 +74,23 @@ final class ShareStateRecordCodec {
         beginTag(out, Long.BYTES).int64(range.dueAtMs());
       }
     }
+  }
+
+  private static int sizeOf(SkipCounts skipped) {
+    return skipped.equals(SkipCounts.NONE) ? 0 : 3 * Long.BYTES;
+  }
+
+  /** Writes the optional end of the tagged field, which release 0.1.0 ignores. */
+  private static RecordWriter write(RecordWriter out, SkipCounts skipped) {
+    return sizeOf(skipped) == 0
+        ? out
+        : out.int64(skipped.deadLettered()).int64(skipped.filtered()).int64(skipped.lost());
+  }
+
+  private static SkipCounts readSkipped(ByteBuffer tag) {
+    return tag.hasRemaining()
+        ? new SkipCounts(tag.getLong(), tag.getLong(), tag.getLong())
+        : SkipCounts.NONE;
   }
 
   private static RecordWriter beginTag(RecordWriter out, int bytes) {
@@ -119,7 +138,8 @@ final class ShareStateRecordCodec {
     ByteBuffer tag = readTag(in, SNAPSHOT_TAG_BYTES);
     long sequence = tag.getLong();
     Header header = new Header(stateEpoch, leaderEpoch, tag.getInt(), tag.getLong(), createdAtMs);
-    return new Snapshot(key, snapshotEpoch, header, sequence, writtenAtMs, startOffset, ranges);
+    return new Snapshot(
+        key, snapshotEpoch, header, sequence, writtenAtMs, startOffset, ranges, readSkipped(tag));
   }
 
   private static Update readUpdate(SharePartitionKey key, int slot, ByteBufferAccessor in) {
@@ -127,8 +147,16 @@ final class ShareStateRecordCodec {
     int leaderEpoch = in.readInt();
     long startOffset = in.readLong();
     List<StateRange> ranges = readRanges(in);
-    long sequence = readTag(in, Long.BYTES).getLong();
-    return new Update(key, slot, snapshotEpoch, leaderEpoch, sequence, startOffset, ranges);
+    ByteBuffer tag = readTag(in, Long.BYTES);
+    return new Update(
+        key,
+        slot,
+        snapshotEpoch,
+        leaderEpoch,
+        tag.getLong(),
+        startOffset,
+        ranges,
+        readSkipped(tag));
   }
 
   private static List<StateRange> readRanges(ByteBufferAccessor in) {

@@ -52,8 +52,12 @@ public sealed interface ShareStateRequest extends CoordinatorRequest<ShareStateR
       long sequence,
       long startOffset,
       List<StateRange> ranges,
+      SkipCounts skipped,
       boolean requiresSync)
       implements ShareStateRequest {}
+
+  /** Reads the summary and the ranges, without fencing the writer. */
+  record Read(SharePartitionKey partition) implements ShareStateRequest {}
 
   /** Reads the summary. */
   record Summarize(SharePartitionKey partition) implements ShareStateRequest {}

@@ -19,6 +19,12 @@ public interface ShareStateStore {
   /** Reads the summary without changing anything. It is retried for a few seconds. */
   CompletableFuture<ShareStateSummary> summary(SharePartitionKey key);
 
+  /**
+   * Reads the state without fencing its writer, so the result may already be outdated. Its start
+   * offset is {@link ShareState#NO_OFFSET} if there is no state. It is retried for a few seconds.
+   */
+  CompletableFuture<ShareState> read(SharePartitionKey key);
+
   /** Creates the state unless it exists. The topic must exist in this node's metadata. */
   CompletableFuture<Void> initialize(SharePartitionKey key, int stateEpoch, long startOffset);
 

@@ -9,7 +9,8 @@ package io.milena.share.state;
  * @param completeCount the number of completed offsets at or above the start offset
  */
 public record ShareStateSummary(
-    int stateEpoch, int leaderEpoch, long startOffset, long completeCount) {
+    int stateEpoch, int leaderEpoch, long startOffset, long completeCount, SkipCounts skipped) {
 
-  static final ShareStateSummary NONE = new ShareStateSummary(-1, -1, ShareState.NO_OFFSET, 0);
+  static final ShareStateSummary NONE =
+      new ShareStateSummary(-1, -1, ShareState.NO_OFFSET, 0, SkipCounts.NONE);
 }

@@ -24,8 +24,10 @@ public interface ShareStateWriter {
    * below the start offset. It completes once the change is replicated, and flushed if the topic
    * has {@code durability=fsync}. It fails with {@code PolicyViolationException}, without any
    * effect, if the state would exceed {@link ShareState#RANGES_MAX}.
+   *
+   * @param skipped the new counts, which include those that {@link #open} returned
    */
-  CompletableFuture<Void> write(long startOffset, List<StateRange> ranges);
+  CompletableFuture<Void> write(long startOffset, List<StateRange> ranges, SkipCounts skipped);
 
   /** Stops retrying and cancels the call in flight, which may still take effect. */
   void close();

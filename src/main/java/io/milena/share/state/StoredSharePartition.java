@@ -60,6 +60,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
 
   private @Nullable Header header;
   private StateRanges ranges = new StateRanges(ShareState.NO_OFFSET);
+  private SkipCounts skipped = SkipCounts.NONE;
   private int snapshotEpoch;
   private long sequence;
   private long bytesSinceSnapshot;
@@ -81,6 +82,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
         header = snapshot.header();
         snapshotEpoch = snapshot.snapshotEpoch();
         sequence = snapshot.sequence();
+        skipped = snapshot.skipped();
         ranges = new StateRanges(snapshot.startOffset());
         ranges.apply(snapshot.startOffset(), snapshot.ranges());
         bytesSinceSnapshot = 0;
@@ -92,6 +94,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
         if (header != null && update.snapshotEpoch() == snapshotEpoch) {
           ranges.apply(update.startOffset(), update.ranges());
           sequence = update.sequence();
+          skipped = skipped.max(update.skipped());
           bytesSinceSnapshot += bytesOf(update.ranges().size());
           nextSlot = update.slot() + 1;
         }
@@ -165,7 +168,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
     Header current = header;
     boolean hasState = ranges.startOffset() != ShareState.NO_OFFSET;
     return switch (request) {
-      case ShareStateRequest.Summarize _ -> Errors.NONE;
+      case ShareStateRequest.Summarize _, ShareStateRequest.Read _ -> Errors.NONE;
       case ShareStateRequest.Replace replace -> {
         if (current == null
             || replace.stateEpoch() > current.stateEpoch()
@@ -199,11 +202,11 @@ final class StoredSharePartition implements CoordinatorStateMachine {
 
   private void serve(Waiting next, Moment now, Effects out) {
     switch (next.request()) {
-      case ShareStateRequest.Summarize summarize -> {
+      case ShareStateRequest.Summarize _, ShareStateRequest.Read _ -> {
         if (isUnconfirmed && header != null) {
-          append(snapshot(header, sequence, ranges, now), false, next, out);
+          append(snapshot(header, sequence, ranges, skipped, now), false, next, out);
         } else {
-          out.reply(next.requestId(), success(summarize));
+          out.reply(next.requestId(), success(next.request()));
         }
       }
       case ShareStateRequest.Replace replace -> append(replacement(replace, now), true, next, out);
@@ -216,7 +219,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
                 current.writerEpoch() + 1,
                 current.metadataIndex(),
                 current.createdAtMs());
-        append(snapshot(opened, 0, ranges, now), false, next, out);
+        append(snapshot(opened, 0, ranges, skipped, now), false, next, out);
       }
       case ShareStateRequest.Write write -> write(write, next, now, out);
     }
@@ -227,7 +230,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
     if (current != null
         && (replace.stateEpoch() == current.stateEpoch()
             || (replace.keepsExisting() && ranges.startOffset() != ShareState.NO_OFFSET))) {
-      return snapshot(current, sequence, ranges, now);
+      return snapshot(current, sequence, ranges, skipped, now);
     }
     Header next =
         new Header(
@@ -236,7 +239,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
             current == null ? 0 : current.writerEpoch(),
             replace.metadataIndex(),
             now.wallClockMs());
-    return snapshot(next, 0, new StateRanges(replace.startOffset()), now);
+    return snapshot(next, 0, new StateRanges(replace.startOffset()), SkipCounts.NONE, now);
   }
 
   /**
@@ -249,6 +252,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
     long newSequence = Math.max(sequence, write.sequence());
     long startOffset = isDuplicate ? ranges.startOffset() : write.startOffset();
     List<StateRange> changes = isDuplicate ? List.of() : write.ranges();
+    SkipCounts newSkipped = skipped.max(write.skipped());
     boolean isSnapshotDue = bytesSinceSnapshot + bytesOf(changes.size()) >= bytesOf(ranges.size());
     // Each change adds at most two ranges: itself, and the end of a range that it splits.
     if (isSnapshotDue || ranges.size() + 2L * changes.size() > ShareState.RANGES_MAX) {
@@ -259,7 +263,11 @@ final class StoredSharePartition implements CoordinatorStateMachine {
         return;
       }
       if (isSnapshotDue) {
-        append(snapshot(current, newSequence, changed, now), write.requiresSync(), cause, out);
+        append(
+            snapshot(current, newSequence, changed, newSkipped, now),
+            write.requiresSync(),
+            cause,
+            out);
         return;
       }
     }
@@ -271,11 +279,13 @@ final class StoredSharePartition implements CoordinatorStateMachine {
             current.leaderEpoch(),
             newSequence,
             startOffset,
-            changes);
+            changes,
+            newSkipped.equals(skipped) ? SkipCounts.NONE : newSkipped);
     append(update, write.requiresSync(), cause, out);
   }
 
-  private Snapshot snapshot(Header newHeader, long newSequence, StateRanges state, Moment now) {
+  private Snapshot snapshot(
+      Header newHeader, long newSequence, StateRanges state, SkipCounts newSkipped, Moment now) {
     return new Snapshot(
         partition,
         snapshotEpoch + 1,
@@ -283,7 +293,8 @@ final class StoredSharePartition implements CoordinatorStateMachine {
         newSequence,
         now.wallClockMs(),
         state.startOffset(),
-        state.toList());
+        state.toList(),
+        newSkipped);
   }
 
   private long bytesOf(int rangeCount) {
@@ -297,8 +308,9 @@ final class StoredSharePartition implements CoordinatorStateMachine {
 
   private ShareStateResponse success(ShareStateRequest request) {
     Header current = header;
-    boolean isOpen = request instanceof ShareStateRequest.Open;
-    if (current == null || !(isOpen || request instanceof ShareStateRequest.Summarize)) {
+    boolean hasRanges =
+        request instanceof ShareStateRequest.Open || request instanceof ShareStateRequest.Read;
+    if (current == null || !(hasRanges || request instanceof ShareStateRequest.Summarize)) {
       return ShareStateResponse.of(Errors.NONE);
     }
     return new ShareStateResponse(
@@ -307,9 +319,10 @@ final class StoredSharePartition implements CoordinatorStateMachine {
             current.stateEpoch(),
             current.leaderEpoch(),
             ranges.startOffset(),
-            ranges.completeCount()),
+            ranges.completeCount(),
+            skipped),
         current.writerEpoch(),
-        isOpen ? ranges.toList() : List.of());
+        hasRanges ? ranges.toList() : List.of());
   }
 
   private void rejectWaiting(ShareStateResponse response, Effects out) {

@@ -8,11 +8,17 @@ import io.milena.share.Acknowledgement;
 import io.milena.share.Acknowledgement.Type;
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
+import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
 import io.milena.share.PauseReason;
+import io.milena.share.Unblock;
+import io.milena.share.state.DeliveryState;
 import io.milena.share.state.ShareState;
+import io.milena.share.state.SkipCounts;
+import io.milena.share.state.StateRange;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -112,6 +118,42 @@ class SharePartitionTest {
     assertThat(partition.unblockKeys()).isEqualTo(1);
     write();
     assertThat(acquire(2)).containsExactly(new AcquiredRange(1, 1, 1));
+  }
+
+  @Test
+  void unblocksOneKeyBySkippingOrRetryingItsFailedRecord() {
+    ByteBuffer alice = ByteBuffer.wrap(new byte[] {'a'});
+    partition = create(Map.of("share.order", "key", "share.order.on.failure", "block"));
+    for (int round = 0; round < 2; round++) {
+      read(1, new DeliveryTerms(7, 0, 0, ""));
+      read(1, new DeliveryTerms(DeliveryHeaders.hash(alice), 0, 0, ""));
+    }
+    finish(acquire(4), Type.REJECT);
+    partition.onDeadLettered(2);
+    write();
+    assertThat(partition.status(4, "").heldOffsets()).containsExactly(0L, 1L);
+    assertThat(partition.unblock(new Unblock(null, 2, false), now)).isEqualTo(Unblock.NOT_FOUND);
+
+    assertThat(partition.unblock(new Unblock(alice, 0, false), now)).isEqualTo(1);
+    write();
+    assertThat(acquire(4)).containsExactly(new AcquiredRange(3, 3, 1));
+
+    assertThat(partition.unblock(new Unblock(null, 0, true), now)).isZero();
+    assertThat(write().ranges())
+        .containsExactly(new StateRange(0, 0, DeliveryState.AVAILABLE, 0, 0));
+    assertThat(acquire(4)).containsExactly(new AcquiredRange(0, 0, 1));
+  }
+
+  @Test
+  void addsSkippedRecordsToTheStoredCounts() {
+    partition = create(Map.of(), new ShareState(0, 0, List.of(), new SkipCounts(10, 20, 30)));
+    partition.onLogStart(3);
+    partition.onFiltered(3);
+    partition.onFiltered(4);
+    read(1, DeliveryTerms.NONE);
+    finish(acquire(1), Type.REJECT);
+    partition.onDeadLettered(2); // The first dead letter reports the deleted records.
+    assertThat(partition.skipped()).isEqualTo(new SkipCounts(11, 22, 33));
   }
 
   @Test

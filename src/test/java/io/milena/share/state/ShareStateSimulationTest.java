@@ -97,6 +97,7 @@ class ShareStateSimulationTest {
     private int leaderEpoch;
     private int writerEpoch;
     private long sequence;
+    private SkipCounts skipped = SkipCounts.NONE;
 
     Run(long seed, Bug bug) {
       this.seed = seed;
@@ -131,6 +132,7 @@ class ShareStateSimulationTest {
       }
       startOffset = random.nextInt(10);
       model.clear();
+      skipped = SkipCounts.NONE;
       call(new ShareStateRequest.Replace(KEY, ++stateEpoch, startOffset, deletesFirst, 0));
       openAndCompare();
     }
@@ -151,9 +153,20 @@ class ShareStateSimulationTest {
       }
       startOffset += random.nextInt(2);
       model.headMap(startOffset).clear();
+      if (random.nextInt(4) == 0) {
+        skipped = skipped.plus(new SkipCounts(random.nextInt(2), random.nextInt(2), 1));
+      }
       call(
           new ShareStateRequest.Write(
-              KEY, leaderEpoch, stateEpoch, writerEpoch, ++sequence, startOffset, ranges, false));
+              KEY,
+              leaderEpoch,
+              stateEpoch,
+              writerEpoch,
+              ++sequence,
+              startOffset,
+              ranges,
+              skipped,
+              false));
     }
 
     private void openAndCompare() {
@@ -167,7 +180,8 @@ class ShareStateSimulationTest {
       assertThat(actual).as("seed %d", seed).isEqualTo(model);
       assertThat(opened.summary())
           .as("seed %d", seed)
-          .isEqualTo(new ShareStateSummary(stateEpoch, leaderEpoch, startOffset, complete));
+          .isEqualTo(
+              new ShareStateSummary(stateEpoch, leaderEpoch, startOffset, complete, skipped));
       for (int i = 1; i < opened.ranges().size(); i++) {
         assertThat(opened.ranges().get(i - 1).mergesWith(opened.ranges().get(i)))
             .as("seed %d", seed)
@@ -197,6 +211,7 @@ class ShareStateSimulationTest {
                     ++sequence,
                     old.startOffset(),
                     old.ranges(),
+                    old.skipped(),
                     false));
         case ShareStateRequest.Replace old when bug == Bug.LATE_RESETS_ARE_APPLIED ->
             send(new ShareStateRequest.Replace(KEY, ++stateEpoch, old.startOffset(), false, 0));

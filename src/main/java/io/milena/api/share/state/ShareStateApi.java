@@ -33,12 +33,12 @@ public record ShareStateApi(Coordinator coordinator) implements PrivateApi {
 
   @Override
   public short minVersion() {
-    return ShareStateFrames.VERSION;
+    return ShareStateFrames.VERSION_MIN;
   }
 
   @Override
   public short maxVersion() {
-    return ShareStateFrames.VERSION;
+    return ShareStateFrames.VERSION_MAX;
   }
 
   @Override
@@ -46,7 +46,7 @@ public record ShareStateApi(Coordinator coordinator) implements PrivateApi {
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
     List<ShareStateRequest> requests;
     try {
-      requests = ShareStateFrames.decodeRequests(body);
+      requests = ShareStateFrames.decodeRequests(body, version);
     } catch (UnreadableBytesException malformed) {
       throw new MalformedFrameException(String.valueOf(malformed.getMessage()));
     }
@@ -58,6 +58,6 @@ public record ShareStateApi(Coordinator coordinator) implements PrivateApi {
         .thenApply(_ ->
             PrivateResponse.of(
                 ShareStateFrames.encodeResponses(
-                    responses.stream().map(CompletableFuture::join).toList())));
+                    responses.stream().map(CompletableFuture::join).toList(), version)));
   }
 }

@@ -2,11 +2,13 @@ package io.milena.api.share.state;
 
 import io.milena.api.PrivateApiKeys;
 import io.milena.api.peer.PeerCalls;
+import io.milena.api.peer.PeerVersions;
 import io.milena.api.peer.RequestBatcher;
 import io.milena.coordinator.actor.Coordinator;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.state.SharePartitionKey;
@@ -16,6 +18,7 @@ import io.milena.share.state.ShareStateResponse;
 import io.milena.share.state.ShareStateStore;
 import io.milena.share.state.ShareStateSummary;
 import io.milena.share.state.ShareStateWriter;
+import io.milena.share.state.SkipCounts;
 import io.milena.share.state.StateRange;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -48,6 +51,8 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
   private final PeerCalls peers;
   private final RequestBatcher<Lane, Item> batches =
       new RequestBatcher<>((lane, items) -> sendToNode(lane.node(), items));
+  private final PeerVersions versions =
+      new PeerVersions(ShareStateFrames.VERSION_MIN, ShareStateFrames.VERSION_MAX);
   private volatile boolean isClosed;
 
   /** The requests that may share a batch. Those that need no flush do not wait for one. */
@@ -77,6 +82,12 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
   public CompletableFuture<ShareStateSummary> summary(SharePartitionKey key) {
     return call(new ShareStateRequest.Summarize(key), RETRY_NANOS_MAX)
         .thenApply(ShareStateResponse::summary);
+  }
+
+  @Override
+  public CompletableFuture<ShareState> read(SharePartitionKey key) {
+    return call(new ShareStateRequest.Read(key), RETRY_NANOS_MAX)
+        .thenApply(ShareStateResponse::state);
   }
 
   @Override
@@ -160,6 +171,7 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
           FENCED_STATE_EPOCH,
           GROUP_ID_NOT_FOUND,
           POLICY_VIOLATION,
+          UNSUPPORTED_VERSION,
           UNKNOWN_SERVER_ERROR ->
           true;
       default -> false;
@@ -181,9 +193,13 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
     if (set.leader() == ReplicaSetImage.NO_LEADER) {
       return respond(Errors.COORDINATOR_NOT_AVAILABLE);
     }
+    if (request instanceof ShareStateRequest.Read
+        && versions.of(image.nodes().get(set.leader())) < 1) {
+      return respond(Errors.UNSUPPORTED_VERSION);
+    }
     Item item = new Item(request, new CompletableFuture<>());
     switch (request) {
-      case ShareStateRequest.Open _ -> {
+      case ShareStateRequest.Open _, ShareStateRequest.Read _ -> {
         var _ = sendToNode(set.leader(), List.of(item)); // Its response can fill a frame.
       }
       case ShareStateRequest.Write write ->
@@ -198,7 +214,7 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
 
   private CompletionStage<ShareStateResponse> sendWithoutTopic(ShareStateRequest request) {
     return switch (request) {
-      case ShareStateRequest.Summarize _ -> respond(Errors.NONE);
+      case ShareStateRequest.Summarize _, ShareStateRequest.Read _ -> respond(Errors.NONE);
       case ShareStateRequest.Open _ -> respond(Errors.GROUP_ID_NOT_FOUND);
       case ShareStateRequest.Write _ -> respond(Errors.FENCED_STATE_EPOCH);
       case ShareStateRequest.Replace _ ->
@@ -211,16 +227,15 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
   }
 
   private CompletionStage<?> sendToNode(int node, List<Item> items) {
-    byte[] body = ShareStateFrames.encodeRequests(items.stream().map(Item::request).toList());
+    NodeImage peer = metadata.image().nodes().get(node);
+    short version = versions.of(peer);
+    byte[] body =
+        ShareStateFrames.encodeRequests(items.stream().map(Item::request).toList(), version);
     return peers
-        .call(
-            node,
-            PrivateApiKeys.SHARE_STATE,
-            ShareStateFrames.VERSION,
-            ByteBuffer.wrap(body),
-            PEER_TIMEOUT)
-        .thenApply(ShareStateFrames::decodeResponses)
+        .call(node, PrivateApiKeys.SHARE_STATE, version, ByteBuffer.wrap(body), PEER_TIMEOUT)
+        .thenApply(response -> ShareStateFrames.decodeResponses(response, version))
         .whenComplete((responses, failure) -> {
+          versions.onFailure(peer, failure);
           for (int i = 0; i < items.size(); i++) {
             boolean hasResponse = failure == null && i < responses.size();
             items
@@ -255,15 +270,13 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
             opened =
                 new ShareStateResponse(
                     Errors.NONE, response.summary(), response.writerEpoch(), List.of());
-            return new ShareState(
-                response.summary().stateEpoch(),
-                response.summary().startOffset(),
-                response.ranges());
+            return response.state();
           });
     }
 
     @Override
-    public synchronized CompletableFuture<Void> write(long startOffset, List<StateRange> ranges) {
+    public synchronized CompletableFuture<Void> write(
+        long startOffset, List<StateRange> ranges, SkipCounts skipped) {
       ShareStateResponse state = Objects.requireNonNull(opened, "the writer is not open");
       MetadataImage image = metadata.image();
       TopicImage topic = image.topic(key.topicId());
@@ -278,6 +291,7 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
                   ++sequence,
                   startOffset,
                   List.copyOf(ranges),
+                  skipped,
                   requiresSync))
           .thenAccept(_ -> {});
     }

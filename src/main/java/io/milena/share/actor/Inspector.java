@@ -1,0 +1,199 @@
+package io.milena.share.actor;
+
+import io.milena.coordinator.Moment;
+import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.replication.Replica;
+import io.milena.replication.ReplicaView;
+import io.milena.share.DeliveryTotals;
+import io.milena.share.RecordCounts;
+import io.milena.share.SharePartitionStatus;
+import io.milena.share.partition.SharePartition;
+import io.milena.share.state.SharePartitionKey;
+import io.milena.share.state.ShareState;
+import io.milena.share.state.ShareStateSummary;
+import io.milena.share.state.SkipCounts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines the status of share-partitions that no consumer is reading. It previews what the next
+ * consumer would find, by running the state machine on a copy of the stored state and then
+ * discarding it. Monitoring therefore neither filters records nor occupies the memory budget. This
+ * class is thread-safe.
+ */
+final class Inspector {
+
+  private static final int CACHED_MAX = 10_000;
+  private static final long READ_TIMEOUT_SECONDS = 10;
+
+  /** The status that the actor of a share-partition has reported. */
+  record Loaded(int stateEpoch, SharePartitionStatus status) {}
+
+  /**
+   * What a preview depends on, apart from the time and the end of the log.
+   *
+   * @param totals those of the actor, which reveal changes that the summary does not show
+   */
+  private record Inputs(
+      ShareStateSummary summary,
+      ShareGroupConfig config,
+      long logStartOffset,
+      @Nullable DeliveryTotals totals) {}
+
+  /**
+   * @param validUntilMs the monotonic time at which the first delayed record is due
+   */
+  private record Preview(
+      Inputs inputs, long endOffset, long validUntilMs, SharePartitionStatus status) {
+
+    /** A preview that stopped before the end of the log would stop there again. */
+    boolean covers(Inputs current, long currentEndOffset, Moment now) {
+      return inputs.equals(current)
+          && now.monotonicMs() < validUntilMs
+          && (currentEndOffset == endOffset
+              || (currentEndOffset > endOffset && status.counts().unread() > 0));
+    }
+
+    SharePartitionStatus statusAt(long currentEndOffset) {
+      RecordCounts appended =
+          new RecordCounts(Math.max(0, currentEndOffset - endOffset), 0, 0, 0, 0, 0, 0);
+      boolean isExact =
+          status.isExact() && (appended.unread() == 0 || status.counts().unread() > 0);
+      return status.with(status.counts().plus(appended), isExact, status.heldOffsets());
+    }
+  }
+
+  private final ShareEnvironment environment;
+
+  /** One thread, so that previews use at most one core and hold one copy of a state at a time. */
+  private final ThreadPoolExecutor thread =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          10,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          Thread.ofPlatform().daemon().name("milena-share-inspector").factory());
+
+  /** The latest previews, the least recently used first. Guarded by this. */
+  private final SequencedMap<SharePartitionKey, CompletableFuture<Preview>> previews =
+      new LinkedHashMap<>(16, 0.75f, true);
+
+  Inspector(ShareEnvironment environment) {
+    this.environment = environment;
+  }
+
+  /**
+   * Returns the status of a share-partition.
+   *
+   * @param loaded the status from its actor, or null if it has none
+   */
+  CompletableFuture<SharePartitionStatus> status(
+      SharePartitionKey key, Replica replica, @Nullable Loaded loaded) {
+    if (loaded != null && loaded.status().counts().locked() > 0) {
+      return CompletableFuture.completedFuture(loaded.status());
+    }
+    // An actor outlives its consumers for a while. Meanwhile, it reads no records and does not
+    // notice a reset.
+    return environment
+        .store()
+        .summary(key)
+        .thenCompose(summary -> {
+          if (loaded == null || loaded.stateEpoch() != summary.stateEpoch()) {
+            return preview(key, replica, summary, null);
+          }
+          SharePartitionStatus live = loaded.status();
+          return live.isExact()
+              ? CompletableFuture.completedFuture(live)
+              : preview(key, replica, summary, live.totals()).thenApply(it -> refine(live, it));
+        });
+  }
+
+  private static SharePartitionStatus refine(
+      SharePartitionStatus live, SharePartitionStatus preview) {
+    return preview.counts().unread() < live.counts().unread()
+        ? live.with(preview.counts(), preview.isExact(), preview.heldOffsets())
+        : live;
+  }
+
+  private CompletableFuture<SharePartitionStatus> preview(
+      SharePartitionKey key,
+      Replica replica,
+      ShareStateSummary summary,
+      @Nullable DeliveryTotals totals) {
+    ShareGroupConfig config = environment.configs().of(key.groupId()).share();
+    ReplicaView view = replica.view();
+    long endOffset = LogScanner.endOffset(view, config);
+    if (summary.startOffset() >= endOffset || endOffset == 0) {
+      return CompletableFuture.completedFuture(
+          SharePartitionStatus.drained(endOffset, summary.skipped()));
+    }
+    Inputs inputs = new Inputs(summary, config, view.log().logStartOffset(), totals);
+    return cached(key, inputs, endOffset, () -> compute(key, replica, inputs))
+        .thenApply(preview -> preview.statusAt(endOffset));
+  }
+
+  /** Returns the previous preview if it is still valid or in progress, and otherwise starts one. */
+  private synchronized CompletableFuture<Preview> cached(
+      SharePartitionKey key, Inputs inputs, long endOffset, Supplier<Preview> computation) {
+    CompletableFuture<Preview> preview = previews.get(key);
+    if (preview == null
+        || preview.isCompletedExceptionally()
+        || (preview.isDone() && !preview.join().covers(inputs, endOffset, environment.now()))) {
+      preview = CompletableFuture.supplyAsync(computation, thread);
+      previews.put(key, preview);
+      if (previews.size() > CACHED_MAX) {
+        previews.pollFirstEntry();
+      }
+    }
+    return preview;
+  }
+
+  private Preview compute(SharePartitionKey key, Replica replica, Inputs inputs) {
+    ShareState state =
+        environment.store().read(key).orTimeout(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+    if (state.startOffset() == ShareState.NO_OFFSET) {
+      throw Errors.GROUP_ID_NOT_FOUND.exception();
+    }
+    Moment now = environment.now();
+    ReplicaView view = replica.view();
+    ShareGroupConfig config = inputs.config();
+    SharePartition copy =
+        new SharePartition(state, config, SharePartition.RangeLimits.DEFAULT, now);
+    copy.onLogStart(view.log().logStartOffset());
+    try {
+      new LogScanner(
+              copy, new BatchDecoder(), environment, key.groupId(), replica.partition().topic())
+          .scan(view, config, Integer.MAX_VALUE, now);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+    long endOffset = LogScanner.endOffset(view, config);
+    SharePartitionStatus found = copy.status(endOffset, "");
+    // Deleted records are already lost, whereas the filter can still be changed.
+    SkipCounts skipped = state.skipped().plus(new SkipCounts(0, 0, found.totals().lost()));
+    long delayMs = copy.delayUntilNextEventMs(now);
+    return new Preview(
+        inputs,
+        endOffset,
+        delayMs == Long.MAX_VALUE ? Long.MAX_VALUE : now.monotonicMs() + delayMs,
+        new SharePartitionStatus(
+            found.startOffset(),
+            found.counts(),
+            found.isExact(),
+            skipped,
+            DeliveryTotals.NONE,
+            found.pauseReason(),
+            "",
+            found.heldOffsets()));
+  }
+}
