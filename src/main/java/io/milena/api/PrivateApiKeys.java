@@ -65,5 +65,14 @@ public final class PrivateApiKeys {
   /** Takes and acknowledges jobs for HTTP workers; see the package {@code api.share.jobs}. */
   public static final short JOBS = 0x4D22;
 
+  /** Returns the status of share-partitions that the node leads. */
+  public static final short QUEUE_STATUS = 0x4D28;
+
+  /** Returns what Kafka's APIs do not tell about a group that the node coordinates, for the CLI. */
+  public static final short GROUP_REPORT = 0x4D29;
+
+  /** Unblocks a key of a share-partition that the node leads, for the CLI. */
+  public static final short UNBLOCK_KEY = 0x4D2A;
+
   private PrivateApiKeys() {}
 }

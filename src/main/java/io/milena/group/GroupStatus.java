@@ -1,12 +1,17 @@
 package io.milena.group;
 
 import java.nio.ByteBuffer;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param rebalances the last {@value #REBALANCE_HISTORY_SIZE} rebalances on this coordinator,
  *     newest first
  * @param offsets the committed offsets by topic and partition
+ * @param shareTopics the IDs of the topics for which a share group has state
  */
 public record GroupStatus(
     String groupId,
@@ -34,12 +40,39 @@ public record GroupStatus(
     long sinceMs,
     List<MemberStatus> members,
     List<Cause> rebalances,
-    Map<String, ? extends Map<Integer, CommittedOffset>> offsets) {
+    Map<String, ? extends Map<Integer, CommittedOffset>> offsets,
+    Set<Uuid> shareTopics) {
 
   public static final int REBALANCE_HISTORY_SIZE = 5;
 
   /** The maximum number of characters of a client's text that is retained for display (KIP-800). */
   private static final int DISPLAY_LENGTH_MAX = 255;
+
+  /** Creates the status of a group that has no share state. */
+  public GroupStatus(
+      String groupId,
+      GroupType type,
+      int epoch,
+      int assignmentEpoch,
+      String protocolType,
+      GroupState state,
+      long sinceMs,
+      List<MemberStatus> members,
+      List<Cause> rebalances,
+      Map<String, ? extends Map<Integer, CommittedOffset>> offsets) {
+    this(
+        groupId,
+        type,
+        epoch,
+        assignmentEpoch,
+        protocolType,
+        state,
+        sinceMs,
+        members,
+        rebalances,
+        offsets,
+        Set.of());
+  }
 
   /** Creates the status of a classic group, which does not publish its generation. */
   public GroupStatus(
@@ -132,14 +165,16 @@ public record GroupStatus(
    */
   public Map<TopicPartition, MemberStatus> readers() {
     Map<TopicPartition, MemberStatus> readers = new HashMap<>();
-    if (type != GroupType.CLASSIC || protocolType.equals(ConsumerProtocol.PROTOCOL_TYPE)) {
-      members.forEach(
-          member -> assigned(member).forEach(partition -> readers.put(partition, member)));
-    }
+    members.forEach(
+        member -> assigned(member).forEach(partition -> readers.put(partition, member)));
     return readers;
   }
 
-  private static List<TopicPartition> assigned(MemberStatus member) {
+  /** Returns the partitions of a member. In a share group, other members may have them too. */
+  public List<TopicPartition> assigned(MemberStatus member) {
+    if (type == GroupType.CLASSIC && !protocolType.equals(ConsumerProtocol.PROTOCOL_TYPE)) {
+      return List.of();
+    }
     try {
       return member.assignment().length == 0
           ? List.of()
@@ -167,6 +202,20 @@ public record GroupStatus(
         sinceMs,
         members,
         rebalances,
-        some);
+        some,
+        shareTopics);
+  }
+
+  /** Returns the sorted partition numbers of the matching topics, by topic. */
+  public static Map<String, List<Integer>> byTopic(
+      List<TopicPartition> partitions, Predicate<String> topics) {
+    return partitions.stream()
+        .filter(each -> topics.test(each.topic()))
+        .sorted(Comparator.comparingInt(TopicPartition::partition))
+        .collect(
+            Collectors.groupingBy(
+                TopicPartition::topic,
+                TreeMap::new,
+                Collectors.mapping(TopicPartition::partition, Collectors.toList())));
   }
 }

@@ -7,6 +7,7 @@ import io.milena.common.Clock;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
 import io.milena.monitor.report.NodeReporter;
+import io.milena.monitor.report.QueueReader;
 import io.milena.network.NetworkMetrics;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.PrivateClient;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param load the load of each node
  * @param schemas the schema registry, which is loaded on first use
  * @param reporter provides the monitoring reports of this node and the others
+ * @param queues collects the status of share groups
  * @param nodes the client for the inter-node APIs
  * @param jobs takes and acknowledges the jobs of share groups at their leaders
  */
@@ -57,6 +59,7 @@ public record HttpNode(
     Supplier<LoadInfo> load,
     Supplier<SchemaStore> schemas,
     NodeReporter reporter,
+    QueueReader queues,
     PrivateClient nodes,
     JobApi jobs,
     Clock clock) {

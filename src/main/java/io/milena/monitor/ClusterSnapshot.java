@@ -2,7 +2,6 @@ package io.milena.monitor;
 
 import io.milena.group.CommittedOffset;
 import io.milena.group.GroupStatus;
-import io.milena.group.GroupType;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.NodeReport.Partition;
@@ -132,7 +131,7 @@ public final class ClusterSnapshot {
   }
 
   /**
-   * Returns the lag of a group in some topics.
+   * Returns the lag of a group in some topics. For a share group, see {@link QueueReport#lag}.
    *
    * @param backlogs what leaders have reported, to recognize lag that is only transaction markers
    */
@@ -146,8 +145,7 @@ public final class ClusterSnapshot {
         lag = lag.plus(lag(group, partition, backlogs));
       }
     }
-    // Nodes do not report share state, so even a share group without members has an unknown lag.
-    return group.type() == GroupType.SHARE && lag.total() != null ? lag.plus(null) : lag;
+    return lag;
   }
 
   /**
@@ -157,7 +155,7 @@ public final class ClusterSnapshot {
       GroupStatus group, TopicPartition partition, Map<Position, Backlog> backlogs) {
     Partition led = counters.partitions().get(partition);
     CommittedOffset committed = group.committed(partition);
-    if (group.type() == GroupType.SHARE || led == null || (committed == null && led.lag(0) > 0)) {
+    if (led == null || (committed == null && led.lag(0) > 0)) {
       return null;
     }
     Position position = new Position(partition, committed == null ? 0 : committed.offset());

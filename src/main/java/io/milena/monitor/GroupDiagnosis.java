@@ -4,7 +4,6 @@ import io.milena.group.CommittedOffset;
 import io.milena.group.GroupState;
 import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;
-import io.milena.group.GroupType;
 import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.Finding.Severity;
 import io.milena.monitor.Finding.Subject;
@@ -48,9 +47,6 @@ public record GroupDiagnosis(
 
   /** Returns the most urgent problem of a group in some topics, if it has one. */
   public Optional<Finding> of(GroupStatus whole, Predicate<String> topics) {
-    if (whole.type() == GroupType.SHARE) {
-      return Optional.empty(); // It has no committed offsets, and a rebalance pauses no member.
-    }
     GroupStatus group = whole.within(topics);
     return slowRebalance(group)
         .or(() -> frequentRebalances(group))
@@ -263,7 +259,7 @@ public record GroupDiagnosis(
         .orElse(group.sinceMs());
   }
 
-  private static String andMore(int all) {
+  static String andMore(int all) {
     return all > 1 ? " and " + (all - 1) + " more" : "";
   }
 

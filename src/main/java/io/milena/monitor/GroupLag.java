@@ -1,12 +1,15 @@
 package io.milena.monitor;
 
 import io.milena.group.GroupStatus;
+import io.milena.group.GroupType;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +65,14 @@ public record GroupLag(long known, int unknownPartitions) {
 
   /** Returns the partitions that count toward the lag of a group that a coordinator reported. */
   public static Set<TopicPartition> partitions(GroupStatus group, MetadataImage image) {
+    if (group.type() == GroupType.SHARE) {
+      return group.shareTopics().stream()
+          .flatMap(id -> Stream.ofNullable(image.topic(id)))
+          .flatMap(topic ->
+              topic.partitions().stream()
+                  .map(each -> new TopicPartition(topic.name(), each.partition())))
+          .collect(Collectors.toSet());
+    }
     return partitions(
         group.protocolType(),
         group.readers().keySet(),

@@ -15,23 +15,28 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Encodes a {@link NodeReport} as the NODE_REPORT response, version 0. The components of each
- * record are written in order with {@link BytesWriter}. A committed offset is reduced to its offset
- * and commit time.
+ * Encodes a {@link NodeReport} as the NODE_REPORT response. The components of each record are
+ * written in order with {@link BytesWriter}. A committed offset is reduced to its offset and commit
+ * time.
  *
  * <p>A group that is not classic has its type before its state ("CONSUMER:STABLE"), followed by
  * epochs and pending revocations. Older nodes can therefore read reports until such groups exist.
+ * Version 1 adds the topics of share groups.
  */
 public final class NodeReportCodec {
 
+  public static final short VERSION_MIN = 0;
+  public static final short VERSION_MAX = 1;
+
   private NodeReportCodec() {}
 
-  public static byte[] encode(NodeReport report) {
+  public static byte[] encode(NodeReport report, short version) {
     BytesWriter out = new BytesWriter();
     Machine machine = report.machine();
     numbers(
@@ -65,7 +70,7 @@ public final class NodeReportCodec {
               led.sizeBytes());
         });
     out.list(report.uses(), use -> write(out, use));
-    out.list(report.groups(), group -> write(out, group));
+    out.list(report.groups(), group -> write(out, group, version));
     out.bool(report.isLoadingGroups());
     return out.toByteArray();
   }
@@ -90,7 +95,7 @@ public final class NodeReportCodec {
     numbers(out, use.bytes(), use.lastMs());
   }
 
-  private static void write(BytesWriter out, GroupStatus group) {
+  private static void write(BytesWriter out, GroupStatus group, short version) {
     out.string(group.groupId());
     out.string(group.protocolType());
     boolean isClassic = group.type() == GroupType.CLASSIC;
@@ -136,6 +141,9 @@ public final class NodeReportCodec {
                       each.getValue().offset(),
                       each.getValue().commitTimestampMs()));
         });
+    if (version >= 1) {
+      out.list(group.shareTopics(), out::uuid);
+    }
   }
 
   private static void numbers(BytesWriter out, long... numbers) {
@@ -149,7 +157,7 @@ public final class NodeReportCodec {
    *
    * @throws io.milena.common.UnreadableBytesException if the bytes are malformed
    */
-  public static NodeReport decode(byte[] bytes) {
+  public static NodeReport decode(byte[] bytes, short version) {
     BytesReader in = new BytesReader(bytes, "node report");
     return in.readFully(() ->
         new NodeReport(
@@ -159,7 +167,7 @@ public final class NodeReportCodec {
             in.list(() -> new Disk(in.string(), in.bool(), in.number(), in.number())),
             in.list(() -> partition(in)),
             in.list(() -> new Traffic.Use(user(in), in.number(), in.number())),
-            in.list(() -> group(in)),
+            in.list(() -> group(in, version)),
             in.bool()));
   }
 
@@ -181,7 +189,7 @@ public final class NodeReportCodec {
     }
   }
 
-  private static GroupStatus group(BytesReader in) {
+  private static GroupStatus group(BytesReader in, short version) {
     String groupId = in.string();
     String protocolType = in.string();
     String state = in.string();
@@ -197,7 +205,8 @@ public final class NodeReportCodec {
         in.number(),
         in.list(() -> member(in, isClassic)),
         in.list(() -> new GroupStatus.Cause(in.number(), in.string())),
-        offsets(in));
+        offsets(in),
+        version >= 1 ? Set.copyOf(in.list(in::uuid)) : Set.of());
   }
 
   private static MemberStatus member(BytesReader in, boolean isClassic) {

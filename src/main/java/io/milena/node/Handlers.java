@@ -35,6 +35,7 @@ import io.milena.api.security.QuotaHandlers;
 import io.milena.api.security.SaslHandlers;
 import io.milena.api.security.TokenHandlers;
 import io.milena.api.security.UserHandlers;
+import io.milena.api.share.UnblockKeyApi;
 import io.milena.api.share.group.LeaderOffsets;
 import io.milena.api.share.group.ShareGroupHandler;
 import io.milena.api.share.state.ShareStateApi;
@@ -53,6 +54,8 @@ import io.milena.group.actor.GroupCoordinator;
 import io.milena.http.peer.HttpAddressApi;
 import io.milena.metadata.command.MetadataService;
 import io.milena.monitor.report.BacklogApi;
+import io.milena.monitor.report.GroupReportApi;
+import io.milena.monitor.report.QueueReader;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.node.joining.PeerDiscovery;
@@ -79,7 +82,9 @@ final class Handlers {
       ClusterLoad clusterLoad,
       Supplier<String> httpAddress,
       PeerDiscovery rollCall,
-      QuotaUtilizationApi quotaUses) {
+      QuotaUtilizationApi quotaUses,
+      SharePartitions sharePartitions,
+      QueueReader queues) {
     List<PrivateApi> apis = new ArrayList<>(services.replication().apis());
     apis.add(new NodeAddressApi(rollCall::respond));
     apis.add(new ClusterLoadApi(services.metadata(), clusterLoad));
@@ -91,6 +96,9 @@ final class Handlers {
     apis.add(quotaUses);
     apis.addAll(services.schemas().apis());
     apis.add(services.reporter());
+    apis.add(queues);
+    apis.add(new GroupReportApi(services.reporter(), queues));
+    apis.add(new UnblockKeyApi(services.lookup(), sharePartitions));
     return apis;
   }
 

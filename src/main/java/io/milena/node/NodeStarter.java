@@ -49,6 +49,7 @@ import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.membership.PeerActivityTracker;
 import io.milena.monitor.Sample;
 import io.milena.monitor.report.NodeReporter;
+import io.milena.monitor.report.QueueReader;
 import io.milena.network.KafkaServer;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
@@ -265,6 +266,13 @@ final class NodeStarter {
     Policies policies = new Policies(metadata, identity, plugins);
     SharePartitions sharePartitions =
         ShareDelivery.partitions(system, identity, services, policies, authorizer, clock);
+    QueueReader queues =
+        new QueueReader(
+            nodeId,
+            services.lookup(),
+            services.replicas(),
+            sharePartitions,
+            services.transactions().peers());
     List<ApiHandler> apis =
         Handlers.clientApis(
             config,
@@ -287,7 +295,9 @@ final class NodeStarter {
             clusterLoad,
             http::address,
             rollCall,
-            new QuotaUtilizationApi(access.guard().quotas(), clock));
+            new QuotaUtilizationApi(access.guard().quotas(), clock),
+            sharePartitions,
+            queues);
     apisOfNodes.add(new QuarantinedLogsApi(directories::quarantined, threads.io()));
     JobApi jobs = ShareDelivery.jobs(system, sharePartitions, identity, services, clock);
     apisOfNodes.add(jobs);
@@ -326,7 +336,7 @@ final class NodeStarter {
       if (config.http().port() >= 0) {
         http.bind(
             system,
-            httpNode(services, jobs, access, apis, server),
+            httpNode(services, jobs, queues, access, apis, server),
             kafka.settings().clientListener().connectAddress().host());
       }
       serve(system, services, server);
@@ -541,6 +551,7 @@ final class NodeStarter {
   private HttpNode httpNode(
       Services services,
       JobApi jobs,
+      QueueReader queues,
       NodeAccess access,
       List<ApiHandler> apis,
       KafkaServer server) {
@@ -566,6 +577,7 @@ final class NodeStarter {
         () -> LoadInfo.of(services.metadata().image(), clusterLoad.bySet()),
         services.schemas()::store,
         services.reporter(),
+        queues,
         services.nodes(),
         jobs,
         clock);

@@ -13,6 +13,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,11 +25,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
  * Generates the metrics reference by scraping a node. A metric without samples is missing from a
@@ -45,9 +48,9 @@ final class MetricsPage {
 
       A metric is omitted while it has no samples. Micrometer's standard `jvm_*`, `process_*` and `system_*` metrics are also served.
 
-      The node measures lag (for up to 1,000 groups) and queries the metadata quorum at most every 5 s. A scrape waits at most one second for
-      either, and then returns the last known values. If a partition's leader does not respond, its lag keeps the previous value for one minute
-      and is then omitted.
+      The node measures lag and jobs, and queries the metadata quorum, at most every 5 s. A scrape waits at most one second for these, and then
+      returns the last known values. If a partition's leader does not respond, its lag keeps the previous value for one minute and is then
+      omitted. The metrics of a group come from its coordinator, which reports up to 1,000 groups and 10,000 partitions of share groups.
       """;
   private static final Path SOURCES = Path.of("src/main/java/io/milena/http/metrics");
   private static final Pattern DECLARED_NAME = Pattern.compile("\"(milena[._][a-z._]+)\"");
@@ -63,16 +66,29 @@ final class MetricsPage {
     try (TestNode node =
             TestNode.start(
                 directory,
-                Map.of("milena.http", "127.0.0.1:0", "offsets.topic.num.partitions", "1"));
+                Map.of(
+                    "milena.http",
+                    "127.0.0.1:0",
+                    "offsets.topic.num.partitions",
+                    "1",
+                    "share.coordinator.state.topic.num.partitions",
+                    "1"));
         Admin admin = node.admin();
         var producer = node.producer(Map.of("client.id", "limited"));
+        var worker =
+            new KafkaShareConsumer<>(
+                Map.<String, Object>of("bootstrap.servers", node.bootstrap(), "group.id", "mailer"),
+                new StringDeserializer(),
+                new StringDeserializer());
         HttpClient http = HttpClient.newHttpClient()) {
       createResources(admin);
+      worker.subscribe(List.of("orders"));
       HttpRequest scrape = HttpRequest.newBuilder(URI.create(node.http() + "/metrics")).build();
       try {
         Await.until(
             () -> {
               producer.send(new ProducerRecord<>("orders", "value")).get();
+              worker.poll(Duration.ofMillis(10));
               rows.putAll(parse(http.send(scrape, BodyHandlers.ofString()).body()));
               missing.removeIf(name ->
                   Stream.of("", "_total", "_seconds")

@@ -199,6 +199,11 @@ class HttpPermissionsTest {
       GET /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lag-summary | | | DESCRIBE GROUP, DESCRIBE TOPIC -> NOTHING
       GET /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags | | | DESCRIBE GROUP, DESCRIBE TOPIC -> NOTHING
       GET /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions/{partition_id} | | | DESCRIBE GROUP
+      GET /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/configs | | | DESCRIBE_CONFIGS GROUP
+      GET /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/configs/{name} | | | DESCRIBE_CONFIGS GROUP
+      PUT /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/configs/{name} | | {"value": "2"} | ALTER_CONFIGS GROUP
+      DELETE /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/configs/{name} | | | ALTER_CONFIGS GROUP
+      POST /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/configs:alter | | {"data": [{"name": "share.retry.backoff.ms", "value": "9"}]} | ALTER_CONFIGS GROUP
       POST /v3/clusters/{cluster_id}/consumer-groups/{consumer_group_id}/offsets:reset | | {"to": "earliest", "topics": ["guarded"]} | READ GROUP, READ TOPIC
       GET /topics                                             | | | DESCRIBE TOPIC -> NOTHING
       GET /topics/{topic}                                     | | | DESCRIBE TOPIC
@@ -325,6 +330,7 @@ class HttpPermissionsTest {
             .replace("{id}", "1")
             .replace("{guid}", guid())
             .replace("/configs/{name}", "/configs/retention.ms")
+            .replaceAll("(consumer-groups/[^/]+/configs)/[^/]+$", "$1/share.retry.backoff.ms")
             .replaceAll("(brokers/1/|broker-)configs/[^/]+$", "$1configs/log.retention.ms")
             .replaceAll("\\{\\w+}", "one");
     String type =

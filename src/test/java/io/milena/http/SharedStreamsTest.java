@@ -227,7 +227,8 @@ class SharedStreamsTest {
         .contains("value-7")
         .doesNotContain("value-3");
     Await.until(
-        () -> http.get("/metrics").body().contains("milena_groups{state=\"empty\"}"),
+        () ->
+            http.get("/metrics").body().contains("milena_groups{state=\"empty\",type=\"classic\"}"),
         "the group has no members");
     assertThat(http.get("/metrics").body()).contains("milena_group_lag_seconds{group=\"batch\"");
   }

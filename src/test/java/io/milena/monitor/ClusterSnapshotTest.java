@@ -12,8 +12,10 @@ import io.milena.group.GroupStatus;
 import io.milena.group.GroupType;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 class ClusterSnapshotTest {
@@ -58,13 +60,16 @@ class ClusterSnapshotTest {
   @Test
   void reportRoundTrips() {
     NodeReport sent = report(77, orders(1, 2, 3), group(GroupState.PREPARING_REBALANCE, 2, 10, 11));
-    assertThat(NodeReportCodec.decode(NodeReportCodec.encode(sent)))
-        .usingRecursiveComparison()
-        .isEqualTo(sent);
+    assertThat(roundTrip(sent, 0)).usingRecursiveComparison().isEqualTo(sent);
+    assertThat(roundTrip(sent, 1)).usingRecursiveComparison().isEqualTo(sent);
+  }
+
+  private static NodeReport roundTrip(NodeReport report, int version) {
+    return NodeReportCodec.decode(NodeReportCodec.encode(report, (short) version), (short) version);
   }
 
   @Test
-  void reportCarriesEpochsAndRevocationsOfConsumerGroups() {
+  void reportCarriesEpochsRevocationsAndShareTopics() {
     var member =
         new GroupStatus.MemberStatus("m", "c", "/h", true, new byte[0], 6, List.of(Reports.ORDERS));
     GroupStatus group =
@@ -78,11 +83,11 @@ class ClusterSnapshotTest {
             5,
             List.of(member),
             List.of(),
-            Map.of());
+            Map.of(),
+            Set.of(new Uuid(1, 2)));
     NodeReport sent = report(77, orders(1, 2, 3), group);
-    assertThat(NodeReportCodec.decode(NodeReportCodec.encode(sent)))
-        .usingRecursiveComparison()
-        .isEqualTo(sent);
+    assertThat(roundTrip(sent, 1)).usingRecursiveComparison().isEqualTo(sent);
+    assertThat(roundTrip(sent, 0).groups().getFirst().shareTopics()).isEmpty();
   }
 
   @Test

@@ -36,6 +36,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -564,7 +565,10 @@ public final class ShareGroup implements GroupProtocol {
         sinceMs,
         Descriptions.members(roster),
         history.causes(),
-        context.offsets());
+        context.offsets(),
+        roster.topics().matching(it -> !it.initialized().isEmpty()).stream()
+            .map(StateTopics.Entry::id)
+            .collect(Collectors.toUnmodifiableSet()));
   }
 
   @Override

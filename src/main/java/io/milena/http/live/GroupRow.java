@@ -6,9 +6,11 @@ import io.milena.http.Client;
 import io.milena.http.Responses;
 import io.milena.monitor.Backlog;
 import io.milena.monitor.Backlog.Position;
-import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.GroupDiagnosis;
 import io.milena.monitor.GroupLag;
+import io.milena.monitor.QueueReport;
+import io.milena.share.RecordCounts;
+import io.milena.share.state.SkipCounts;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -25,20 +27,31 @@ import org.jspecify.annotations.Nullable;
  *
  * @param group the group with only the offsets of these topics
  * @param lag the lag in offsets, including transaction markers; used for sorting
+ * @param queue the jobs of a share group, or null for any other group
  */
-record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
+record GroupRow(
+    GroupStatus group, Predicate<String> topics, GroupLag lag, @Nullable QueueReport queue) {
 
   private static final int TOPICS_MAX = 3;
 
-  static GroupRow of(ClusterSnapshot snapshot, GroupStatus group, Predicate<String> topics) {
-    return new GroupRow(group.within(topics), topics, snapshot.lag(group, topics, Map.of()));
+  static List<GroupRow> of(
+      ViewContext observation, List<GroupStatus> groups, Predicate<String> topics) {
+    observation.loadQueues(groups);
+    return groups.stream()
+        .map(group -> {
+          QueueReport queue = observation.queue(group, topics);
+          GroupLag lag =
+              queue != null ? queue.lag() : observation.snapshot().lag(group, topics, Map.of());
+          return new GroupRow(group.within(topics), topics, lag, queue);
+        })
+        .toList();
   }
 
-  /** Returns the row restricted to the topics that the client may describe. */
-  static GroupRow of(ClusterSnapshot snapshot, GroupStatus group, Client client) {
+  /** Returns the rows restricted to the topics that the client may describe. */
+  static List<GroupRow> of(ViewContext observation, List<GroupStatus> groups, Client client) {
     return of(
-        snapshot,
-        group,
+        observation,
+        groups,
         (String topic) -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic));
   }
 
@@ -55,11 +68,9 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
   }
 
   private ObjectNode json(ViewContext observation, Map<Position, Backlog> backlogs) {
-    GroupLag exact = observation.snapshot().lag(group, topics, backlogs);
+    GroupLag exact = queue != null ? lag : observation.snapshot().lag(group, topics, backlogs);
     List<String> read =
-        Stream.concat(
-                group.offsets().keySet().stream(),
-                group.readers().keySet().stream().map(TopicPartition::topic))
+        Stream.concat(group.offsets().keySet().stream(), partitions().map(TopicPartition::topic))
             .distinct()
             .filter(topics)
             .sorted()
@@ -74,13 +85,45 @@ record GroupRow(GroupStatus group, Predicate<String> topics, GroupLag lag) {
             .put("lag", exact.total())
             .put("known_lag", exact.known())
             .put("unknown_lag_partitions", exact.unknownPartitions())
-            .put("oldest_ms", oldestMs(GroupDiagnosis.positions(group), backlogs))
+            .put(
+                "oldest_ms",
+                queue != null
+                    ? queue.oldestMs()
+                    : oldestMs(GroupDiagnosis.positions(group), backlogs))
             .put("topics_count", read.size());
     read.stream().limit(TOPICS_MAX).forEach(json.putArray("topics")::add);
+    if (queue != null) {
+      json.set("jobs", jobs(queue));
+    }
     observation
         .finding(group, topics)
         .ifPresent(finding -> json.set("finding", FindingsView.json(finding)));
     return json;
+  }
+
+  private Stream<TopicPartition> partitions() {
+    return queue == null
+        ? group.readers().keySet().stream()
+        : queue.partitions().stream().map(QueueReport.Partition::topicPartition);
+  }
+
+  /** Returns the counts of a share group or of one partition, or null if none is known. */
+  static @Nullable ObjectNode jobs(QueueReport queue) {
+    if (!queue.isKnown()) {
+      return null;
+    }
+    RecordCounts counts = queue.counts();
+    SkipCounts skipped = queue.skipped();
+    return Responses.object()
+        .put("ready", counts.available())
+        .put("unexamined", queue.unexamined())
+        .put("locked", counts.locked())
+        .put("delayed", counts.delayed())
+        .put("blocked", counts.blocked())
+        .put("failed", counts.failed())
+        .put("dead_lettered", skipped.deadLettered())
+        .put("filtered", skipped.filtered())
+        .put("lost", skipped.lost());
   }
 
   /**

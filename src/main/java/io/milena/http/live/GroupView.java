@@ -15,13 +15,13 @@ import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.ClusterSnapshot;
 import io.milena.monitor.GroupLag;
 import io.milena.monitor.NodeReport;
+import io.milena.monitor.QueueReport;
 import io.milena.monitor.health.PartitionHealthIssue;
-import java.util.ArrayList;
+import io.milena.share.SharePartitionStatus;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -37,14 +37,22 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
   private static final Comparator<PartitionRow> BY_PARTITION =
       Comparator.comparing(PartitionRow::partition, Groups.ORDER);
 
-  /** A partition that the group reads or has read. */
+  /**
+   * A partition that the group reads or has read.
+   *
+   * @param queue the partition's jobs in a share group, or null in any other group
+   */
   record PartitionRow(
       TopicPartition partition,
       @Nullable CommittedOffset committed,
       NodeReport.@Nullable Partition led,
-      @Nullable MemberStatus member) {
+      @Nullable MemberStatus member,
+      QueueReport.@Nullable Partition queue) {
 
     @Nullable Long lag() {
+      if (queue != null) {
+        return queue.lag();
+      }
       return committed == null || led == null ? null : led.lag(committed.offset());
     }
 
@@ -53,12 +61,21 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
     }
 
     ObjectNode json(ClusterSnapshot snapshot, GroupStatus group, Map<Position, Backlog> backlogs) {
-      return Responses.object()
-          .put("topic", partition.topic())
-          .put("partition", partition.partition())
-          .put("offset", committed == null ? null : committed.offset())
+      ObjectNode json =
+          Responses.object()
+              .put("topic", partition.topic())
+              .put("partition", partition.partition())
+              .put("end_offset", led == null ? null : led.highWatermark());
+      if (queue != null) {
+        SharePartitionStatus status = queue.status();
+        QueueReport report = new QueueReport(List.of(queue));
+        return json.put("offset", status == null ? null : status.startOffset())
+            .put("lag", queue.lag())
+            .put("oldest_ms", report.oldestMs())
+            .set("jobs", GroupRow.jobs(report));
+      }
+      return json.put("offset", committed == null ? null : committed.offset())
           .put("committed_ms", committed == null ? null : committed.commitTimestampMs())
-          .put("end_offset", led == null ? null : led.highWatermark())
           .put("lag", snapshot.lag(group, partition, backlogs))
           .put("oldest_ms", GroupRow.oldestMs(position(), backlogs))
           .put("client_id", member == null ? null : member.clientId());
@@ -79,9 +96,11 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
   public ObjectNode of(ViewContext observation) {
     client.require(AclOperation.DESCRIBE, ResourceType.GROUP, name);
     ClusterSnapshot snapshot = observation.snapshot();
-    GroupRow row = GroupRow.of(snapshot, find(snapshot), client);
+    GroupRow row = GroupRow.of(observation, List.of(find(snapshot)), client).getFirst();
+    QueueReport queue = row.queue();
     GroupStatus group = row.group();
-    List<PartitionRow> readings = readings(snapshot, group);
+    List<PartitionRow> readings =
+        queue == null ? readings(snapshot, group) : readings(snapshot, queue);
     Paging.Page<PartitionRow> page = paging.page(readings.stream());
     Map<Position, Backlog> backlogs =
         observation.backlogs(page.rows().stream().flatMap(PartitionRow::position).toList());
@@ -91,7 +110,12 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
     if (group.epoch() >= 0) {
       view.put("epoch", group.epoch()).put("assignment_epoch", group.assignmentEpoch());
     }
-    view.putArray("members").addAll(members(group, readings));
+    view.putArray("members").addAll(members(group, row.topics()));
+    FindingsView.put(
+        view,
+        queue == null
+            ? observation.finding(group, row.topics()).stream()
+            : observation.findings(group, queue).stream());
     ArrayNode rebalances = view.putArray("rebalances");
     group
         .rebalances()
@@ -126,21 +150,24 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
                 each,
                 group.committed(each),
                 snapshot.partition(each.topic(), each.partition()),
-                readers.get(each)))
+                readers.get(each),
+                null))
         .toList();
   }
 
-  private static List<ObjectNode> members(GroupStatus group, List<PartitionRow> readings) {
-    Map<String, Map<String, List<Integer>>> byMember = new HashMap<>();
-    for (PartitionRow reading : readings) {
-      MemberStatus member = reading.member();
-      if (member != null) {
-        byMember
-            .computeIfAbsent(member.memberId(), _ -> new TreeMap<>())
-            .computeIfAbsent(reading.partition().topic(), _ -> new ArrayList<>())
-            .add(reading.partition().partition());
-      }
-    }
+  private static List<PartitionRow> readings(ClusterSnapshot snapshot, QueueReport queue) {
+    return queue.partitions().stream()
+        .map(each ->
+            new PartitionRow(
+                each.topicPartition(),
+                null,
+                snapshot.partition(each.topic(), each.partition()),
+                null,
+                each))
+        .toList();
+  }
+
+  private static List<ObjectNode> members(GroupStatus group, Predicate<String> topics) {
     return group.members().stream()
         .sorted(Comparator.comparing(MemberStatus::memberId))
         .limit(LISTED_MAX)
@@ -155,7 +182,7 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
             json.put("epoch", member.epoch()).put("revoking", member.pendingRevocation().size());
           }
           ArrayNode reads = json.putArray("reads");
-          byMember.getOrDefault(member.memberId(), Map.of()).entrySet().stream()
+          GroupStatus.byTopic(group.assigned(member), topics).entrySet().stream()
               .limit(LISTED_MAX)
               .forEach(topic ->
                   reads

@@ -1,11 +1,12 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.group.GroupStatus;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.Responses;
-import io.milena.monitor.ClusterSnapshot;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
@@ -16,12 +17,17 @@ record GroupsView(Client client, Paging<GroupRow> paging) implements View {
   private static final Comparator<GroupRow> BY_NAME = Comparator.comparing(GroupRow::name);
   private static final Map<String, Comparator<GroupRow>> COLUMNS =
       Map.of(
-          "name", BY_NAME,
-          "state", Comparator.comparing(row -> row.group().state()),
-          "members", Comparator.comparingInt(row -> row.group().members().size()),
+          "name",
+          BY_NAME,
+          "type",
+          Comparator.comparing(row -> row.group().type()),
+          "state",
+          Comparator.comparing(row -> row.group().state()),
+          "members",
+          Comparator.comparingInt(row -> row.group().members().size()),
           "lag",
-              Comparator.<GroupRow>comparingLong(row -> row.lag().known())
-                  .thenComparingInt(row -> row.lag().unknownPartitions()));
+          Comparator.<GroupRow>comparingLong(row -> row.lag().known())
+              .thenComparingInt(row -> row.lag().unknownPartitions()));
 
   GroupsView(Exchange exchange) {
     this(exchange.client(), Paging.of(exchange, BY_NAME, COLUMNS));
@@ -29,15 +35,15 @@ record GroupsView(Client client, Paging<GroupRow> paging) implements View {
 
   @Override
   public ObjectNode of(ViewContext observation) {
-    ClusterSnapshot snapshot = observation.snapshot();
-    Paging.Page<GroupRow> page =
-        paging.page(
-            snapshot
-                .groups()
-                .filter(group -> paging.matches(group.groupId()))
-                .filter(group ->
-                    client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
-                .map(group -> GroupRow.of(snapshot, group, client)));
+    List<GroupStatus> groups =
+        observation
+            .snapshot()
+            .groups()
+            .filter(group -> paging.matches(group.groupId()))
+            .filter(
+                group -> client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
+            .toList();
+    Paging.Page<GroupRow> page = paging.page(GroupRow.of(observation, groups, client).stream());
     return Responses.object().set("groups", page.json(GroupRow.json(observation, page.rows())));
   }
 }

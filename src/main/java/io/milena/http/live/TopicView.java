@@ -49,7 +49,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
     view.set(
         "partitions",
         paging.page(topic.partitions().stream()).json(each -> partition(snapshot, each)));
-    view.putArray("groups").addAll(groups(observation));
+    view.putArray("groups").addAll(groups(observation, topic));
     view.putArray("clients").addAll(seesOthers ? clients(snapshot, uses) : List.of());
     FindingsView.put(view, observation.findings(topic, seesOthers).stream());
     return view;
@@ -78,20 +78,21 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
             .put("records_in", snapshot.recordsIn(List.of(led)));
   }
 
-  private List<ObjectNode> groups(ViewContext observation) {
-    List<GroupRow> rows =
+  private List<ObjectNode> groups(ViewContext observation, TopicImage topic) {
+    List<GroupStatus> groups =
         observation
             .snapshot()
             .groups()
             .filter(group ->
                 (group.offsets().containsKey(name)
+                        || group.shareTopics().contains(topic.id())
                         || group.readers().keySet().stream()
                             .anyMatch(each -> each.topic().equals(name)))
                     && client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
             .sorted(Comparator.comparing(GroupStatus::groupId))
             .limit(LISTED_MAX)
-            .map(group -> GroupRow.of(observation.snapshot(), group, name::equals))
             .toList();
+    List<GroupRow> rows = GroupRow.of(observation, groups, name::equals);
     return rows.stream().map(GroupRow.json(observation, rows)).toList();
   }
 

@@ -2,6 +2,7 @@ package io.milena.http.live;
 
 import io.milena.api.nodes.NodeDiagnosticsClient;
 import io.milena.group.GroupStatus;
+import io.milena.group.GroupType;
 import io.milena.http.HttpNode;
 import io.milena.metadata.image.TopicImage;
 import io.milena.monitor.Backlog;
@@ -13,6 +14,8 @@ import io.milena.monitor.GroupDiagnosis;
 import io.milena.monitor.NodeDiagnosis;
 import io.milena.monitor.NodeReport;
 import io.milena.monitor.PartitionDiagnosis;
+import io.milena.monitor.QueueDiagnosis;
+import io.milena.monitor.QueueReport;
 import io.milena.monitor.StalledGroupTracker;
 import io.milena.monitor.report.ReportClient;
 import java.time.Duration;
@@ -36,6 +39,7 @@ final class ViewContext implements AutoCloseable {
 
   private static final Duration FRESH = Duration.ofMillis(500);
   private static final long DIAGNOSTICS_INTERVAL_MS = 5_000;
+  private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(1);
 
   /** The maximum number of batch ages read per snapshot. The rest are read for the next one. */
   private static final int AGES_READ_MAX = 5_000;
@@ -58,6 +62,9 @@ final class ViewContext implements AutoCloseable {
   private SnapshotCache<Position, Measured> backlogs = new SnapshotCache<>(Map.of());
 
   private int agesRead;
+
+  /** The reports of the share groups that have been needed for this snapshot, by group ID. */
+  private final Map<String, QueueReport> queues = new HashMap<>();
 
   /** When each finding without a time of its own was first seen, by title. */
   private SnapshotCache<String, Long> firstSeenMs = new SnapshotCache<>(Map.of());
@@ -106,6 +113,7 @@ final class ViewContext implements AutoCloseable {
     backlogs = new SnapshotCache<>(backlogs.now());
     firstSeenMs = new SnapshotCache<>(firstSeenMs.now());
     agesRead = 0;
+    queues.clear();
     findings = null;
     // Nodes need half a second to detect stalls, so a later snapshot uses their response.
     if (!snapshot.suspectsStalls()) {
@@ -167,6 +175,24 @@ final class ViewContext implements AutoCloseable {
             && position.committed() >= led.logStartOffset());
   }
 
+  /** Queries the leaders once for all share groups among these, to prepare {@link #queue}. */
+  void loadQueues(List<GroupStatus> groups) {
+    List<GroupStatus> missing =
+        groups.stream()
+            .filter(each -> each.type() == GroupType.SHARE && !queues.containsKey(each.groupId()))
+            .toList();
+    if (!missing.isEmpty()) {
+      queues.putAll(node.queues().read(missing, QUEUE_TIMEOUT).join());
+    }
+  }
+
+  /** Returns the jobs of a group in some topics, or null if it is not a share group. */
+  @Nullable QueueReport queue(GroupStatus group, Predicate<String> topics) {
+    loadQueues(List.of(group));
+    QueueReport queue = queues.get(group.groupId());
+    return queue == null ? null : queue.within(topics);
+  }
+
   PartitionDiagnosis partitions() {
     return new PartitionDiagnosis(
         snapshot.image(), node.identity().staticConfig(), diagnostics.stallReasons());
@@ -174,7 +200,17 @@ final class ViewContext implements AutoCloseable {
 
   /** Returns the finding for a group, if it has a problem. */
   Optional<Finding> finding(GroupStatus group, Predicate<String> topics) {
-    return new GroupDiagnosis(snapshot, stalledGroups, this::backlogs).of(group, topics);
+    QueueReport queue = queue(group, topics);
+    return queue == null
+        ? new GroupDiagnosis(snapshot, stalledGroups, this::backlogs).of(group, topics)
+        : findings(group, queue).stream().findFirst();
+  }
+
+  /** Returns all findings for a share group, most severe first. */
+  List<Finding> findings(GroupStatus group, QueueReport queue) {
+    return QueueDiagnosis.of(group.groupId(), group.members().size(), queue).stream()
+        .map(each -> each.since(firstSeenMs(each.title())))
+        .toList();
   }
 
   /**
@@ -201,6 +237,7 @@ final class ViewContext implements AutoCloseable {
       }
       all.addAll(partitions().findings(snapshot.image().topicsByName().values(), times));
       transactions().forEach(all::add);
+      loadQueues(snapshot.groups().toList());
       snapshot.groups().forEach(group -> finding(group, _ -> true).ifPresent(all::add));
       findings = dated(all.stream());
     }

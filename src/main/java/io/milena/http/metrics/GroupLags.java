@@ -6,6 +6,7 @@ import io.milena.http.group.Groups;
 import io.milena.monitor.Backlog;
 import io.milena.monitor.Backlog.Position;
 import io.milena.monitor.GroupLag;
+import io.milena.monitor.QueueReport;
 import io.milena.monitor.report.ReportClient;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
@@ -14,10 +15,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -38,16 +37,16 @@ final class GroupLags implements MultiCollector {
   private static final Logger LOG = LoggerFactory.getLogger(GroupLags.class);
   private static final Duration FRESH = Duration.ofSeconds(5);
   private static final int RETAINED_SECONDS = 60;
-  private static final int GROUPS_MAX = 1_000;
+  static final int GROUPS_MAX = 1_000;
 
   /** How long a scrape waits for a refresh before it reports the cached values. */
   private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(1);
 
   private final HttpNode node;
   private final Groups groups;
+  private final QueueCollector queues;
 
   private final AtomicBoolean refreshing = new AtomicBoolean();
-  private volatile Map<String, Integer> groupsByState = Map.of();
   private volatile Map<GroupPartition, Lag> lags = Map.of();
 
   /** The partitions that count toward the lag of each group. */
@@ -65,9 +64,10 @@ final class GroupLags implements MultiCollector {
     }
   }
 
-  GroupLags(HttpNode node, Groups groups) {
+  GroupLags(HttpNode node, Groups groups, QueueCollector queues) {
     this.node = node;
     this.groups = groups;
+    this.queues = queues;
 
     this.refreshedNanos = node.clock().monotonicNanos() - FRESH.toNanos();
   }
@@ -101,11 +101,6 @@ final class GroupLags implements MultiCollector {
   }
 
   private CompletionStage<Void> measure(List<ListedGroup> listed) {
-    Map<String, Integer> states = new TreeMap<>();
-    for (ListedGroup group : listed) {
-      states.merge(group.groupState().toLowerCase(Locale.ROOT), 1, Integer::sum);
-    }
-    groupsByState = states;
     List<String> measured =
         listed.stream()
             .filter(group -> GroupType.parse(group.groupType()) != GroupType.SHARE)
@@ -114,13 +109,14 @@ final class GroupLags implements MultiCollector {
             .limit(GROUPS_MAX)
             .toList();
     return committed(measured)
-        .thenAcceptAsync(
-            positions -> {
+        .thenAcceptBothAsync(
+            queues.refresh(),
+            (positions, reports) -> {
               try (ReportClient leaders = node.reporter().client(node.nodes())) {
                 Set<GroupPartition> uncommitted = addUncommitted(measured, positions);
                 Map<Position, Backlog> backlogs =
                     leaders.backlogs(new HashSet<>(positions.values()));
-                learn(measured, positions, uncommitted, backlogs);
+                learn(measured, positions, uncommitted, backlogs, reports);
               }
             },
             task -> Thread.ofVirtual().name("milena-http-lags").start(task));
@@ -160,7 +156,9 @@ final class GroupLags implements MultiCollector {
     Map<String, Set<TopicPartition>> partitions = new HashMap<>();
     Set<GroupPartition> uncommitted = new HashSet<>();
     for (GroupStatus group : node.reporter().groups()) {
-      if (wanted.contains(group.groupId())) {
+      if (queues.measures(group.groupId())) {
+        partitions.put(group.groupId(), GroupLag.partitions(group, node.metadata().image()));
+      } else if (wanted.contains(group.groupId())) {
         Set<TopicPartition> counted = GroupLag.partitions(group, node.metadata().image());
         partitions.put(group.groupId(), counted);
         for (TopicPartition partition : counted) {
@@ -180,9 +178,11 @@ final class GroupLags implements MultiCollector {
       List<String> measured,
       Map<GroupPartition, Position> positions,
       Set<GroupPartition> uncommitted,
-      Map<Position, Backlog> backlogs) {
+      Map<Position, Backlog> backlogs,
+      Map<String, QueueReport> reports) {
     long now = node.clock().monotonicNanos();
     HashSet<String> present = new HashSet<>(measured);
+    present.addAll(reports.keySet());
     Map<GroupPartition, Lag> discovered = new HashMap<>();
     lags.forEach((reading, lag) -> {
       if (lag.isRetained(now) && present.contains(reading.group())) {
@@ -197,19 +197,29 @@ final class GroupLags implements MultiCollector {
         discovered.put(reading, new Lag(backlog, now));
       }
     });
+    reports.forEach((group, queue) -> {
+      for (QueueReport.Partition each : queue.partitions()) {
+        Long lag = each.lag();
+        if (lag != null) {
+          discovered.put(
+              new GroupPartition(group, each.topicPartition()),
+              new Lag(new Backlog(lag, each.oldestMs()), now));
+        }
+      }
+    });
     lags = discovered;
   }
 
   @Override
   public MetricSnapshots collect() {
-    Samples states = new Samples("milena_groups", "Consumer groups coordinated here, by state");
-    groupsByState.forEach((state, count) -> states.add(count, Labels.of("state", state)));
     Samples records =
-        new Samples("milena_group_lag_records", "Records that a group has not committed yet");
+        new Samples(
+            "milena_group_lag_records",
+            "Records that a group has not committed or, in a share group, completed yet");
     Samples seconds =
         new Samples(
             "milena_group_lag_seconds",
-            "Age of the oldest batch that a group has not committed yet");
+            "Age of the oldest batch that a group has not committed or completed yet");
     long nowMs = node.clock().wallClockMs();
     long nowNanos = node.clock().monotonicNanos();
     lags.forEach((reading, lag) -> {
@@ -240,6 +250,6 @@ final class GroupLags implements MultiCollector {
                 .filter(lag -> lag == null || !lag.isRetained(nowNanos))
                 .count(),
             Labels.of("group", group)));
-    return MetricSnapshots.of(states.gauge(), records.gauge(), seconds.gauge(), unknown.gauge());
+    return MetricSnapshots.of(records.gauge(), seconds.gauge(), unknown.gauge());
   }
 }

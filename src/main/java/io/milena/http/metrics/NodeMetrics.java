@@ -57,7 +57,8 @@ public final class NodeMetrics implements RequestMeter {
   // JvmGcMetrics is never closed, because it is needed for the lifetime of the process.
   @SuppressWarnings("resource")
   public NodeMetrics(HttpNode node, KafkaApis apis, Groups groups) {
-    lags = new GroupLags(node, groups);
+    QueueCollector queues = new QueueCollector(node);
+    lags = new GroupLags(node, groups, queues);
     quorum = new QuorumCollector(node, apis);
     new JvmMemoryMetrics().bindTo(registry);
     new JvmGcMetrics().bindTo(registry);
@@ -69,7 +70,9 @@ public final class NodeMetrics implements RequestMeter {
     registry.getPrometheusRegistry().register(new NetworkCollector(node));
     registry.getPrometheusRegistry().register(new PartitionCollector(node));
     registry.getPrometheusRegistry().register(new ClusterCollector(node));
+    registry.getPrometheusRegistry().register(new GroupCollector(node));
     registry.getPrometheusRegistry().register(lags);
+    registry.getPrometheusRegistry().register(queues);
     registry.getPrometheusRegistry().register(quorum);
   }
 

@@ -20,6 +20,7 @@ import io.milena.http.stream.ReadQuery;
 import io.milena.http.view.Decoding;
 import io.milena.http.view.RecordFilter;
 import io.milena.http.view.RecordJson;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.notation.StartOffset;
 import java.util.ArrayList;
@@ -240,9 +241,16 @@ public final class RecordEndpoints {
         .json(exchange)
         .thenCompose(body -> {
           TopicImage topic = toRead(exchange, body.path("topic").asText());
+          MetadataImage image = node.metadata().image();
           Resend resend =
               new Resend(
-                  topic, body, exchange.client(), node.metadata().image(), producer.of(exchange));
+                  topic,
+                  body,
+                  exchange.client(),
+                  image,
+                  producer.of(exchange),
+                  new RedrivePartitions(exchange.apis(), feeds, image),
+                  node.clock());
           return FeedLog.of(exchange.apis(), feeds, topic, partitions(topic, resend::reads), false)
               .thenCompose(logs -> searchers.run(() -> Responses.json(200, resend.run(logs))));
         });

@@ -3,6 +3,7 @@ package io.milena.http.records;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.common.Clock;
 import io.milena.http.Client;
 import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
@@ -12,6 +13,8 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.notation.DeadLetter;
 import io.milena.notation.NewRecord;
+import io.milena.share.Redriver;
+import io.milena.share.ShareDeadLetter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -33,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request to produce records again with the same keys, values and headers, but the current
  * timestamp. The records of a partition are sent in offset order, and a record that is listed twice
- * is sent once.
+ * is sent once. The dead letter of a share group is {@linkplain Redriver redriven} to that group.
  */
 final class Resend {
 
@@ -44,6 +47,8 @@ final class Resend {
   private final Client client;
   private final MetadataImage image;
   private final RecordProducer producer;
+  private final Redriver.Partitions redrivePartitions;
+  private final Clock clock;
   private final boolean isToOrigin;
   private final boolean isDryRun;
   private final ObjectNode response = Responses.object();
@@ -54,7 +59,12 @@ final class Resend {
   /** The records that were read but not yet produced, by target topic. */
   private final Map<String, List<Copy>> portion = new HashMap<>();
 
+  /** The dead letters of share groups that were read but not yet redriven. */
+  private final List<Letter> letters = new ArrayList<>();
+
   private long portionBytes;
+
+  private record Letter(ShareDeadLetter letter, ObjectNode outcome) {}
 
   private record Copy(TopicImage to, NewRecord record, ObjectNode outcome) {}
 
@@ -70,8 +80,12 @@ final class Resend {
       JsonNode body,
       Client client,
       MetadataImage image,
-      RecordProducer producer) {
+      RecordProducer producer,
+      Redriver.Partitions redrivePartitions,
+      Clock clock) {
     this.topic = topic;
+    this.redrivePartitions = redrivePartitions;
+    this.clock = clock;
     this.client = client;
     this.image = image;
     this.producer = producer;
@@ -158,7 +172,15 @@ final class Resend {
     if (!isToOrigin) {
       add(topic.name(), copy(record, from.partition(), List.of(record.headers())), outcome);
     } else if (letter != null) {
-      add(letter.topic(), copy(record, letter.partition(), letter.headers()), outcome);
+      ShareDeadLetter.of(RedrivePartitions.copy(record))
+          .filter(ofGroup -> ofGroup.source().topic().equals(letter.topic()))
+          .ifPresentOrElse(
+              ofGroup -> {
+                letters.add(new Letter(ofGroup, outcome));
+                grow(record.sizeInBytes());
+              },
+              () ->
+                  add(letter.topic(), copy(record, letter.partition(), letter.headers()), outcome));
     } else {
       outcome.put(
           "error",
@@ -193,14 +215,47 @@ final class Resend {
       outcome.putObject("to").put("topic", name).put("partition", record.partition());
     } else {
       portion.computeIfAbsent(name, _ -> new ArrayList<>()).add(new Copy(to, record, outcome));
-      portionBytes += record.sizeBytes();
-      if (portionBytes >= PORTION_BYTES) {
-        send();
-      }
+      grow(record.sizeBytes());
     }
   }
 
+  private void grow(int sizeBytes) {
+    portionBytes += sizeBytes;
+    if (portionBytes >= PORTION_BYTES) {
+      send();
+    }
+  }
+
+  private void redrive() {
+    List<Redriver.Outcome> results =
+        Redriver.resend(
+            letters.stream().map(Letter::letter).toList(),
+            redrivePartitions,
+            isDryRun,
+            clock.wallClockMs());
+    for (int i = 0; i < results.size(); i++) {
+      ShareDeadLetter letter = letters.get(i).letter();
+      ObjectNode outcome = letters.get(i).outcome();
+      Redriver.Outcome result = results.get(i);
+      if (result.error() != null) {
+        outcome.put("error", result.error());
+        continue;
+      }
+      ObjectNode to =
+          outcome
+              .putObject("to")
+              .put("topic", letter.source().topic())
+              .put("partition", letter.source().partition())
+              .put("group", letter.group());
+      if (!isDryRun) {
+        to.put("offset", result.offset());
+      }
+    }
+    letters.clear();
+  }
+
   private void send() {
+    redrive();
     portion.forEach((name, copies) -> {
       List<ProduceResult> receipts =
           producer

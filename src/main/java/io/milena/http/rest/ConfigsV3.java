@@ -33,7 +33,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** The REST v3 endpoints for topic, broker and cluster-wide default configurations. */
+/** The REST v3 endpoints for topic, group, broker and cluster-wide default configurations. */
 public final class ConfigsV3 {
 
   private final HttpNode node;
@@ -69,6 +69,17 @@ public final class ConfigsV3 {
           "topic=" + name + "/config=",
           "KafkaTopicConfig",
           config -> config.put("topic_name", name));
+    }
+
+    static Owner group(String id) {
+      String segment = ResourcesV3.segment(id);
+      return new Owner(
+          ConfigResource.Type.GROUP,
+          id,
+          "/consumer-groups/" + segment + "/configs",
+          "consumer-group=" + segment + "/config=",
+          "KafkaGroupConfig",
+          config -> config.put("consumer_group_id", id));
     }
 
     static Owner broker(int id) {
@@ -127,6 +138,10 @@ public final class ConfigsV3 {
         all,
         "/brokers/{broker_id}/configs",
         exchange -> Owner.broker(exchange.pathInt("broker_id")));
+    add(
+        all,
+        "/consumer-groups/{consumer_group_id}/configs",
+        exchange -> Owner.group(exchange.path("consumer_group_id")));
     add(all, "/broker-configs", _ -> Owner.brokers());
     return all;
   }

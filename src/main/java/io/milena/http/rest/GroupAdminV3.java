@@ -10,10 +10,12 @@ import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.KafkaApis;
 import io.milena.http.PartitionOffsets;
 import io.milena.http.Responses;
 import io.milena.http.group.Groups;
 import io.milena.http.group.Groups.Committed;
+import io.milena.http.group.ShareGroups;
 import io.milena.metadata.image.TopicImage;
 import java.util.Collection;
 import java.util.List;
@@ -22,6 +24,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -61,46 +64,77 @@ public final class GroupAdminV3 {
   private CompletionStage<HttpResponse> reset(Exchange exchange) {
     var _ = ResourcesV3.inCluster(exchange, node.clusterId());
     String group = exchange.path("consumer_group_id");
-    Groups groups = new Groups(exchange.apis());
     return bodies
         .json(exchange)
         .thenCompose(body -> {
           ResetTarget target = ResetTarget.parse(body, node.clock().wallClockMs());
-          boolean dryRun = body.path("dry_run").asBoolean();
+          return positions(exchange.apis(), group)
+              .thenCompose(current -> reset(exchange, group, body, target, current));
+        });
+  }
+
+  /**
+   * The committed offsets of an empty group, or its start offsets if it is a share group.
+   *
+   * @param replace stores new offsets
+   */
+  private record Positions(
+      Map<TopicPartition, Committed> offsets,
+      Function<Map<TopicPartition, Committed>, CompletionStage<Void>> replace) {}
+
+  private static CompletionStage<Positions> positions(KafkaApis apis, String group) {
+    ShareGroups shareGroups = new ShareGroups(apis);
+    Groups groups = new Groups(apis);
+    return shareGroups
+        .memberCount(group)
+        .thenCompose(workers -> {
+          if (workers.isPresent()) {
+            requireEmpty(group, workers.getAsInt());
+            return shareGroups
+                .startOffsets(group)
+                .thenApply(
+                    offsets -> new Positions(offsets, after -> shareGroups.reset(group, after)));
+          }
           return groups
               .memberCount(group)
-              .thenCompose(members -> {
-                if (members > 0) {
-                  throw HttpFailure.of(
-                      Errors.NON_EMPTY_GROUP,
-                      "group %s has %d members: stop them first, or their commits would overwrite the reset"
-                          .formatted(group, members));
-                }
-                return groups.committed(group, null);
-              })
-              .thenCompose(before ->
-                  target
-                      .in(
-                          new PartitionOffsets(exchange.apis()),
-                          partitions(exchange.client(), body, before.keySet()),
-                          before)
-                      .thenCompose(found -> {
-                        if (found.isEmpty()) {
-                          throw new HttpFailure(
-                              404,
-                              404,
-                              ("group %s has no matching committed offsets: specify topics or"
-                                      + " partitions, and a position in \"to\"")
-                                  .formatted(group));
-                        }
-                        Map<TopicPartition, Committed> after = new TreeMap<>(Groups.ORDER);
-                        found.forEach(
-                            (partition, offset) -> after.put(partition, new Committed(offset, "")));
-                        return (dryRun
-                                ? CompletableFuture.<Void>completedFuture(null)
-                                : groups.commit(group, after))
-                            .thenApply(_ -> response(group, before, after));
-                      }));
+              .thenAccept(members -> requireEmpty(group, members))
+              .thenCompose(_ -> groups.committed(group, null))
+              .thenApply(offsets -> new Positions(offsets, after -> groups.commit(group, after)));
+        });
+  }
+
+  private static void requireEmpty(String group, int members) {
+    if (members > 0) {
+      throw HttpFailure.of(
+          Errors.NON_EMPTY_GROUP,
+          "group %s has %d members: stop them first, or their commits would overwrite the reset"
+              .formatted(group, members));
+    }
+  }
+
+  private CompletionStage<HttpResponse> reset(
+      Exchange exchange, String group, JsonNode body, ResetTarget target, Positions current) {
+    Map<TopicPartition, Committed> before = current.offsets();
+    return target
+        .in(
+            new PartitionOffsets(exchange.apis()),
+            partitions(exchange.client(), body, before.keySet()),
+            before)
+        .thenCompose(found -> {
+          if (found.isEmpty()) {
+            throw new HttpFailure(
+                404,
+                404,
+                ("group %s has no matching committed offsets: specify topics or"
+                        + " partitions, and a position in \"to\"")
+                    .formatted(group));
+          }
+          Map<TopicPartition, Committed> after = new TreeMap<>(Groups.ORDER);
+          found.forEach((partition, offset) -> after.put(partition, new Committed(offset, "")));
+          return (body.path("dry_run").asBoolean()
+                  ? CompletableFuture.<Void>completedFuture(null)
+                  : current.replace().apply(after))
+              .thenApply(_ -> response(group, before, after));
         });
   }
 

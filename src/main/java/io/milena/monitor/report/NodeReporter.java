@@ -3,6 +3,7 @@ package io.milena.monitor.report;
 import io.milena.api.LeaderLookup;
 import io.milena.api.PrivateApiKeys;
 import io.milena.api.nodes.LogDirectories;
+import io.milena.api.peer.PeerVersions;
 import io.milena.common.Clock;
 import io.milena.group.GroupStatus;
 import io.milena.group.actor.GroupCoordinator;
@@ -12,8 +13,8 @@ import io.milena.monitor.NodeReport;
 import io.milena.monitor.NodeReportCodec;
 import io.milena.monitor.Sample;
 import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
@@ -31,10 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Builds this node's {@link NodeReport} from the state that actors have published, and serves it as
  * NODE_REPORT. Between requests, its only work is {@link #sample}. This class is thread-safe.
  */
-public final class NodeReporter extends SingleVersionApi {
-
-  /** The only version. */
-  static final short VERSION = 0;
+public final class NodeReporter implements PrivateApi {
 
   private final int nodeId;
   private final MetadataService metadata;
@@ -43,6 +41,8 @@ public final class NodeReporter extends SingleVersionApi {
   private final GroupCoordinator groups;
   private final LeaderLookup lookup;
   private final long startedMs;
+  private final PeerVersions versions =
+      new PeerVersions(NodeReportCodec.VERSION_MIN, NodeReportCodec.VERSION_MAX);
   private volatile List<Sample> history = List.of();
   private volatile long connections;
   private volatile ChangeTimes times;
@@ -55,7 +55,6 @@ public final class NodeReporter extends SingleVersionApi {
       GroupCoordinator groups,
       LeaderLookup lookup,
       Clock clock) {
-    super(PrivateApiKeys.NODE_REPORT, "NODE_REPORT", VERSION, AccessLevel.NODE);
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.replicas = replicas;
@@ -155,13 +154,34 @@ public final class NodeReporter extends SingleVersionApi {
 
   /** Creates a client that queries all nodes, including this one. The caller must close it. */
   public ReportClient client(PrivateClient nodes) {
-    return new ReportClient(nodeId, metadata, nodes, this::report, new BacklogReader(replicas));
+    return new ReportClient(
+        nodeId, metadata, nodes, versions, this::report, new BacklogReader(replicas));
+  }
+
+  @Override
+  public short key() {
+    return PrivateApiKeys.NODE_REPORT;
+  }
+
+  @Override
+  public String name() {
+    return "NODE_REPORT";
+  }
+
+  @Override
+  public short minVersion() {
+    return NodeReportCodec.VERSION_MIN;
+  }
+
+  @Override
+  public short maxVersion() {
+    return NodeReportCodec.VERSION_MAX;
   }
 
   @Override
   public CompletionStage<? extends PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) {
     return CompletableFuture.supplyAsync(
-        () -> PrivateResponse.of(NodeReportCodec.encode(report())), BacklogReader.THREADS);
+        () -> PrivateResponse.of(NodeReportCodec.encode(report(), version)), BacklogReader.THREADS);
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.monitor.report;
 
 import io.milena.api.PrivateApiKeys;
+import io.milena.api.peer.PeerVersions;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -54,6 +55,7 @@ public final class ReportClient implements AutoCloseable {
   private final int nodeId;
   private final MetadataService metadata;
   private final PrivateClient client;
+  private final PeerVersions versions;
   private final Supplier<NodeReport> ownReport;
   private final BacklogReader ownBacklogs;
   private final Map<Integer, BlockingPeerConnection> connections = new ConcurrentHashMap<>();
@@ -68,11 +70,13 @@ public final class ReportClient implements AutoCloseable {
       int nodeId,
       MetadataService metadata,
       PrivateClient client,
+      PeerVersions versions,
       Supplier<NodeReport> ownReport,
       BacklogReader ownBacklogs) {
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.client = client;
+    this.versions = versions;
     this.ownReport = ownReport;
     this.ownBacklogs = ownBacklogs;
   }
@@ -82,17 +86,33 @@ public final class ReportClient implements AutoCloseable {
     unresponsive.clear();
     Map<Integer, NodeReport> reports = new HashMap<>();
     reports.put(nodeId, ownReport.get());
-    queryOthers(
-            metadata.image().nodes().keySet(),
-            (_, connection) ->
-                connection.call(
-                    PrivateApiKeys.NODE_REPORT,
-                    NodeReporter.VERSION,
-                    ByteBuffer.allocate(0),
-                    BlockingPeerConnection.deadlineIn(TIMEOUT_MS)))
-        .forEach(
-            (node, response) -> reports.put(node, NodeReportCodec.decode(Utils.toArray(response))));
+    queryOthers(metadata.image().nodes().keySet(), this::report)
+        .forEach((node, report) -> reports.put(node, report.get()));
     return reports;
+  }
+
+  /** Returns a report that is decoded later, so that the caller's CPU budget accounts for that. */
+  private Supplier<NodeReport> report(int nodeId, BlockingPeerConnection connection)
+      throws IOException {
+    NodeImage node = metadata.image().nodes().get(nodeId);
+    short version = versions.of(node);
+    try {
+      ByteBuffer response =
+          connection.call(
+              PrivateApiKeys.NODE_REPORT,
+              version,
+              ByteBuffer.allocate(0),
+              BlockingPeerConnection.deadlineIn(TIMEOUT_MS));
+      return () -> NodeReportCodec.decode(Utils.toArray(response), version);
+    } catch (IOException failure) {
+      if (node == null
+          || version == NodeReportCodec.VERSION_MIN
+          || !versions.onFailure(node, failure)) {
+        throw failure;
+      }
+      disconnect(nodeId);
+      return report(nodeId, connection(node));
+    }
   }
 
   /**

@@ -1,0 +1,121 @@
+package io.milena.http.metrics;
+
+import io.milena.group.GroupStatus;
+import io.milena.group.GroupType;
+import io.milena.http.HttpNode;
+import io.milena.monitor.QueueReport;
+import io.milena.share.PauseReason;
+import io.milena.share.RecordCounts;
+import io.milena.share.SharePartitionStatus;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Collects the jobs of the share groups that this node coordinates, wherever their partitions are
+ * led. A partition whose status is unknown has no samples.
+ */
+final class QueueCollector implements MultiCollector {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(4);
+
+  private final HttpNode node;
+  private volatile Map<String, QueueReport> reports = Map.of();
+
+  QueueCollector(HttpNode node) {
+    this.node = node;
+  }
+
+  /** Queries the leaders, and returns the reports by group ID. The stage never fails. */
+  CompletionStage<Map<String, QueueReport>> refresh() {
+    List<GroupStatus> groups =
+        node.reporter().groups().stream()
+            .filter(group -> group.type() == GroupType.SHARE)
+            .sorted(Comparator.comparing(GroupStatus::groupId))
+            .limit(GroupLags.GROUPS_MAX)
+            .toList();
+    return node.queues().read(groups, TIMEOUT).thenApply(fresh -> reports = fresh);
+  }
+
+  /** Returns whether the latest refresh has included a group. */
+  boolean measures(String groupId) {
+    return reports.containsKey(groupId);
+  }
+
+  @Override
+  public MetricSnapshots collect() {
+    Metrics metrics = new Metrics();
+    reports.forEach((group, queue) -> {
+      for (QueueReport.Partition each : queue.partitions()) {
+        SharePartitionStatus status = each.status();
+        if (status != null) {
+          metrics.add(
+              status,
+              Labels.of(
+                  "group",
+                  group,
+                  "topic",
+                  each.topic(),
+                  "partition",
+                  Integer.toString(each.partition())));
+        }
+      }
+    });
+    return MetricSnapshots.of(
+        metrics.jobs.gauge(),
+        metrics.paused.gauge(),
+        metrics.skipped.counter(),
+        metrics.attempts.counter());
+  }
+
+  private static final class Metrics {
+    final Samples jobs =
+        new Samples(
+            "milena_share_jobs",
+            "Incomplete jobs of a share group: ready, locked, delayed, blocked or failed");
+    final Samples paused =
+        new Samples(
+            "milena_share_paused",
+            "1 while delivery is held up by the lock_limit, memory_limit, range_limit or"
+                + " dead_letter_topic");
+    final Samples skipped =
+        new Samples(
+            "milena_share_skipped_jobs",
+            "Jobs that were dead_lettered, filtered, or lost to retention since the last reset of"
+                + " offsets");
+    final Samples attempts =
+        new Samples(
+            "milena_share_attempts",
+            "Deliveries that were accepted or retried. The count restarts when the partition is"
+                + " idle or moves");
+
+    void add(SharePartitionStatus status, Labels labels) {
+      RecordCounts counts = status.counts();
+      jobs.add(counts.available(), labels.add("state", "ready"))
+          .add(counts.locked(), labels.add("state", "locked"))
+          .add(counts.delayed(), labels.add("state", "delayed"))
+          .add(counts.blocked(), labels.add("state", "blocked"))
+          .add(counts.failed(), labels.add("state", "failed"));
+      for (PauseReason reason : EnumSet.complementOf(EnumSet.of(PauseReason.NONE))) {
+        paused.add(
+            status.pauseReason() == reason,
+            labels.add("reason", reason.name().toLowerCase(Locale.ROOT)));
+      }
+      paused.add(!status.deadLetterProblem().isEmpty(), labels.add("reason", "dead_letter_topic"));
+      skipped
+          .add(status.skipped().deadLettered(), labels.add("reason", "dead_lettered"))
+          .add(status.skipped().filtered(), labels.add("reason", "filtered"))
+          .add(status.skipped().lost(), labels.add("reason", "lost"));
+      attempts
+          .add(status.totals().accepted(), labels.add("outcome", "accepted"))
+          .add(status.totals().retried(), labels.add("outcome", "retried"));
+    }
+  }
+}
