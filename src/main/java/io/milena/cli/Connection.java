@@ -26,6 +26,7 @@ import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.config.ConfigException;
@@ -152,6 +153,15 @@ public final class Connection {
     withDefaults.putAll(settings);
     return new KafkaConsumer<>(
         clientProperties(withDefaults), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+  }
+
+  /**
+   * Creates a byte array share consumer. The user's -X options and properties file override {@code
+   * settings}.
+   */
+  public KafkaShareConsumer<byte[], byte[]> shareConsumer(Map<String, String> settings) {
+    return new KafkaShareConsumer<>(
+        clientProperties(settings), new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
   private Properties clientProperties(Map<String, String> settings) {

@@ -10,8 +10,12 @@ import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
 import io.milena.cli.Table;
 import io.milena.monitor.GroupLag;
+import io.milena.monitor.QueueReport;
+import io.milena.monitor.report.GroupReportApi.GroupReport;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -29,8 +33,10 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -40,7 +46,10 @@ import picocli.CommandLine.Parameters;
     name = "describe",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Show a group's members, committed offsets, and lag (records not yet read).",
+    description = {
+      "Show a group's members, offsets, lag (records not yet processed) and last rebalance.",
+      "For a share group, also show what its jobs are waiting for, and why delivery is paused."
+    },
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena groups describe billing",
@@ -89,10 +98,8 @@ final class DescribeCommand implements Callable<Integer> {
             ? ShareGroups.find(admin, id)
             : Optional.empty();
     if (share.isPresent()) {
-      return report -> {
-        Table table = ShareGroups.describe(admin, share.get(), report);
-        show(id, report, "share group, epoch " + share.get().groupEpoch(), table);
-      };
+      GroupReport details = GroupReports.fetch(connection, id, share.get().coordinator());
+      return report -> describeShare(share.get(), details, report);
     }
     // The admin client throws IllegalArgumentException if the group is not a consumer group.
     if (failure instanceof IllegalArgumentException) {
@@ -103,6 +110,38 @@ final class DescribeCommand implements Callable<Integer> {
     }
     ConsumerGroupDescription group = Failures.await(pending, operation);
     return report -> describe(admin, group, report);
+  }
+
+  private void describeShare(ShareGroupDescription group, GroupReport details, ObjectNode report) {
+    QueueReport queue = GroupReports.queueOf(details);
+    report
+        .put("type", GroupType.SHARE.toString())
+        .put("state", group.groupState().toString())
+        .put("coordinator", group.coordinator().idString())
+        .put("members", group.members().size())
+        .put("epoch", group.groupEpoch())
+        .put("assignmentEpoch", group.targetAssignmentEpoch());
+    List<String> lines =
+        new ArrayList<>(
+            QueueDescription.of(group.groupId(), group.members().size(), queue, report));
+    lines.addAll(GroupReports.membership(details, report));
+    show(
+        group.groupId(),
+        report,
+        "share group, epoch %d, %s".formatted(group.groupEpoch(), describe(queue.lag())),
+        lines);
+  }
+
+  /** Returns the members and the last rebalance, or nothing if the coordinator does not tell. */
+  private List<String> membership(String id, @Nullable Node coordinator, ObjectNode report) {
+    try {
+      return coordinator == null
+          ? List.of()
+          : GroupReports.membership(GroupReports.fetch(connection, id, coordinator), report);
+    } catch (CliException e) {
+      output.warning(String.valueOf(e.getMessage()));
+      return List.of();
+    }
   }
 
   /**
@@ -126,10 +165,14 @@ final class DescribeCommand implements Callable<Integer> {
           .put("host", member.host());
       table.row(member.consumerId(), member.clientId(), member.host());
     }
-    show(group.groupId(), report, "protocol " + group.protocol(), table);
+    show(
+        group.groupId(),
+        report,
+        "protocol " + group.protocol(),
+        table.isEmpty() ? List.of() : table.lines());
   }
 
-  private void show(String id, ObjectNode report, String note, Table table) {
+  private void show(String id, ObjectNode report, String note, List<String> lines) {
     if (output.isJson()) {
       return;
     }
@@ -143,9 +186,7 @@ final class DescribeCommand implements Callable<Integer> {
                 members == 1 ? "" : "s",
                 report.path("coordinator").asText(),
                 note));
-    if (!table.isEmpty()) {
-      table.lines().forEach(output::line);
-    }
+    lines.forEach(output::line);
   }
 
   private void describe(Admin admin, ConsumerGroupDescription group, ObjectNode report) {
@@ -219,8 +260,11 @@ final class DescribeCommand implements Callable<Integer> {
     report.set("partitions", rows);
     group.groupEpoch().ifPresent(epoch -> report.put("epoch", epoch));
     group.targetAssignmentEpoch().ifPresent(epoch -> report.put("assignmentEpoch", epoch));
+    String kind = group.type().toString().toLowerCase(Locale.ROOT) + " group, ";
     String epoch = group.groupEpoch().map(it -> "epoch " + it + ", ").orElse("");
-    show(group.groupId(), report, epoch + describe(total), table);
+    List<String> lines = new ArrayList<>(table.isEmpty() ? List.of() : table.lines());
+    lines.addAll(membership(group.groupId(), group.coordinator(), report));
+    show(group.groupId(), report, kind + epoch + describe(total), lines);
     ends.warnAboutMissing(output);
   }
 

@@ -6,13 +6,17 @@ import picocli.CommandLine.Command;
 @Command(
     name = "groups",
     mixinStandardHelpOptions = true,
-    description = "List, describe (with lag), reset and delete consumer groups.",
+    description = "Manage consumer groups and share groups (work queues).",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       ListCommand.class,
       DescribeCommand.class,
+      ConfigCommand.class,
       ResetOffsetsCommand.class,
-      DeleteCommand.class
+      DeleteCommand.class,
+      DeadLettersCommand.class,
+      RedriveCommand.class,
+      UnblockCommand.class
     },
     footerHeading = "%nExamples:%n",
     footer = {

@@ -34,7 +34,8 @@ import picocli.CommandLine.Parameters;
     sortOptions = false,
     description = {
       "Reset a group's committed offsets. This is a dry run unless you add --execute.",
-      "The group must have no active members."
+      "The group must have no active members. A share group forgets which later jobs it has"
+          + " completed, and runs them again."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -90,11 +91,9 @@ final class ResetOffsetsCommand implements Callable<Integer> {
       throw CliException.usage("specify either --topic TOPIC or --all-topics");
     }
     try (Admin admin = connection.admin()) {
-      if (ShareGroups.find(admin, group).isPresent()) {
-        throw CliException.usage(
-            "'" + group + "' is a share group: use kafka-share-groups.sh --reset-offsets");
-      }
-      Map<TopicPartition, OffsetAndMetadata> committed = GroupOffsets.committed(admin, group);
+      boolean isShare = ShareGroups.find(admin, group).isPresent();
+      Map<TopicPartition, OffsetAndMetadata> committed =
+          isShare ? ShareGroups.startOffsets(admin, group) : GroupOffsets.committed(admin, group);
       List<TopicPartition> partitions =
           isAllTopics ? List.copyOf(committed.keySet()) : partitions(admin);
       if (partitions.isEmpty()) {
@@ -106,7 +105,9 @@ final class ResetOffsetsCommand implements Callable<Integer> {
         Map<TopicPartition, OffsetAndMetadata> moved = HashMap.newHashMap(wanted.size());
         wanted.forEach((at, offset) -> moved.put(at, new OffsetAndMetadata(offset)));
         Failures.await(
-            admin.alterConsumerGroupOffsets(group, moved).all(),
+            isShare
+                ? admin.alterShareGroupOffsets(group, wanted).all()
+                : admin.alterConsumerGroupOffsets(group, moved).all(),
             "reset the offsets of group '" + group + "' (it must have no members)");
       }
       print(wanted, committed);

@@ -1,4 +1,4 @@
-/** The groups command: list, describe with lag, reset offsets, delete. */
+/** The groups command, for consumer groups and for share groups with their dead letters. */
 @NullMarked
 package io.milena.cli.groups;
 

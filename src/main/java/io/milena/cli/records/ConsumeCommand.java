@@ -27,6 +27,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.utils.Utils;
@@ -45,7 +46,8 @@ import picocli.CommandLine.Parameters;
       "Print records of a topic to standard output.",
       "Reads to the current end of the topic and exits; --follow waits for new records. With"
           + " --group, it reads its assigned partitions from the group's committed offsets and"
-          + " commits what it has printed."
+          + " commits what it has printed. With --share, it takes the jobs that are ready in a"
+          + " share group, and accepts what it has printed."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -57,6 +59,7 @@ import picocli.CommandLine.Parameters;
       "  bin/milena consume counts --show key --key-deserializer long --value-deserializer double",
       "  bin/milena consume orders --offset -3d --csv > orders.csv",
       "  bin/milena consume orders --group billing --follow",
+      "  bin/milena consume jobs --share mailer --count 1",
       "",
       "--format supports %%t topic, %%p partition, %%o offset, %%T timestamp, %%I timestamp (ISO),",
       "%%k key, %%s value, %%K and %%S their sizes, %%h headers, and \\n \\t \\r \\0."
@@ -131,6 +134,14 @@ public final class ConsumeCommand implements Callable<Integer> {
       paramLabel = "GROUP",
       description = "Read as a member of this consumer group.")
   private @Nullable String group;
+
+  @Option(
+      names = "--share",
+      paramLabel = "GROUP",
+      description =
+          "Take jobs as a member of this share group. A new group starts at the end of the topic,"
+              + " unless you set its share.auto.offset.reset.")
+  private @Nullable String shareGroup;
 
   @Option(
       names = {"-n", "--count"},
@@ -229,15 +240,62 @@ public final class ConsumeCommand implements Callable<Integer> {
     OutputStream out =
         new BufferedOutputStream(
             new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_SIZE_BYTES);
+    try {
+      if (shareGroup == null) {
+        read(format, start, out, isDone);
+      } else {
+        takeJobs(shareGroup, format, out, isDone);
+      }
+    } catch (WakeupException _) {
+      // Interrupted. The printed records have been committed, and the consumer has left the group.
+    } catch (ConsumeLoop.OutputClosedException _) {
+      // The reader of the output, such as 'head', closed the pipe.
+      Runtime.getRuntime().halt(ExitCode.OK);
+    } catch (IOException | KafkaException e) {
+      throw Failures.failed("consume from '" + topic + "'", e);
+    } finally {
+      isDone.countDown();
+    }
+    return ExitCode.OK;
+  }
+
+  private void takeJobs(String id, RecordFormat format, OutputStream out, CountDownLatch isDone)
+      throws IOException {
+    try (KafkaShareConsumer<byte[], byte[]> consumer =
+        connection.shareConsumer(ShareLoop.settings(id, count))) {
+      begin(consumer::wakeup, out, isDone);
+      ShareLoop loop =
+          new ShareLoop(
+              consumer,
+              connection,
+              format,
+              out,
+              count,
+              isFollowing || idleTimeout != null,
+              idleTimeout);
+      if (loop.read(topic, id) == 0 && !output.isJson()) {
+        output.note(
+            "no ready jobs in '%s' for group '%s'. A new group starts at the end of the topic: 'bin/milena groups reset-offsets' moves it"
+                .formatted(topic, id));
+      }
+    }
+  }
+
+  /** Lets an interrupt end the command cleanly, and prints the header. */
+  private void begin(Runnable wakeup, OutputStream out, CountDownLatch isDone) throws IOException {
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> interrupt(wakeup, isDone), "interrupt"));
+    if (isCsv) {
+      out.write(Utils.utf8(CsvRecord.HEADER));
+      out.flush();
+    }
+  }
+
+  private void read(RecordFormat format, StartOffset start, OutputStream out, CountDownLatch isDone)
+      throws IOException {
     try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(settings(start));
         var uncommitted =
             new UncommittedRecordCheck(connection, output::warning, isolation == null)) {
-      Thread interrupt = new Thread(() -> interrupt(consumer, isDone), "interrupt");
-      Runtime.getRuntime().addShutdownHook(interrupt);
-      if (isCsv) {
-        out.write(Utils.utf8(CsvRecord.HEADER));
-        out.flush();
-      }
+      begin(consumer::wakeup, out, isDone);
       ConsumeLoop loop =
           new ConsumeLoop(
               consumer,
@@ -256,24 +314,14 @@ public final class ConsumeCommand implements Callable<Integer> {
                 ? "no records in that range of '" + topic + "'"
                 : "no new records in '%s' for group '%s'".formatted(topic, group));
       }
-    } catch (WakeupException _) {
-      // Interrupted. The printed records have been committed, and the consumer has left the group.
-    } catch (ConsumeLoop.OutputClosedException _) {
-      // The reader of the output, such as 'head', closed the pipe.
-      Runtime.getRuntime().halt(ExitCode.OK);
-    } catch (IOException | KafkaException e) {
-      throw Failures.failed("consume from '" + topic + "'", e);
-    } finally {
-      isDone.countDown();
     }
-    return ExitCode.OK;
   }
 
-  private static void interrupt(KafkaConsumer<byte[], byte[]> consumer, CountDownLatch isDone) {
+  private static void interrupt(Runnable wakeup, CountDownLatch isDone) {
     if (isDone.getCount() == 0) {
       return;
     }
-    consumer.wakeup();
+    wakeup.run();
     try {
       var _ = isDone.await(INTERRUPT_WAIT_MS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException _) {
@@ -307,6 +355,16 @@ public final class ConsumeCommand implements Callable<Integer> {
         && (template != null || output.isJson() || keySeparator != null || !displayed.isEmpty())) {
       throw CliException.usage(
           "--csv cannot be combined with --output json, --format, --show or --key-separator");
+    }
+    if (shareGroup != null
+        && (group != null
+            || offset != null
+            || isTail
+            || isolation != null
+            || !partitions.isEmpty())) {
+      throw CliException.usage(
+          "--share cannot be combined with --group, --offset, --tail, --partition or --isolation:"
+              + " the group decides what is delivered. See 'bin/milena groups config'");
     }
     if (group == null) {
       return;

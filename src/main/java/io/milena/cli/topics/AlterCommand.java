@@ -1,8 +1,8 @@
 package io.milena.cli.topics;
 
 import io.milena.cli.CliException;
+import io.milena.cli.ConfigOperations;
 import io.milena.cli.Connection;
-import io.milena.cli.DurationConverter;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
@@ -64,13 +63,7 @@ final class AlterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    List<AlterConfigOp> operations = new ArrayList<>();
-    DurationConverter.inMilliseconds(configs)
-        .forEach((key, value) ->
-            operations.add(
-                new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET)));
-    deletedConfigs.forEach(key ->
-        operations.add(new AlterConfigOp(new ConfigEntry(key, ""), AlterConfigOp.OpType.DELETE)));
+    List<AlterConfigOp> operations = ConfigOperations.of(configs, deletedConfigs);
     if (operations.isEmpty() && partitions == null) {
       throw CliException.usage(
           "nothing to change: specify --config KEY=VALUE, --delete-config KEY or --partitions N");

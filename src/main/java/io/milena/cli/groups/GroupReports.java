@@ -1,0 +1,109 @@
+package io.milena.cli.groups;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cli.Connection;
+import io.milena.cli.Failures;
+import io.milena.cli.Table;
+import io.milena.monitor.QueueReport;
+import io.milena.monitor.health.PartitionHealthIssue;
+import io.milena.monitor.report.GroupReportApi;
+import io.milena.monitor.report.GroupReportApi.GroupReport;
+import io.milena.notation.DurationText;
+import io.milena.notation.Utf8;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.ApiException;
+
+/** Requests and formats the facts about a group that Kafka's APIs do not provide. */
+public final class GroupReports {
+
+  private GroupReports() {}
+
+  /** Requests the report of a group from its coordinator. */
+  static GroupReport fetch(Connection connection, String group, Node coordinator) {
+    try {
+      return GroupReportApi.call(
+          connection.privateClient(),
+          addressOf(coordinator),
+          group,
+          (int) connection.timeout().toMillis());
+    } catch (IOException | ApiException e) {
+      throw Failures.failed("get the details of group '" + group + "' from its coordinator", e);
+    }
+  }
+
+  static InetSocketAddress addressOf(Node node) {
+    return new InetSocketAddress(node.host(), node.port());
+  }
+
+  /** Returns the jobs of a share group. */
+  public static QueueReport queue(Connection connection, Admin admin, String group) {
+    return queueOf(fetch(connection, group, ShareGroups.require(admin, group).coordinator()));
+  }
+
+  static QueueReport queueOf(GroupReport report) {
+    return Objects.requireNonNullElse(report.queue(), new QueueReport(List.of()));
+  }
+
+  /** Adds the members and the recent rebalances to a JSON report, and returns them as text. */
+  static List<String> membership(GroupReport group, ObjectNode report) {
+    Table table = new Table("MEMBER", "CLIENT", "HOST", "EPOCH", "ASSIGNED", "REVOKING");
+    ArrayNode clients = report.putArray("clients");
+    for (GroupReportApi.Member member : group.members()) {
+      ObjectNode json =
+          clients
+              .addObject()
+              .put("member", member.id())
+              .put("client", member.clientId())
+              .put("host", member.host())
+              .put("epoch", member.epoch() < 0 ? null : member.epoch())
+              .put("awaited", member.isAwaited());
+      table.row(
+          Utf8.printable(member.id()),
+          Utf8.printable(member.clientId()),
+          member.host(),
+          member.epoch() < 0 ? "-" : member.epoch(),
+          partitions(member.assigned(), json.putObject("assigned")),
+          partitions(member.revoking(), json.putObject("revoking")));
+    }
+    List<String> lines = new ArrayList<>();
+    if (!table.isEmpty()) {
+      lines.add("");
+      lines.addAll(table.lines());
+    }
+    ArrayNode rebalances = report.putArray("rebalances");
+    group
+        .rebalances()
+        .forEach(cause ->
+            rebalances.addObject().put("timestamp", cause.atMs()).put("cause", cause.what()));
+    group.rebalances().stream()
+        .findFirst()
+        .ifPresent(last ->
+            lines.add(
+                "last rebalance: %s ago, because %s"
+                    .formatted(age(last.atMs()), Utf8.printable(last.what()))));
+    return lines;
+  }
+
+  private static String partitions(Map<String, List<Integer>> byTopic, ObjectNode json) {
+    byTopic.forEach((topic, numbers) -> numbers.forEach(json.putArray(topic)::add));
+    return byTopic.isEmpty()
+        ? "-"
+        : byTopic.entrySet().stream()
+            .map(each -> each.getKey() + ":" + PartitionHealthIssue.ranges(each.getValue()))
+            .collect(Collectors.joining(" "));
+  }
+
+  /** Formats the time since a timestamp in whole seconds. */
+  static String age(long timestampMs) {
+    return DurationText.format(Math.max(0, System.currentTimeMillis() - timestampMs) / 1000 * 1000);
+  }
+}
