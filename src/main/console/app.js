@@ -15,6 +15,8 @@ const PAGES = new Map([
   ['topics/*/settings', 'topic-settings'],
   ['groups', 'groups'],
   ['groups/*', 'group'],
+  ['groups/*/dead-letters', 'dead-letters'],
+  ['groups/*/settings', 'group-settings'],
   ['schemas', 'schemas'],
   ['schemas/*', 'schema'],
   ['pipelines', 'pipelines'],

@@ -30,12 +30,7 @@ export const lagText = ({ lag, known_lag }) => (lag !== null ? number(lag) : kno
 export const lagColumns = nowMs => [
   {
     ...sorted(figure('Lag', 'lag')),
-    cell: row =>
-      row.type === 'share'
-        ? 'not reported'
-        : row.lag === null
-          ? html`<${Badge} tone="warning">${lagText(row)}<//>`
-          : figure('Lag', 'lag').cell(row),
+    cell: row => (row.lag === null ? html`<${Badge} tone="warning">${lagText(row)}<//>` : figure('Lag', 'lag').cell(row)),
   },
   { label: 'Time lag', isNumber: true, cell: row => html`<span class=${row.lag ? '' : 'muted'}>${duration(lagMs(row, nowMs))}</span>` },
 ];
@@ -47,5 +42,6 @@ export function GroupState({ of: { state, finding } }) {
 
 export const GROUP = [
   { label: 'Group', sort: 'name', cell: ({ name }) => html`<a href=${path`#/groups/${name}`}>${name || '(no name)'}</a>` },
+  { label: 'Type', sort: 'type', cell: row => row.type },
   { label: 'State', sort: 'state', cell: row => html`<${GroupState} of=${row} />` },
 ];

@@ -31,11 +31,13 @@ const FORMATS = [
 /** Returns the key or value of a record or header in Base64, or null if it is null. */
 export const base64Of = (record, part) => record[`${part}Base64`] ?? (record[part] === null ? null : toBase64(record[part]));
 
-/** Checks for the headers that Kafka Connect, Kafka Streams and Spring add to dead letters. */
+/** Checks for the headers that Kafka Connect, Kafka Streams, share groups and Spring add to dead letters. */
 export const isDeadLetter = record =>
   record.headers?.some(({ key }) =>
-    /^(__(connect|streams)\.errors\.topic|(kafka_dlt-|kafka_|x-)original-topic|(dead-letter|delayed-retry)-topic)$/.test(key),
+    /^(__(connect|streams|dlq)\.errors\.topic|(kafka_dlt-|kafka_|x-)original-topic|(dead-letter|delayed-retry)-topic)$/.test(key),
   );
+
+const isFromShareGroup = record => record.headers?.some(({ key }) => key === '__dlq.errors.group');
 
 /** Checks whether a format refers to a schema. Such a format is the JSON field that identifies the schema in a produce request. */
 const isSchema = format => format.startsWith('"');
@@ -175,12 +177,12 @@ export function ProduceAgain({ record }) {
 
 const RESEND_COLUMNS = [
   { label: 'Record', cell: row => `${row.partition} · ${row.offset}` },
-  { label: 'Destination', cell: ({ to }) => (to ? `${to.topic}-${to.partition}` : 'none') },
+  { label: 'Destination', cell: ({ to }) => (to ? `${to.topic}-${to.partition}${to.group ? ` for ${to.group}` : ''}` : 'none') },
   { label: 'Error', cell: row => html`<span class="wrap-text">${row.error ?? row.cause}</span>` },
 ];
 
 /** Sends dead letters back to their source. Only the previewed records are sent, even if more have arrived since. */
-export function Resend({ label, records }) {
+export function Resend({ label, variant, records }) {
   const { topic } = records[0];
   const preview = {
     run: () =>
@@ -197,10 +199,12 @@ export function Resend({ label, records }) {
     const sent = await resend(topic, previewed, 'origin', false);
     const failed = sent.filter(each => each.error);
     const done = `Sent ${count(sent.length - failed.length, 'record')} back`;
+    if (failed.length === sent.length) throw new Error(`Nothing was sent back: ${failed[0].error}`);
     return failed.length ? `${done}; ${failed.length} failed: ${failed[0].error}` : done;
   };
   return html`
-    <${Action} label=${label} title="Send dead letters back" submit="Send back" preview=${preview} onSubmit=${submit}>
-      <p>Each record is appended to its source partition, where all consumers receive it again and it becomes the latest record for its key. It also remains in this topic.</p>
+    <${Action} label=${label} variant=${variant} title="Send dead letters back" submit="Send back" preview=${preview} onSubmit=${submit}>
+      <p>Each record is appended to its source partition, where all consumers receive it again and it becomes the latest record for its key. It also remains in ${topic}.</p>
+      ${records.some(isFromShareGroup) && html`<p>Of the share groups, only the one in which a job failed receives it.</p>`}
     <//>`;
 }

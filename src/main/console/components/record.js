@@ -18,7 +18,7 @@ const TRANSACTIONS = {
 };
 
 /** Renders the key or value of a record or header inline. */
-function InlineValue({ of, part, length = LINE_MAX }) {
+export function InlineValue({ of, part, length = LINE_MAX }) {
   const base64 = of[`${part}Base64`];
   if (base64 !== undefined) return html`<span class="literal">${asHex(fromBase64(base64).subarray(0, length / 3))}</span>`;
   if (of[part] === null) return html`<i class="muted">null</i>`;

@@ -1,4 +1,4 @@
-// Lists the settings of a topic or node with their Kafka documentation, and edits them inline.
+// Lists the settings of a topic, group or node with their Kafka documentation, and edits them inline.
 
 import { get, requestJson, session, v3 } from '../lib/api.js';
 import { bytes, duration } from '../lib/format.js';
@@ -11,6 +11,7 @@ import { Filter, matches, Switch } from './table.js';
 
 const SOURCES = {
   DYNAMIC_TOPIC_CONFIG: 'set for this topic',
+  DYNAMIC_GROUP_CONFIG: 'set for this group',
   DYNAMIC_BROKER_CONFIG: 'set for this node',
   DYNAMIC_DEFAULT_BROKER_CONFIG: 'set for all nodes',
   STATIC_BROKER_CONFIG: 'set at startup',
@@ -79,10 +80,11 @@ function Setting({ setting, scopes }) {
  * @param {object} properties
  * @param {{path: string, source: string, label?: string}[]} properties.scopes the levels at which values can be set; the first one is displayed
  * @param {number} properties.version changes whenever the settings may have changed
+ * @param {(name: string) => boolean} [properties.applies] selects the settings to list
  */
-export function Settings({ scopes, version, query }) {
+export function Settings({ scopes, version, query, applies = () => true }) {
   const { result, failure } = useAsync(() => get(v3(scopes[0].path), { include_documentation: true }), [version]);
-  const shown = result?.data.filter(each => matches(each.name, query) && !(query.set && each.is_default));
+  const shown = result?.data.filter(each => applies(each.name) && matches(each.name, query) && !(query.set && each.is_default));
   return html`
     <div class="toolbar"><${Filter} label="Filter settings" query=${query} /><${Switch} name="set" query=${query}>Hide defaults<//></div>
     <${Failure} of=${failure} />

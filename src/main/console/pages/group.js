@@ -1,9 +1,9 @@
-// Shows a group's lag, members and assignments, and why it rebalances or has stalled.
+// Shows a group's lag or jobs, its members and their assignments, and why it rebalances or has stalled.
 
 import { lagColumns, lagMs, lagText, topicLink } from '../components/columns.js';
-import { Findings } from '../components/findings.js';
 import { Action, Delete, Field } from '../components/form.js';
-import { Badge, Figures, Header, Section, Status } from '../components/layout.js';
+import { GroupHeader } from '../components/group-header.js';
+import { Badge, Figures, Section } from '../components/layout.js';
 import { Plot } from '../components/plot.js';
 import { figure, paging, Table } from '../components/table.js';
 import { requestJson, v3 } from '../lib/api.js';
@@ -26,7 +26,7 @@ const RESET = [
   { label: 'Effect', cell: effect },
 ];
 
-function Reset({ resource }) {
+function Reset({ resource, isQueue }) {
   const reset = async ({ to, topic, partition }, dry_run) => {
     if (partition && !topic) throw new Error('Specify the topic of this partition');
     const selection = partition ? { partitions: [{ topic_name: topic, partition_id: Number(partition) }] } : topic && { topics: [topic] };
@@ -38,6 +38,7 @@ function Reset({ resource }) {
   };
   return html`
     <${Action} label="Reset offsets" isDangerous preview=${preview} onSubmit=${async fields => `Reset ${count((await reset(fields, false)).length, 'offset')}`}>
+      ${isQueue && html`<p>Every job from the new offset on runs again, even if it was completed.</p>`}
       <${Field} label="To" name="to" value="earliest" required hint="earliest, latest, an offset, or a time: -15m, -3d, 2026-01-31 12:00. The default time zone is ${ZONE}." />
       <div class="fields">
         <${Field} label="Topic" name="topic" placeholder="all" />
@@ -59,15 +60,30 @@ const partitionColumns = nowMs => [
   ...lagColumns(nowMs),
 ];
 
+const jobCount = (label, field) => ({ label, isNumber: true, cell: row => figure(label, field).cell(row.jobs ?? {}) });
+
+const queueColumns = nowMs => [
+  { label: 'Topic', sort: 'topic', cell: row => topicLink(row.topic) },
+  { label: 'Partition', cell: row => row.partition },
+  { label: 'Start offset', isNumber: true, cell: nextRecord },
+  jobCount('Ready', 'ready'),
+  jobCount('Locked', 'locked'),
+  jobCount('Delayed', 'delayed'),
+  jobCount('Blocked', 'blocked'),
+  jobCount('Failed', 'failed'),
+  ...lagColumns(nowMs),
+];
+
 const awaitedText = member => (member.revoking ? `revoking ${count(member.revoking, 'partition')}` : 'waiting for this member');
 
-const MEMBERS = [
+const memberColumns = hasEpochs => [
   {
     label: 'Client',
     cell: row =>
       html`<span title=${row.member_id}>${row.client_id}</span> ${row.awaiting_rejoin && html`<${Badge} tone="warning">${awaitedText(row)}<//>`}`,
   },
   { label: 'Host', cell: row => row.host },
+  ...(hasEpochs ? [{ label: 'Epoch', cell: row => row.epoch }] : []),
   {
     label: 'Assignment',
     cell: ({ reads }) => html`<span class="wrap-text">${reads.map(each => `${each.topic} ${each.partitions}`).join('; ') || 'none'}</span>`,
@@ -80,32 +96,57 @@ const REBALANCES = [
 ];
 
 function lagNote(group) {
-  if (group.type === 'share') return 'see bin/milena groups describe';
-  return group.lag === null ? `${count(group.unknown_lag_partitions, 'partition')} without a valid commit or a leader` : 'records';
+  if (group.lag !== null) return 'records';
+  return `${count(group.unknown_lag_partitions, 'partition')} ${group.type === 'share' ? 'not reported' : 'without a valid commit or a leader'}`;
 }
+
+function stateNote({ group, epoch, assignment_epoch }) {
+  if (epoch === undefined) return group.protocol_type;
+  return `${group.type} group, epoch ${epoch}${assignment_epoch === epoch ? '' : `, assigned for epoch ${assignment_epoch}`}`;
+}
+
+/** Shows what the incomplete jobs are waiting for, and how many have been skipped. */
+const Jobs = ({ of: jobs }) => html`
+  <${Section} title="Incomplete jobs">
+    <${Figures} of=${[
+      ['Ready', number(jobs.ready), jobs.unexamined > 0 && `${number(jobs.unexamined)} of them may be delayed, blocked or filtered`],
+      ['Locked', number(jobs.locked), 'by workers'],
+      ['Delayed', number(jobs.delayed), 'until due'],
+      ['Blocked', number(jobs.blocked), 'by their key'],
+      ['Failed', number(jobs.failed), 'not yet skipped'],
+    ]} />
+  <//>
+  <${Section} title="Skipped since the last reset">
+    <${Figures} of=${[
+      ['Dead-lettered', number(jobs.dead_lettered)],
+      ['Filtered', number(jobs.filtered)],
+      ['Lost to retention', number(jobs.lost)],
+    ]} />
+  <//>`;
 
 function Details({ view, query }) {
   const { group, partitions, members, rebalances, at_ms } = view;
   const [times, records, ms] = useSamples(view, () => [group.lag, lagMs(group, at_ms)]);
+  const isQueue = group.type === 'share';
   return html`
-    <${Findings} of=${group.finding ? [group.finding] : []} nowMs=${at_ms} />
     <${Figures} of=${[
-      ['State', words(group.state), view.epoch === undefined ? group.protocol_type : `${group.type} protocol, epoch ${view.epoch}`],
+      ['State', words(group.state), stateNote(view)],
       ['Members', number(group.members)],
       ['Lag', lagText(group), lagNote(group)],
-      ['Time lag', duration(ms.at(-1))],
+      [isQueue ? 'Oldest job' : 'Time lag', duration(ms.at(-1))],
     ]} />
+    ${isQueue && html`<${Jobs} of=${group.jobs ?? {}} />`}
     <div class="plots">
       <${Plot} title="Lag in records" times=${times} lines=${[['', records]]} format=${short} />
-      <${Plot} title="Age of the oldest unread record" times=${times} lines=${[['', ms]]} format=${duration} />
+      <${Plot} title=${isQueue ? 'Age of the oldest job' : 'Age of the oldest unread record'} times=${times} lines=${[['', ms]]} format=${duration} />
     </div>
     <${Section} title="Partitions">
-      <${Table} label="Partitions" columns=${partitionColumns(at_ms)} page=${partitions} id=${row => `${row.topic} ${row.partition}`} order=${query.sort ?? 'topic'}>
+      <${Table} label="Partitions" columns=${(isQueue ? queueColumns : partitionColumns)(at_ms)} page=${partitions} id=${row => `${row.topic} ${row.partition}`} order=${query.sort ?? 'topic'}>
         This group has no assigned partitions and no committed offsets.
       <//>
     <//>
     <${Section} title=${members.length < group.members ? `The first ${members.length} members` : 'Members'}>
-      <${Table} label="Members" columns=${MEMBERS} rows=${members} id=${row => row.member_id}>No active members.<//>
+      <${Table} label="Members" columns=${memberColumns(view.epoch !== undefined)} rows=${members} id=${row => row.member_id}>No active members.<//>
     <//>
     ${
       rebalances.length > 0 &&
@@ -117,15 +158,13 @@ function Details({ view, query }) {
 export default function Group({ name, query }) {
   const live = useLive(path`/live/groups/${name}`, paging(query));
   const resource = v3(path`/consumer-groups/${name}`);
+  const isQueue = live.view?.group.type === 'share';
   return html`
-    <${Header} title=${name} parent=${['#/groups', 'Groups']}>
-      ${
-        live.view &&
-        html`
-        <${Reset} resource=${resource} />
-        <${Delete} kind="group" name=${name} onDelete=${() => requestJson('DELETE', resource).then(() => navigate('#/groups'))}>The group's committed offsets will be deleted.<//>`
-      }
+    <${GroupHeader} name=${name} tab="" live=${live}>
+      <${Reset} resource=${resource} isQueue=${isQueue} />
+      <${Delete} kind="group" name=${name} onDelete=${() => requestJson('DELETE', resource).then(() => navigate('#/groups'))}>
+        ${isQueue ? 'The group will forget which jobs it has completed.' : "The group's committed offsets will be deleted."}
+      <//>
     <//>
-    <${Status} of=${live} />
     ${live.view && html`<${Details} view=${live.view} query=${query} />`}`;
 }

@@ -2,6 +2,7 @@ package io.milena.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.cli.Commands;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.nio.file.Path;
@@ -18,13 +19,16 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -310,7 +314,7 @@ class ConsoleIT {
         count += consumer.poll(Duration.ofMillis(100)).count();
       }
       consumer.commitSync();
-      visitor.open("/groups", "billing/eu Stable invoices 1 0 0 s");
+      visitor.open("/groups", "billing/eu classic Stable invoices 1 0 0 s");
       producer
           .send(
               new ProducerRecord<>(
@@ -341,6 +345,103 @@ class ConsoleIT {
         .allMatch(each -> each.offset() == 10);
     visitor.press("Reset offsets");
     visitor.sees("Lag 42 records");
+  }
+
+  @Test
+  void aConsumerGroupShowsEpochsAndTheMemberThatMustRevoke() throws Exception {
+    create("shipments");
+    Map<String, String> settings =
+        Map.of("group.id", "packing", "group.protocol", "consumer", "client.id", "packer");
+    try (KafkaConsumer<String, String> slow = nodes.getFirst().consumer(settings);
+        KafkaConsumer<String, String> joining = nodes.getFirst().consumer(settings)) {
+      slow.subscribe(List.of("shipments"));
+      Await.until(
+          () -> slow.poll(Duration.ofMillis(100)).isEmpty() && slow.assignment().size() == 3,
+          "the assignment");
+      visitor.open("/groups", "packing consumer Stable shipments 1");
+      visitor.press("packing");
+      visitor.sees("consumer group, epoch", "shipments 0-2");
+      joining.subscribe(List.of("shipments"));
+      Await.until(
+          () ->
+              joining.poll(Duration.ofMillis(100)).isEmpty()
+                  && visitor.text().contains("revoking 1 partition"),
+          "the pending revocation");
+      visitor.inspect("consumer-group");
+    }
+  }
+
+  @Test
+  void aQueueShowsItsJobsAndSendsADeadLetterBack() throws Exception {
+    create("mails");
+    admin
+        .createTopics(
+            List.of(
+                new NewTopic("dlq.mails", 1, (short) 1)
+                    .configs(Map.of("errors.deadletterqueue.group.enable", "true"))))
+        .all()
+        .get();
+    Commands.run(
+        0,
+        "groups",
+        "config",
+        "mailer",
+        "-b",
+        nodes.getFirst().bootstrap(),
+        "--config=share.auto.offset.reset=earliest",
+        "--config=share.order=key",
+        "--config=errors.deadletterqueue.topic.name=dlq.mails",
+        "--config=errors.deadletterqueue.copy.record.enable=true");
+    orders("mails", 0, 1);
+    Map<String, Object> settings =
+        Map.of(
+            "bootstrap.servers",
+            nodes.getFirst().bootstrap(),
+            "group.id",
+            "mailer",
+            "client.id",
+            "mailer-1",
+            "share.acknowledgement.mode",
+            "explicit");
+    try (var worker =
+        new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+      worker.subscribe(List.of("mails"));
+      worker.acknowledge(
+          worker.poll(Duration.ofMinutes(1)).iterator().next(), AcknowledgeType.REJECT);
+      worker.commitSync();
+      visitor.open(
+          "/groups/mailer",
+          "share group, epoch",
+          "Dead-lettered 1",
+          "mailer-1 127.0.0.1",
+          "mails 0-2");
+    }
+    orders("mails", 1, 31);
+    orders("mails", 1, 5);
+    visitor.sees("has no members", "Lag 34 records", "Ready 30", "Blocked 4");
+    visitor.inspect("queue");
+    visitor.press("Dead letters");
+    visitor.sees("mails-0 · 0 rejected: The record was rejected. 1 order-0");
+    visitor.inspect("dead-letters");
+    visitor.openDialog("Send 1 back");
+    visitor.press("Preview");
+    visitor.sees("mails-0 for mailer");
+    visitor.press("Send back");
+    visitor.sees("Sent 1 record back");
+    visitor.press("Settings");
+    visitor.press("Change share.order");
+    visitor.type("New value", "none");
+    visitor.enter();
+    visitor.sees("Changed share.order");
+    visitor.inspect("group-settings");
+    visitor.open("/groups", "mailer share Empty mails 0 35");
+    visitor.press("mailer");
+    visitor.openDialog("Reset offsets");
+    visitor.type("To", "latest");
+    visitor.press("Preview");
+    visitor.sees("mails-1 0 12 skips 12");
+    visitor.press("Reset offsets");
+    visitor.sees("Lag 0 records", "Dead-lettered 0");
   }
 
   @Test
@@ -493,7 +594,7 @@ class ConsoleIT {
         consumer.poll(Duration.ofMillis(100));
       }
       consumer.commitSync(Map.of(new TopicPartition("refunds", 0), new OffsetAndMetadata(10)));
-      visitor.open("/groups", "refunding Stable refunds 1 unknown –");
+      visitor.open("/groups", "refunding classic Stable refunds 1 unknown –");
       visitor.press("refunding");
       visitor.sees("Lag unknown 2 partitions", "has no committed offset in refunds-1 and 1 more");
       visitor.inspect("group-unknown");

@@ -1,0 +1,85 @@
+// Lists the failed jobs of a share group, newest first, and sends them back to the group.
+
+import { GroupHeader } from '../components/group-header.js';
+import { Failure } from '../components/layout.js';
+import { Resend } from '../components/produce.js';
+import { InlineValue } from '../components/record.js';
+import { actions, Table } from '../components/table.js';
+import { get, v3 } from '../lib/api.js';
+import { count, number, time } from '../lib/format.js';
+import { html, useEffect, useMemo, useState } from '../lib/html.js';
+import { useAsync, useLive } from '../lib/live.js';
+import { path } from '../lib/route.js';
+import { Search } from '../lib/search.js';
+
+const TOPIC_SETTING = 'errors.deadletterqueue.topic.name';
+const SHOWN_CHARACTERS = 40;
+
+/** Returns a header that the node has added to a dead letter. */
+const fact = (record, name) => record.headers.findLast(({ key }) => key === `__dlq.errors.${name}`)?.value ?? '';
+
+const recordLink = (topic, partition, offset, text) =>
+  html`<a href=${path`#/topics/${topic}/records?partition=${partition}&from=${offset}`}>${text}</a>`;
+
+function job(record) {
+  const [topic, partition, offset] = ['topic', 'partition', 'offset'].map(name => fact(record, name));
+  return recordLink(topic, partition, offset, `${topic}-${partition} · ${offset}`);
+}
+
+const payload = part => record =>
+  record.key === null && record.value === null
+    ? html`<i class="muted">not copied</i>`
+    : html`<code><${InlineValue} of=${record} part=${part} length=${SHOWN_CHARACTERS} /></code>`;
+
+const COLUMNS = [
+  { label: 'Failed', cell: row => recordLink(row.topic, row.partition, row.offset, time(row.timestamp)) },
+  { label: 'Job', cell: job },
+  {
+    label: 'Cause',
+    cell: row => html`<span class="wrap-text">${[fact(row, 'cause'), fact(row, 'message')].filter(Boolean).join(': ')}</span>`,
+  },
+  { label: 'Attempts', isNumber: true, cell: row => fact(row, 'delivery.count') },
+  { label: 'Key', cell: payload('key') },
+  { label: 'Value', cell: payload('value') },
+  actions(row => html`<${Resend} label="Send back" variant="plain" records=${[row]} />`),
+];
+
+/** @param {{version: any}} properties `version` changes when the group writes a dead letter */
+function Letters({ group, topic, version }) {
+  const [, redraw] = useState();
+  const search = useMemo(() => new Search({ topic, header: `__dlq.errors.group=${group}`, decode: true }, () => redraw({})), []);
+  useEffect(() => () => search.close(), []);
+  useEffect(() => void (search.ranges.length ? search.follow() : search.more()), [version]);
+  const { records, remaining, unavailablePartitions } = search;
+  return html`
+    <div class="toolbar">
+      <p class="muted grow">${count(records.length, 'dead letter')} shown from <a href=${path`#/topics/${topic}/records`}>${topic}</a>. They remain there after they are sent back.</p>
+      ${records.length > 0 && html`<${Resend} label="Send ${number(records.length)} back" records=${records} />`}
+    </div>
+    <${Failure} of=${search.failure} />
+    ${unavailablePartitions.length > 0 && html`<p class="notice warning" role="status">Not searched because there is no leader: ${count(unavailablePartitions.length, 'partition')}.</p>`}
+    ${
+      search.ranges.length > 0 &&
+      html`
+      <${Table} label="Dead letters" columns=${COLUMNS} rows=${records} id=${row => `${row.partition} ${row.offset}`}>
+        ${remaining ? 'Nothing found so far.' : 'No dead letters.'}
+      <//>`
+    }
+    ${remaining > 0 && html`<div class="pager"><span class="muted">${number(remaining)} not searched yet</span><button onClick=${() => search.more()}>Older dead letters</button></div>`}`;
+}
+
+function Content({ name, view }) {
+  const { result, failure } = useAsync(() => get(v3(path`/consumer-groups/${name}/configs/${TOPIC_SETTING}`)), [view.metadata_index]);
+  if (!result) return html`<${Failure} of=${failure} />`;
+  const { dead_lettered, lost } = view.group.jobs ?? {};
+  return result.value
+    ? html`<${Letters} key=${result.value} group=${name} topic=${result.value} version=${`${dead_lettered} ${lost}`} />`
+    : html`<div class="card empty">This group does not keep its failed jobs. To keep them, set <a href=${path`#/groups/${name}/settings?filter=deadletter`}>${TOPIC_SETTING}</a>.</div>`;
+}
+
+export default function DeadLetters({ name }) {
+  const live = useLive(path`/live/groups/${name}`, { limit: 1 });
+  return html`
+    <${GroupHeader} name=${name} tab="/dead-letters" live=${live} />
+    ${live.view && html`<${Content} name=${name} view=${live.view} />`}`;
+}
