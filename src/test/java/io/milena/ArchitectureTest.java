@@ -36,7 +36,8 @@ class ArchitectureTest {
       "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership)";
 
   /** The group packages without their actors. */
-  private static final String GROUP_RULES = "io.milena.group(|.assignor|.classic|.consumer|.share)";
+  private static final String GROUP_RULES =
+      "io.milena.group(|.assignor|.classic|.consumer|.heartbeat|.share|.streams)";
 
   /** The share packages without their actors. */
   private static final String SHARE_RULES = "io.milena.share(|.partition|.state)";

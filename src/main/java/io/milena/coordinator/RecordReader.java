@@ -93,6 +93,12 @@ public final class RecordReader {
     return elements;
   }
 
+  /** Reads tagged fields, and returns the int64 with tag 0, whose default is 0. */
+  public long taggedInt64() {
+    RecordReader field = taggedFields().get(0);
+    return field == null ? 0 : field.int64();
+  }
+
   /**
    * Reads the tagged fields that end every structure of a flexible version (KIP-482).
    *

@@ -128,6 +128,11 @@ public final class RecordWriter {
     return this;
   }
 
+  /** Ends a structure whose only tagged field is an int64 with tag 0 and the default 0. */
+  public RecordWriter taggedInt64(long value) {
+    return value == 0 ? noTaggedFields() : taggedField(0, field -> field.int64(value));
+  }
+
   public ByteBuffer toBuffer() {
     return ByteBuffer.wrap(out.toByteArray());
   }

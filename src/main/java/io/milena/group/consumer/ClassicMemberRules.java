@@ -3,8 +3,10 @@ package io.milena.group.consumer;
 import io.milena.coordinator.Moment;
 import io.milena.group.GroupConfig;
 import io.milena.group.GroupContext;
-import io.milena.group.GroupStatus;
+import io.milena.group.assignor.PartitionId;
 import io.milena.group.classic.ClassicRequest;
+import io.milena.group.heartbeat.CurrentAssignment;
+import io.milena.group.heartbeat.Sessions;
 import io.milena.metadata.config.group.MigrationPolicy;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -17,10 +19,6 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
-import org.apache.kafka.common.message.LeaveGroupRequestData;
-import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
-import org.apache.kafka.common.message.LeaveGroupResponseData;
-import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -155,7 +153,7 @@ final class ClassicMemberRules {
     }
     rebalancer.renewSession(memberId, now);
     rebalancer.updateTarget(now);
-    CurrentAssignment current = state.assignment(memberId);
+    CurrentAssignment<PartitionId> current = state.assignment(memberId);
     if (current.state() != CurrentAssignment.State.REVOKING
         && current.equals(rebalancer.nextAssignment(memberId, null))) {
       return Errors.NONE;
@@ -175,30 +173,5 @@ final class ClassicMemberRules {
     return generation == state.assignment(memberId).epoch()
         ? Errors.NONE
         : Errors.ILLEGAL_GENERATION;
-  }
-
-  /** Handles LeaveGroup, with which an administrator can remove members of either kind. */
-  LeaveGroupResponseData leave(LeaveGroupRequestData data, Moment now) {
-    LeaveGroupResponseData response = new LeaveGroupResponseData();
-    for (MemberIdentity leaving : data.members()) {
-      String holder = state.memberIdOf(leaving.groupInstanceId());
-      String memberId =
-          leaving.memberId().isEmpty() && holder != null ? holder : leaving.memberId();
-      Errors error = state.validateMember(memberId, leaving.groupInstanceId());
-      if (error == Errors.NONE) {
-        String reason = Objects.requireNonNullElse(leaving.reason(), "");
-        rebalancer.remove(
-            memberId, reason.isEmpty() ? "left" : "left (" + GroupStatus.truncate(reason) + ")");
-      }
-      response
-          .members()
-          .add(
-              new MemberResponse()
-                  .setMemberId(leaving.memberId())
-                  .setGroupInstanceId(leaving.groupInstanceId())
-                  .setErrorCode(error.code()));
-    }
-    rebalancer.updateGroupEpoch(now);
-    return response;
   }
 }

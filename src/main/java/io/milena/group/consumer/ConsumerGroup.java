@@ -18,10 +18,10 @@ import io.milena.group.RecordValue;
 import io.milena.group.assignor.PartitionId;
 import io.milena.group.classic.ClassicGroup;
 import io.milena.group.classic.ClassicRequest;
+import io.milena.group.heartbeat.CurrentAssignment;
+import io.milena.group.heartbeat.Sessions;
 import io.milena.metadata.image.TopicImage;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
@@ -29,7 +29,6 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Assignm
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Member;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPartitions;
-import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -65,7 +64,6 @@ public final class ConsumerGroup implements GroupProtocol {
         }
       };
 
-  private static final short FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH = 9;
   private static final byte CLASSIC_MEMBER_TYPE = 0;
   private static final byte CONSUMER_MEMBER_TYPE = 1;
 
@@ -75,10 +73,6 @@ public final class ConsumerGroup implements GroupProtocol {
   private final Rebalancer rebalancer;
   private final HeartbeatRules heartbeats;
   private final ClassicMemberRules classicMembers;
-
-  private GroupState groupState = GroupState.EMPTY;
-  private long groupStateSinceMs = -1;
-  private long groupStateVersion = -1;
 
   /** The cached members of the status. Offset commits are frequent and do not change them. */
   private List<MemberStatus> listedMembers = List.of();
@@ -99,12 +93,12 @@ public final class ConsumerGroup implements GroupProtocol {
 
   @Override
   public GroupState state() {
-    return groupState;
+    return rebalancer.groupState();
   }
 
   @Override
   public int epoch() {
-    return state.groupEpoch().epoch();
+    return state.epoch();
   }
 
   // ---- lifecycle
@@ -116,13 +110,7 @@ public final class ConsumerGroup implements GroupProtocol {
 
   @Override
   public void resume(Moment now, Effects out) {
-    for (String memberId : state.members().keySet()) {
-      rebalancer.renewSession(memberId, now);
-      rebalancer.restartRevocationTimeout(memberId, now);
-    }
-    groupState = state.groupState();
-    long assignedAtMs = state.targetEpoch().timestampMs();
-    groupStateSinceMs = assignedAtMs > 0 ? assignedAtMs : now.wallClockMs();
+    rebalancer.resume(now);
   }
 
   @Override
@@ -154,7 +142,7 @@ public final class ConsumerGroup implements GroupProtocol {
       case ClassicRequest.Heartbeat it ->
           context.reply(requestId, it, it.errorResponse(classicMembers.heartbeat(it.data(), now)));
       case ClassicRequest.Leave it ->
-          context.reply(requestId, it, classicMembers.leave(it.data(), now));
+          context.reply(requestId, it, rebalancer.removeAll(it.data(), now));
       default -> throw new IllegalArgumentException("A consumer group cannot handle " + request);
     }
     finishStep(now, out);
@@ -168,87 +156,32 @@ public final class ConsumerGroup implements GroupProtocol {
   /** Removes the members whose session or rebalance timeout has expired. */
   @Override
   public void onTimer(Moment now, Effects out) {
-    Map<String, String> expired = sessions.expired(now);
-    if (!expired.isEmpty()) {
-      expired.forEach(rebalancer::remove);
-      rebalancer.updateGroupEpoch(now);
+    if (rebalancer.removeExpired(now)) {
       finishStep(now, out);
     }
   }
 
   /** Must be the last action of a step, because a downgrade discards this instance. */
   private void finishStep(Moment now, Effects out) {
-    if (groupStateVersion == state.changes()) {
-      return;
+    if (rebalancer.updateGroupState(now)) {
+      Migration.downgradeIfPossible(state, context, now, out);
     }
-    groupStateVersion = state.changes();
-    GroupState updated = state.groupState();
-    if (updated != groupState) {
-      groupState = updated;
-      groupStateSinceMs = now.wallClockMs();
-    }
-    if (updated == GroupState.STABLE || updated == GroupState.EMPTY) {
-      rebalancer.rebalanceCompleted();
-    }
-    Migration.downgradeIfPossible(state, context, now, out);
   }
 
   // ---- offsets
 
-  /**
-   * Accepts the member's current epoch, and an earlier one for partitions that it has held since
-   * then (KIP-1251). A commit therefore does not fail merely because it raced with a heartbeat.
-   */
   @Override
   public Errors validateCommit(CommitOffsets request, Moment now) {
-    OffsetCommitRequestData data = request.data();
-    int epoch = data.generationIdOrMemberEpoch();
-    if ((epoch < 0 && isEmpty()) || (request.isTransactional() && request.isAnonymous())) {
-      return Errors.NONE; // An administrator, a simple consumer or an older transactional client.
-    }
-    Errors error = state.validateMember(data.memberId(), data.groupInstanceId());
-    if (error != Errors.NONE) {
-      return error;
-    }
-    boolean isClassic = state.member(data.memberId()).classic() != null;
-    if (!isClassic
-        && !request.isTransactional()
-        && request.version() < FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH) {
-      return Errors.UNSUPPORTED_VERSION;
-    }
-    CurrentAssignment current = state.assignment(data.memberId());
-    boolean isValid =
-        epoch >= 0
-            && (epoch == current.epoch() || (epoch < current.epoch() && hasHeldAll(current, data)));
-    if (isValid) {
-      return Errors.NONE;
-    }
-    return isClassic ? Errors.ILLEGAL_GENERATION : Errors.STALE_MEMBER_EPOCH;
+    MemberMetadata member = state.members().get(request.data().memberId());
+    return state.validateCommit(
+        request,
+        member != null && member.classic() != null,
+        (topic, index) -> new PartitionId(topic.topicId(), index));
   }
 
-  private static boolean hasHeldAll(CurrentAssignment current, OffsetCommitRequestData data) {
-    return data.topics().stream()
-        .flatMap(topic ->
-            topic.partitions().stream()
-                .map(partition -> new PartitionId(topic.topicId(), partition.partitionIndex())))
-        .allMatch(partition -> current.hasHeldSince(partition, data.generationIdOrMemberEpoch()));
-  }
-
-  /**
-   * Unlike Kafka, accepts earlier epochs of a member. Reading offsets is harmless, and some clients
-   * react to STALE_MEMBER_EPOCH by resetting their position.
-   */
   @Override
   public Errors validateFetch(FetchOffsets request) {
-    String memberId = Objects.requireNonNullElse(request.data().memberId(), "");
-    int epoch = request.data().memberEpoch();
-    if (memberId.isEmpty() && epoch < 0) {
-      return Errors.NONE;
-    }
-    if (!state.members().containsKey(memberId)) {
-      return Errors.UNKNOWN_MEMBER_ID;
-    }
-    return epoch <= state.assignment(memberId).epoch() ? Errors.NONE : Errors.STALE_MEMBER_EPOCH;
+    return state.validateFetch(request);
   }
 
   @Override
@@ -256,11 +189,9 @@ public final class ConsumerGroup implements GroupProtocol {
     return state.isSubscribed(topic);
   }
 
-  /** Retention starts at the commit or, if that is later, when the group became empty. */
   @Override
   public OptionalLong retainedSinceMs(CommittedOffset offset) {
-    long emptySinceMs = isEmpty() ? state.targetEpoch().timestampMs() : 0;
-    return OptionalLong.of(Math.max(offset.commitTimestampMs(), emptySinceMs));
+    return OptionalLong.of(state.retainedSinceMs(offset));
   }
 
   // ---- descriptions
@@ -269,7 +200,7 @@ public final class ConsumerGroup implements GroupProtocol {
     DescribedGroup group =
         new DescribedGroup()
             .setGroupId(request.groupId())
-            .setGroupState(groupState.protocolName())
+            .setGroupState(state().protocolName())
             .setGroupEpoch(epoch())
             .setAssignmentEpoch(state.targetEpoch().epoch())
             .setAssignorName(rebalancer.assignorName());
@@ -278,7 +209,7 @@ public final class ConsumerGroup implements GroupProtocol {
   }
 
   private Member describe(String memberId, MemberMetadata member) {
-    CurrentAssignment current = state.assignment(memberId);
+    CurrentAssignment<PartitionId> current = state.assignment(memberId);
     return new Member()
         .setMemberId(memberId)
         .setInstanceId(member.instanceId())
@@ -328,8 +259,8 @@ public final class ConsumerGroup implements GroupProtocol {
         epoch(),
         state.targetEpoch().epoch(),
         ConsumerProtocol.PROTOCOL_TYPE,
-        groupState,
-        groupStateSinceMs,
+        state(),
+        rebalancer.groupStateSinceMs(),
         listedMembers,
         rebalancer.causes(),
         context.offsets());
@@ -337,16 +268,12 @@ public final class ConsumerGroup implements GroupProtocol {
 
   private MemberStatus statusOf(String memberId) {
     MemberMetadata member = state.member(memberId);
-    CurrentAssignment current = state.assignment(memberId);
-    boolean isAwaited =
-        !current.revoking().isEmpty()
-            || (!state.isTargetStale()
-                && !state.target(memberId).containsAll(current.assigned().keySet()));
+    CurrentAssignment<PartitionId> current = state.assignment(memberId);
     return new MemberStatus(
         memberId,
         member.clientId(),
         member.clientHost(),
-        isAwaited,
+        state.isAwaited(memberId),
         ClassicFormats.serialize(current.assigned().keySet(), context.metadata()),
         current.epoch(),
         ClassicFormats.toNames(current.revoking().keySet(), context.metadata()));
@@ -354,6 +281,6 @@ public final class ConsumerGroup implements GroupProtocol {
 
   @Override
   public void checkInvariants() {
-    state.checkInvariants();
+    state.checkSingleHolders(_ -> true);
   }
 }

@@ -6,6 +6,9 @@ import io.milena.group.GroupType;
 import io.milena.group.RecordType;
 import io.milena.group.RecordValue;
 import io.milena.group.assignor.PartitionId;
+import io.milena.group.heartbeat.CurrentAssignment;
+import io.milena.group.heartbeat.MemberRecords;
+import io.milena.group.heartbeat.TargetEpoch;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,17 +18,23 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a consumer group in the formats of Kafka 4.4, apart from {@link MemberMetadata}
- * and {@link CurrentAssignment}.
+ * The records of a consumer group in the formats of Kafka 4.4, apart from {@link MemberMetadata}.
  */
 final class ConsumerRecords {
+
+  /** Kafka's ConsumerGroupTargetAssignmentMetadata record. */
+  static final RecordType TARGET_EPOCH = TargetEpoch.type(6, GroupType.CONSUMER);
+
+  static final MemberRecords<PartitionId> MEMBERS =
+      new MemberRecords<>(
+          MemberMetadata.TYPE, Current.TYPE, Target.TYPE, TARGET_EPOCH, Current::new, Target::new);
 
   /** All record types, in the order in which Kafka requires their tombstones. */
   static final List<RecordType> TYPES =
       List.of(
-          CurrentAssignment.TYPE,
+          Current.TYPE,
           Target.TYPE,
-          TargetEpoch.TYPE,
+          TARGET_EPOCH,
           MemberMetadata.TYPE,
           ResolvedRegex.TYPE,
           GroupEpoch.TYPE);
@@ -40,28 +49,11 @@ final class ConsumerRecords {
   record GroupEpoch(int epoch, long metadataHash) implements RecordValue {
     static final RecordType TYPE =
         RecordType.single(
-            3, GroupType.CONSUMER, (in, _) -> new GroupEpoch(in.int32(), readTaggedLong(in)));
+            3, GroupType.CONSUMER, (in, _) -> new GroupEpoch(in.int32(), in.taggedInt64()));
 
     @Override
     public void write(RecordWriter out) {
-      writeTaggedLong(out.int32(epoch), metadataHash);
-    }
-  }
-
-  /**
-   * Kafka's ConsumerGroupTargetAssignmentMetadata record.
-   *
-   * @param epoch the group epoch for which the target assignment was computed
-   * @param timestampMs the wall-clock time of the computation, or 0 if it is unknown
-   */
-  record TargetEpoch(int epoch, long timestampMs) implements RecordValue {
-    static final RecordType TYPE =
-        RecordType.single(
-            6, GroupType.CONSUMER, (in, _) -> new TargetEpoch(in.int32(), readTaggedLong(in)));
-
-    @Override
-    public void write(RecordWriter out) {
-      writeTaggedLong(out.int32(epoch), timestampMs);
+      out.int32(epoch).taggedInt64(metadataHash);
     }
   }
 
@@ -81,6 +73,32 @@ final class ConsumerRecords {
     public void write(RecordWriter out) {
       writePartitions(out, partitions, null);
       out.noTaggedFields();
+    }
+  }
+
+  /** Kafka's ConsumerGroupCurrentMemberAssignment record. */
+  record Current(CurrentAssignment<PartitionId> assignment) implements RecordValue {
+    static final RecordType TYPE = RecordType.named(8, GroupType.CONSUMER, (in, _) -> read(in));
+
+    @Override
+    public void write(RecordWriter out) {
+      out.int32(assignment.epoch())
+          .int32(assignment.previousEpoch())
+          .int8(assignment.state().position());
+      writePartitions(out, assignment.assigned().keySet(), assignment.assigned());
+      writePartitions(out, assignment.revoking().keySet(), assignment.revoking());
+      out.noTaggedFields();
+    }
+
+    private static Current read(RecordReader in) {
+      int epoch = in.int32();
+      return new Current(
+          new CurrentAssignment<>(
+              epoch,
+              in.int32(),
+              CurrentAssignment.State.at(in.int8()),
+              readPartitions(in, Math.max(0, epoch)),
+              readPartitions(in, Math.max(0, epoch))));
     }
   }
 
@@ -108,21 +126,12 @@ final class ConsumerRecords {
     }
   }
 
-  private static long readTaggedLong(RecordReader in) {
-    RecordReader field = in.taggedFields().get(0);
-    return field == null ? 0 : field.int64();
-  }
-
-  private static void writeTaggedLong(RecordWriter out, long value) {
-    out.taggedFields(value == 0 ? Map.of() : Map.of(0, field -> field.int64(value)));
-  }
-
   /**
    * Reads partitions by topic and their assignment epochs.
    *
    * @param defaultEpoch the epoch of partitions that were stored without one
    */
-  static Map<PartitionId, Integer> readPartitions(RecordReader in, int defaultEpoch) {
+  private static Map<PartitionId, Integer> readPartitions(RecordReader in, int defaultEpoch) {
     Map<PartitionId, Integer> partitions = new HashMap<>();
     in.compactArray(() -> {
       Uuid topicId = in.uuid();
@@ -140,7 +149,7 @@ final class ConsumerRecords {
   }
 
   /** Writes partitions by topic, with their assignment epochs unless these are null. */
-  static void writePartitions(
+  private static void writePartitions(
       RecordWriter out, Set<PartitionId> partitions, @Nullable Map<PartitionId, Integer> epochs) {
     out.compactArray(
         PartitionId.byTopic(partitions).entrySet(),

@@ -1,8 +1,11 @@
 package io.milena.group.consumer;
 
+import static io.milena.group.heartbeat.HeartbeatChecks.require;
+
 import io.milena.group.GroupType;
 import io.milena.group.ProtocolRequest;
 import io.milena.group.assignor.PartitionId;
+import io.milena.group.heartbeat.HeartbeatChecks;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -86,19 +89,14 @@ public sealed interface ConsumerRequest<R extends Message> extends ProtocolReque
      * @throws ApiException with INVALID_REQUEST or INVALID_REGULAR_EXPRESSION
      */
     public void validate() {
-      require(!data.memberId().isBlank(), "MemberId can't be empty.");
-      require(!data.groupId().isBlank(), "GroupId can't be empty.");
-      require(
-          data.instanceId() == null || !data.instanceId().isBlank(), "InstanceId can't be empty.");
-      require(data.rackId() == null || !data.rackId().isBlank(), "RackId can't be empty.");
-      require(data.memberEpoch() >= CurrentAssignment.AWAY_EPOCH, "MemberEpoch is invalid.");
-      require(
-          data.memberEpoch() != CurrentAssignment.AWAY_EPOCH || data.instanceId() != null,
-          "InstanceId can't be null.");
+      HeartbeatChecks.checkMemberFields(
+          data.groupId(),
+          data.memberId(),
+          data.memberEpoch(),
+          data.instanceId(),
+          data.rackId(),
+          data.rebalanceTimeoutMs());
       if (createsGroup()) {
-        require(
-            data.rebalanceTimeoutMs() >= 0,
-            "RebalanceTimeoutMs must be provided in first request.");
         require(
             data.topicPartitions() != null && data.topicPartitions().isEmpty(),
             "TopicPartitions must be empty when (re-)joining.");
@@ -109,12 +107,6 @@ public sealed interface ConsumerRequest<R extends Message> extends ProtocolReque
       }
       if (data.subscribedTopicRegex() != null) {
         var _ = new TopicPattern(data.subscribedTopicRegex());
-      }
-    }
-
-    private static void require(boolean condition, String message) {
-      if (!condition) {
-        throw Errors.INVALID_REQUEST.exception(message);
       }
     }
 

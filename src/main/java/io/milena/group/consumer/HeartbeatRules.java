@@ -5,6 +5,8 @@ import io.milena.group.GroupContext;
 import io.milena.group.GroupStatus;
 import io.milena.group.assignor.PartitionId;
 import io.milena.group.consumer.ConsumerRequest.Heartbeat;
+import io.milena.group.heartbeat.CurrentAssignment;
+import io.milena.group.heartbeat.Sessions;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -50,14 +52,14 @@ final class HeartbeatRules {
     boolean isJoin = request.createsGroup();
     if (!isJoin) {
       checkMember(data);
-      checkEpoch(data, owned);
+      state.checkEpoch(memberId, data.memberEpoch(), owned);
     }
     MemberMetadata member = updated(isJoin ? null : state.member(memberId), request);
     rebalancer.checkCapacity(memberId, member);
     if (isJoin) {
-      takeOverInstance(data, now);
+      rebalancer.takeOverInstance(memberId, data.instanceId(), now);
     }
-    CurrentAssignment before = state.assignment(memberId);
+    CurrentAssignment<PartitionId> before = state.assignment(memberId);
     rebalancer.put(memberId, member);
     rebalancer.renewSession(memberId, now);
     rebalancer.resolve(member.regex(), request.mayDescribe(), now);
@@ -69,7 +71,7 @@ final class HeartbeatRules {
       rebalancer.reconcile(memberId, owned, now);
     }
 
-    CurrentAssignment after = state.assignment(memberId);
+    CurrentAssignment<PartitionId> after = state.assignment(memberId);
     Set<PartitionId> assigned = after.assigned().keySet();
     // The assignment is repeated until the member confirms it. The response that carried it first
     // may have gone to a request that the client had already abandoned.
@@ -101,51 +103,9 @@ final class HeartbeatRules {
   }
 
   private void checkMember(ConsumerGroupHeartbeatRequestData data) {
-    Errors error = state.validateMember(data.memberId(), data.instanceId());
-    if (error == Errors.FENCED_INSTANCE_ID) {
-      throw error.exception(
-          "Another member has taken over the instance ID %s."
-              .formatted(GroupStatus.truncate(data.instanceId())));
-    }
-    if (error != Errors.NONE || state.member(data.memberId()).classic() != null) {
-      throw Errors.UNKNOWN_MEMBER_ID.exception(
-          "Member %s is not a member of the group."
-              .formatted(GroupStatus.truncate(data.memberId())));
-    }
-  }
-
-  private void checkEpoch(
-      ConsumerGroupHeartbeatRequestData data, @Nullable Set<PartitionId> owned) {
-    CurrentAssignment current = state.assignment(data.memberId());
-    boolean hasMissedResponse =
-        data.memberEpoch() == current.previousEpoch()
-            && (owned == null || owned.stream().allMatch(current::holds));
-    if (data.memberEpoch() != current.epoch() && !hasMissedResponse) {
-      throw Errors.FENCED_MEMBER_EPOCH.exception(
-          "The member has epoch %d, but the coordinator expects %d. The member must abandon all its"
-                  .formatted(data.memberEpoch(), current.epoch())
-              + " partitions and rejoin.");
-    }
-  }
-
-  /** Gives a joining static member the partitions of its predecessor, provided that it has left. */
-  private void takeOverInstance(ConsumerGroupHeartbeatRequestData data, Moment now) {
-    String holder = state.memberIdOf(data.instanceId());
-    if (holder == null) {
-      return;
-    }
-    // A classic member does not announce that it leaves, so it can always be replaced.
-    if (state.assignment(holder).isAway() || state.member(holder).classic() != null) {
-      rebalancer.replace(holder, data.memberId());
-    } else if (!holder.equals(data.memberId())) {
-      throw Errors.UNRELEASED_INSTANCE_ID.exception(
-          ("The instance ID %s is in use by member %s (%s). Stop that member, or if it has died,"
-                  + " retry when its session expires in %d ms.")
-              .formatted(
-                  GroupStatus.truncate(data.instanceId()),
-                  GroupStatus.truncate(holder),
-                  state.member(holder).name(),
-                  sessions.expiresInMs(holder, now)));
+    state.checkMember(data.memberId(), data.instanceId());
+    if (state.member(data.memberId()).classic() != null) {
+      throw Errors.UNKNOWN_MEMBER_ID.exception("The member uses the classic protocol.");
     }
   }
 
@@ -173,19 +133,9 @@ final class HeartbeatRules {
   private ConsumerGroupHeartbeatResponseData leave(
       ConsumerGroupHeartbeatRequestData data, Moment now) {
     checkMember(data);
-    String memberId = data.memberId();
-    if (data.memberEpoch() == CurrentAssignment.AWAY_EPOCH) {
-      context.write(
-          CurrentAssignment.TYPE.key(memberId),
-          state.assignment(memberId).handedOver(CurrentAssignment.AWAY_EPOCH));
-      sessions.remove(memberId);
-      rebalancer.renewSession(memberId, now);
-    } else {
-      rebalancer.remove(memberId, "left");
-      rebalancer.updateGroupEpoch(now);
-    }
+    rebalancer.leave(data.memberId(), data.memberEpoch(), now);
     return new ConsumerGroupHeartbeatResponseData()
-        .setMemberId(memberId)
+        .setMemberId(data.memberId())
         .setMemberEpoch(data.memberEpoch());
   }
 

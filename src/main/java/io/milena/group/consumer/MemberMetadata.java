@@ -2,10 +2,9 @@ package io.milena.group.consumer;
 
 import io.milena.coordinator.RecordReader;
 import io.milena.coordinator.RecordWriter;
-import io.milena.group.GroupStatus;
 import io.milena.group.GroupType;
 import io.milena.group.RecordType;
-import io.milena.group.RecordValue;
+import io.milena.group.heartbeat.Member;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +32,7 @@ record MemberMetadata(
     int rebalanceTimeoutMs,
     @Nullable String assignor,
     @Nullable Classic classic)
-    implements RecordValue {
+    implements Member {
 
   static final RecordType TYPE = RecordType.named(5, GroupType.CONSUMER, (in, _) -> read(in));
 
@@ -78,11 +77,6 @@ record MemberMetadata(
             return protocol;
           }));
     }
-  }
-
-  /** Returns a human-readable name. */
-  String name() {
-    return GroupStatus.memberName(clientId, clientHost);
   }
 
   /** Returns whether replacing this metadata with the other would not affect the assignment. */

@@ -12,9 +12,11 @@ import io.milena.group.classic.ClassicGroup;
 import io.milena.group.classic.ClassicMember;
 import io.milena.group.classic.GroupMetadata;
 import io.milena.group.classic.GroupMetadata.StoredMember;
+import io.milena.group.consumer.ConsumerRecords.Current;
 import io.milena.group.consumer.ConsumerRecords.GroupEpoch;
 import io.milena.group.consumer.ConsumerRecords.Target;
-import io.milena.group.consumer.ConsumerRecords.TargetEpoch;
+import io.milena.group.heartbeat.CurrentAssignment;
+import io.milena.group.heartbeat.TargetEpoch;
 import io.milena.metadata.config.group.ConsumerGroupConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -89,21 +91,22 @@ final class Migration {
     records.put(GroupEpoch.TYPE.key(), new GroupEpoch(epoch, 0));
     assigned.forEach(
         (memberId, partitions) -> records.put(Target.TYPE.key(memberId), new Target(partitions)));
-    records.put(TargetEpoch.TYPE.key(), new TargetEpoch(epoch, 0));
+    records.put(ConsumerRecords.TARGET_EPOCH.key(), new TargetEpoch(epoch, 0));
     assigned.forEach((memberId, partitions) -> {
       // During a cooperative rebalance, a member owns partitions that are in no assignment.
       Set<PartitionId> unassigned = new HashSet<>(owned.getOrDefault(memberId, Set.of()));
       unassigned.removeIf(partition -> !claimed.add(partition));
       records.put(
-          CurrentAssignment.TYPE.key(memberId),
-          new CurrentAssignment(
-              group.epoch(),
-              group.epoch(),
-              group.state() == GroupState.STABLE && unassigned.isEmpty()
-                  ? CurrentAssignment.State.STABLE
-                  : CurrentAssignment.State.REVOKING,
-              withEpoch(partitions, group.epoch()),
-              withEpoch(unassigned, group.epoch())));
+          Current.TYPE.key(memberId),
+          new Current(
+              new CurrentAssignment<>(
+                  group.epoch(),
+                  group.epoch(),
+                  group.state() == GroupState.STABLE && unassigned.isEmpty()
+                      ? CurrentAssignment.State.STABLE
+                      : CurrentAssignment.State.REVOKING,
+                  withEpoch(partitions, group.epoch()),
+                  withEpoch(unassigned, group.epoch()))));
     });
     context.convert(GroupType.CONSUMER, records, now, out);
     return null;
@@ -151,7 +154,7 @@ final class Migration {
     for (String memberId : state.members().keySet()) {
       MemberMetadata member = state.member(memberId);
       MemberMetadata.Classic classic = Objects.requireNonNull(member.classic());
-      CurrentAssignment assignment = state.assignment(memberId);
+      CurrentAssignment<PartitionId> assignment = state.assignment(memberId);
       generation = Math.max(generation, assignment.epoch());
       members.add(
           new StoredMember(

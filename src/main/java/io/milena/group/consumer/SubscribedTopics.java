@@ -1,5 +1,6 @@
 package io.milena.group.consumer;
 
+import io.milena.group.heartbeat.TopicsHash;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.image.TopicsImage;
@@ -15,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The existing topics that a group subscribes to. They are looked up only after a change. */
 final class SubscribedTopics {
-
-  private static final long HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
   private final StoredState state;
   private @Nullable TopicsImage image;
@@ -46,16 +45,7 @@ final class SubscribedTopics {
         partitionCounts.put(topic.id(), topic.partitions().size());
       }
     }
-    hash = 0;
-    partitionCounts.forEach((id, count) -> {
-      mix(id.getMostSignificantBits());
-      mix(id.getLeastSignificantBits());
-      mix(count);
-    });
-  }
-
-  private void mix(long value) {
-    hash = Long.rotateLeft((hash ^ value) * HASH_MULTIPLIER, Integer.SIZE);
+    hash = TopicsHash.of(partitionCounts);
   }
 
   /** Returns a hash of {@link #partitionCounts}, which is 0 if there are no topics. */

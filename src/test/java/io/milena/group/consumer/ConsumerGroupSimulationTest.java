@@ -10,8 +10,10 @@ import io.milena.group.GroupState;
 import io.milena.group.GroupType;
 import io.milena.group.RecordKey;
 import io.milena.group.assignor.PartitionId;
+import io.milena.group.consumer.ConsumerRecords.Current;
 import io.milena.group.consumer.SimulatedClient.Classic;
 import io.milena.group.consumer.SimulatedClient.Modern;
+import io.milena.group.heartbeat.CurrentAssignment;
 import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -158,16 +160,17 @@ class ConsumerGroupSimulationTest {
     private List<GroupRecord> load(List<GroupRecord> records) {
       Collections.shuffle(records, random);
       records.replaceAll(record ->
-          record instanceof GroupRecord.Stored(String group, RecordKey key, CurrentAssignment it)
+          record instanceof GroupRecord.Stored(String group, RecordKey key, Current(var it))
               ? new GroupRecord.Stored(
                   group,
                   key,
-                  new CurrentAssignment(
-                      it.epoch(),
-                      bug == Bug.FORGETS_PREVIOUS_EPOCH_ON_LOAD ? 0 : it.previousEpoch(),
-                      it.state(),
-                      it.assigned(),
-                      bug == Bug.FORGETS_REVOCATIONS_ON_LOAD ? Map.of() : it.revoking()))
+                  new Current(
+                      new CurrentAssignment<>(
+                          it.epoch(),
+                          bug == Bug.FORGETS_PREVIOUS_EPOCH_ON_LOAD ? 0 : it.previousEpoch(),
+                          it.state(),
+                          it.assigned(),
+                          bug == Bug.FORGETS_REVOCATIONS_ON_LOAD ? Map.of() : it.revoking())))
               : record);
       return records;
     }

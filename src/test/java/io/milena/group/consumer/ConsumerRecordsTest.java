@@ -7,10 +7,12 @@ import io.milena.group.GroupRecordCodec;
 import io.milena.group.RecordKey;
 import io.milena.group.RecordValue;
 import io.milena.group.assignor.PartitionId;
+import io.milena.group.consumer.ConsumerRecords.Current;
 import io.milena.group.consumer.ConsumerRecords.GroupEpoch;
 import io.milena.group.consumer.ConsumerRecords.ResolvedRegex;
 import io.milena.group.consumer.ConsumerRecords.Target;
-import io.milena.group.consumer.ConsumerRecords.TargetEpoch;
+import io.milena.group.heartbeat.CurrentAssignment;
+import io.milena.group.heartbeat.TargetEpoch;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -44,7 +46,7 @@ class ConsumerRecordsTest {
         "0003000167",
         "0000000000070100080000000000000063");
     check(
-        TargetEpoch.TYPE.key(),
+        ConsumerRecords.TARGET_EPOCH.key(),
         new TargetEpoch(6, 1234),
         "0006000167",
         "00000000000601000800000000000004d2");
@@ -63,13 +65,14 @@ class ConsumerRecordsTest {
         "000700016700016d",
         "000002000000000000000100000000000000020300000000000000030000");
     check(
-        CurrentAssignment.TYPE.key("m"),
-        new CurrentAssignment(
-            5,
-            4,
-            CurrentAssignment.State.REVOKING,
-            Map.of(partition(0), 2, partition(3), 5),
-            Map.of(partition(1), 3)),
+        Current.TYPE.key("m"),
+        new Current(
+            new CurrentAssignment<>(
+                5,
+                4,
+                CurrentAssignment.State.REVOKING,
+                Map.of(partition(0), 2, partition(3), 5),
+                Map.of(partition(1), 3))),
         "000800016700016d",
         "00000000000500000004010200000000000000010000000000000002030000000000000003010009"
             + "03000000020000000502000000000000000100000000000000020200000001010005020000000300");

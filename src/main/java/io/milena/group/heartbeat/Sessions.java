@@ -1,4 +1,4 @@
-package io.milena.group.consumer;
+package io.milena.group.heartbeat;
 
 import io.milena.coordinator.Moment;
 import io.milena.group.HeartbeatIntervals;
@@ -10,9 +10,9 @@ import java.util.TreeMap;
  * The deadlines of the members, on the monotonic clock. They are not stored: a new coordinator
  * grants every member a full timeout.
  */
-final class Sessions {
+public final class Sessions {
 
-  static final long NEVER = Long.MAX_VALUE;
+  private static final long NEVER = Long.MAX_VALUE;
 
   private static final class Session {
     long expiresAtMs = NEVER;
@@ -31,7 +31,7 @@ final class Sessions {
     return sessions.computeIfAbsent(memberId, _ -> new Session());
   }
 
-  long wakeAtMs() {
+  public long wakeAtMs() {
     return sessions.isEmpty() ? NEVER : wakeAtMs;
   }
 
@@ -51,7 +51,7 @@ final class Sessions {
   /**
    * Starts the time in which the member must play its part in a rebalance, unless it is running.
    */
-  void startRebalanceTimeout(String memberId, int timeoutMs, Moment now) {
+  public void startRebalanceTimeout(String memberId, int timeoutMs, Moment now) {
     Session session = of(memberId);
     if (session.rebalanceDeadlineMs == NEVER) {
       session.rebalanceDeadlineMs = now.monotonicMs() + timeoutMs;
@@ -59,21 +59,22 @@ final class Sessions {
     }
   }
 
-  void cancelRebalanceTimeout(String memberId) {
+  public void cancelRebalanceTimeout(String memberId) {
     of(memberId).rebalanceDeadlineMs = NEVER;
   }
 
   /** Returns whether the member has reported that it owns exactly its current assignment. */
-  boolean hasConfirmedAssignment(String memberId) {
+  public boolean hasConfirmedAssignment(String memberId) {
     return of(memberId).hasConfirmedAssignment;
   }
 
-  void setConfirmedAssignment(String memberId, boolean isConfirmed) {
+  public void setConfirmedAssignment(String memberId, boolean isConfirmed) {
     of(memberId).hasConfirmedAssignment = isConfirmed;
   }
 
   /** Returns the interval until the member's next heartbeat, and remembers when that is due. */
-  int scheduleHeartbeat(String memberId, boolean isWaiting, MembershipConfig config, Moment now) {
+  public int scheduleHeartbeat(
+      String memberId, boolean isWaiting, MembershipConfig config, Moment now) {
     Session session = of(memberId);
     long nowMs = now.monotonicMs();
     session.waitingSinceMs = isWaiting ? Math.min(session.waitingSinceMs, nowMs) : NEVER;
@@ -86,13 +87,13 @@ final class Sessions {
   }
 
   /** Returns when the member's next heartbeat is due, or NEVER if it is overdue or unknown. */
-  long nextHeartbeatMs(String memberId, Moment now) {
+  public long nextHeartbeatMs(String memberId, Moment now) {
     long dueMs = of(memberId).nextHeartbeatMs;
     return dueMs < now.monotonicMs() ? NEVER : dueMs;
   }
 
   /** Returns the members that have missed a deadline, each with a description of it. */
-  Map<String, String> expired(Moment now) {
+  public Map<String, String> expired(Moment now) {
     if (now.monotonicMs() < wakeAtMs) {
       return Map.of();
     }
