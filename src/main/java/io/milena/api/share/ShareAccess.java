@@ -66,7 +66,7 @@ record ShareAccess(
         sessions.onLocked(session, lockDurationMs(session));
       }
       return partitions
-          .acknowledge(key, session.id.memberId(), acknowledgements)
+          .acknowledge(key, session.id.ownerId(), acknowledgements)
           .handle(
               (_, failure) -> failure == null ? ApiError.NONE : ApiError.fromThrowable(failure));
     } catch (ApiException rejection) {

@@ -39,7 +39,17 @@ final class ShareSession {
    * Identifies a session on a node. The principal keeps a client from taking over the locks of
    * another user's member.
    */
-  record Id(String groupId, String memberId, KafkaPrincipal principal) {}
+  record Id(String groupId, String memberId, KafkaPrincipal principal) {
+
+    /**
+     * Returns the name under which the member's records are locked. It includes the user, because
+     * anyone who may describe the group can read its member IDs.
+     */
+    String ownerId() {
+      String user = principal.toString();
+      return user.length() + ":" + user + memberId;
+    }
+  }
 
   final Id id;
   private final LockOwner owner;
@@ -63,7 +73,7 @@ final class ShareSession {
       Id id, String clientId, SharePartitions service, AtomicLong nodeBytes, long nowNanos) {
     this.nodeBytes = nodeBytes;
     this.id = id;
-    this.owner = new LockOwner(id.memberId(), clientId);
+    this.owner = new LockOwner(id.ownerId(), clientId);
     this.service = service;
     this.locksEndNanos = nowNanos;
   }
