@@ -13,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -26,6 +27,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ShareGroupDescription;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -40,6 +42,7 @@ import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -186,6 +189,48 @@ class JobsTest {
       jobs.addAll(jobsOf(poll.get()));
     }
     assertThat(values(jobs)).containsExactlyInAnyOrder("a", "b", "c", "d");
+  }
+
+  @Test
+  void kafkaClientFetchesAllPartitionsWhileAnHttpWorkerIsBusy() throws Exception {
+    TestWorker worker = queue("mixed", 2);
+    produce(worker, 0, "slow");
+    List<JsonNode> slow = worker.take(1);
+    produce(worker, 0, "a");
+    produce(worker, 1, "b");
+
+    Map<String, Object> settings =
+        Map.of(
+            "bootstrap.servers", node.bootstrap(), "group.id", "mixed", "fetch.max.wait.ms", "100");
+    List<String> received = new ArrayList<>();
+    try (var consumer =
+        new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+      consumer.subscribe(List.of("mixed"));
+      Await.until(
+          () -> {
+            consumer.poll(Duration.ofMillis(100)).forEach(record -> received.add(record.value()));
+            return received.size() >= 2;
+          },
+          "the other jobs");
+    }
+
+    assertThat(received).containsExactlyInAnyOrder("a", "b");
+    worker.accept(slow);
+  }
+
+  @Test
+  void takeWithoutWaitingLooksPastExpiredJobs() throws Exception {
+    TestWorker worker = queue("expired", 1);
+    worker.configure(admin, "share.expiry.enable", "true");
+    assertThat(worker.take("timeout=0")).isEmpty();
+    for (int i = 0; i < 3; i++) {
+      ProducerRecord<String, String> expired = new ProducerRecord<>("expired", "late");
+      expired.headers().add("expires-at", "1".getBytes(StandardCharsets.UTF_8));
+      var _ = producer.send(expired);
+    }
+    produce(worker, 0, "valid");
+
+    assertThat(values(worker.take("timeout=0"))).containsExactly("valid");
   }
 
   @Test
