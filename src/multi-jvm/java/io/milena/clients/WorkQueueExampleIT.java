@@ -1,0 +1,45 @@
+package io.milena.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.NodeProcess;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code examples/work-queue}, whose workers use curl. */
+@Timeout(240)
+@Tag("extended")
+class WorkQueueExampleIT {
+
+  @Test
+  void showsRoutingAKilledWorkerARetryADeadLetterAndAReply(@TempDir Path data) throws Exception {
+    ForeignClient.assumeInstalled("curl", "curl", "--version");
+    ForeignClient.assumeInstalled("jq", "jq", "--version");
+    try (NodeProcess node =
+        NodeProcess.start(
+            data,
+            "offsets.topic.num.partitions=4",
+            "share.coordinator.state.topic.num.partitions=4",
+            "milena.http=127.0.0.1:0")) {
+
+      String output =
+          ForeignClient.run(
+              Map.of("MILENA_HTTP", "http://" + node.http()),
+              "",
+              Path.of("examples/work-queue/run").toAbsolutePath().toString());
+
+      // On a slow machine, the short lock of an image job can expire and add an attempt.
+      assertThat(output)
+          .contains("mailer, attempt 1 of mail.welcome: done")
+          .containsPattern("painter-1, attempt \\d of image.thumbnail: done")
+          .containsPattern("painter-2, attempt [2-5] of image.video: done")
+          .contains("mailer, attempt 2 of mail.newsletter: done")
+          .contains("dead letter mail.invoice", "nobody is not an address")
+          .contains("the caller received {\"pixels\":307200}");
+    }
+  }
+}
