@@ -45,6 +45,9 @@ class ArchitectureTest {
   /** The schema registry without its store. */
   private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";
 
+  /** The parser and the translator of ksqlDB's dialect, which do not depend on Flink. */
+  private static final String SQL_DIALECT = "io.milena.sql.[model|syntax|function|translate]";
+
   /** The code that runs only in a Connect worker, or in a process with its class path. */
   private static final String WORKER =
       "io.milena.connect.[converters|dryrun|install|search|transforms|worker]";
@@ -113,6 +116,10 @@ class ArchitectureTest {
           .definedBy("io.milena.cluster..", "io.milena.monitor", "io.milena.monitor.health")
           .layer("schema")
           .definedBy(SCHEMA_RULES)
+          .layer("dialect")
+          .definedBy(SQL_DIALECT)
+          .layer("sql")
+          .definedBy("io.milena.sql.bridge")
           .layer("pipeline")
           .definedBy("io.milena.connect.pipeline..")
           .layer("connect")
@@ -130,6 +137,8 @@ class ArchitectureTest {
           .definedBy("io.milena.node..")
           .layer("cli")
           .definedBy("io.milena.cli..")
+          .whereLayer("dialect")
+          .mayNotAccessAnyLayer()
           .whereLayer("common")
           .mayNotAccessAnyLayer()
           .whereLayer("log")
@@ -212,6 +221,7 @@ class ArchitectureTest {
               GROUP_RULES,
               "io.milena.transaction",
               SHARE_RULES,
+              "io.milena.sql.[model|syntax|translate]",
               "io.milena.schema")
           .should()
           .dependOnClassesThat()

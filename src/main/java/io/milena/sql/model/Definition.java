@@ -1,0 +1,71 @@
+package io.milena.sql.model;
+
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stream or a table: the way in which the records of a topic are read as rows.
+ *
+ * @param name the exact name, which is in upper case if it was declared without quotes
+ * @param columns the declared columns, in the order of {@code SELECT *}
+ * @param formatOptions the properties of the WITH clause that configure a format, such as {@code
+ *     VALUE_DELIMITER} and {@code WRAP_SINGLE_VALUE}, by their names in upper case
+ * @param timestamp the column that gives ROWTIME, or null for the timestamp of the record
+ * @param window the windowing of the keys, or null if they have no window
+ */
+public record Definition(
+    String name,
+    Kind kind,
+    String topic,
+    List<Column> columns,
+    Format keyFormat,
+    Format valueFormat,
+    Map<String, String> formatOptions,
+    @Nullable TimestampColumn timestamp,
+    @Nullable Window window)
+    implements Serializable {
+
+  public Definition {
+    columns = List.copyOf(columns);
+    formatOptions = Map.copyOf(formatOptions);
+  }
+
+  /** The two ways to interpret a topic. */
+  public enum Kind {
+    /** Each record is a row. */
+    STREAM,
+    /** Each record replaces the row with its key, and a record without a value deletes it. */
+    TABLE
+  }
+
+  /** Returns the columns with the given role. */
+  public List<Column> columns(Column.Role role) {
+    return columns.stream().filter(column -> column.role() == role).toList();
+  }
+
+  /**
+   * Returns the columns of a row that is written to the topic: the declared columns, WINDOWSTART
+   * and WINDOWEND if the keys have a window, and ROWTIME.
+   */
+  public List<Column> writtenColumns() {
+    List<Column> all = new ArrayList<>(columns);
+    if (window != null) {
+      all.addAll(List.of(Column.WINDOWSTART, Column.WINDOWEND));
+    }
+    all.add(Column.ROWTIME);
+    return all;
+  }
+
+  /**
+   * Returns the columns of a row that is read from the topic: {@link #writtenColumns}, ROWPARTITION
+   * and ROWOFFSET.
+   */
+  public List<Column> scannedColumns() {
+    List<Column> all = new ArrayList<>(writtenColumns());
+    all.addAll(List.of(Column.ROWPARTITION, Column.ROWOFFSET));
+    return all;
+  }
+}

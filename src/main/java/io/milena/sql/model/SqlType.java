@@ -1,0 +1,105 @@
+package io.milena.sql.model;
+
+import static java.util.stream.Collectors.joining;
+
+import java.io.Serializable;
+import java.util.List;
+
+/**
+ * The type of a column or an expression. Each type names the Java class of its values. Every value
+ * can be null, and so can the elements, map values and fields inside it. {@code toString()} returns
+ * the type as a statement declares it.
+ */
+public sealed interface SqlType extends Serializable {
+
+  /** The types without parameters. */
+  enum Primitive implements SqlType {
+    /** The type of the literal NULL, which converts to every type. No column has this type. */
+    NULL,
+    /** A {@link Boolean}. */
+    BOOLEAN,
+    /** An {@link Integer}. */
+    INTEGER,
+    /** A {@link Long}. */
+    BIGINT,
+    /** A {@link Double}. */
+    DOUBLE,
+    /** A {@link String}. */
+    STRING,
+    /** A {@link java.nio.ByteBuffer}. Readers must not change its position. */
+    BYTES,
+    /** A {@link java.time.LocalDate}. */
+    DATE,
+    /** A {@link java.time.LocalTime} with millisecond precision. */
+    TIME,
+    /** A {@link java.time.Instant} with millisecond precision. */
+    TIMESTAMP
+  }
+
+  /** A {@link java.math.BigDecimal} with exactly this scale and at most this precision. */
+  record Decimal(int precision, int scale) implements SqlType {
+    /** The largest precision that Flink supports. */
+    public static final int MAX_PRECISION = 38;
+
+    @Override
+    public String toString() {
+      return "DECIMAL(" + precision + ", " + scale + ")";
+    }
+  }
+
+  /** A {@link List} of elements. */
+  record ArrayOf(SqlType element) implements SqlType {
+    @Override
+    public String toString() {
+      return "ARRAY<" + element + ">";
+    }
+  }
+
+  /** A {@link java.util.Map}. */
+  record MapOf(SqlType key, SqlType value) implements SqlType {
+    @Override
+    public String toString() {
+      return "MAP<" + key + ", " + value + ">";
+    }
+  }
+
+  /** A {@link List} with one value for each field, in the order of the fields. */
+  record Struct(List<Field> fields) implements SqlType {
+    public Struct {
+      fields = List.copyOf(fields);
+    }
+
+    @Override
+    public String toString() {
+      return fields.stream()
+          .map(field -> Names.quote(field.name()) + " " + field.type())
+          .collect(joining(", ", "STRUCT<", ">"));
+    }
+  }
+
+  /** A field of a struct. */
+  record Field(String name, SqlType type) implements Serializable {}
+
+  /** Returns whether this is INTEGER, BIGINT, DECIMAL or DOUBLE. */
+  default boolean isNumeric() {
+    return this == Primitive.INTEGER
+        || this == Primitive.BIGINT
+        || this == Primitive.DOUBLE
+        || this instanceof Decimal;
+  }
+
+  /** Returns whether the values of this type have an order. Arrays, maps and structs have none. */
+  default boolean isOrdered() {
+    return this instanceof Primitive || this instanceof Decimal;
+  }
+
+  /** Returns the types of the elements, of the keys and values, or of the fields. */
+  default List<SqlType> components() {
+    return switch (this) {
+      case ArrayOf array -> List.of(array.element());
+      case MapOf map -> List.of(map.key(), map.value());
+      case Struct struct -> struct.fields().stream().map(Field::type).toList();
+      case Primitive _, Decimal _ -> List.of();
+    };
+  }
+}

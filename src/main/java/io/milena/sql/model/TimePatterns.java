@@ -1,0 +1,78 @@
+package io.milena.sql.model;
+
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
+import java.time.temporal.ChronoField;
+import java.time.temporal.ChronoUnit;
+import java.time.temporal.TemporalAccessor;
+import java.time.temporal.TemporalQueries;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Formats and parses times with the patterns of {@link DateTimeFormatter}, in English. */
+public final class TimePatterns {
+  /** The cache is cleared at this size, because patterns can come from the data. */
+  private static final int MAX_CACHED = 1000;
+
+  private static final Map<String, DateTimeFormatter> CACHE = new ConcurrentHashMap<>();
+
+  private static final List<ChronoField> PARTIAL_FIELDS =
+      List.of(
+          ChronoField.YEAR,
+          ChronoField.MONTH_OF_YEAR,
+          ChronoField.DAY_OF_MONTH,
+          ChronoField.DAY_OF_YEAR,
+          ChronoField.AMPM_OF_DAY,
+          ChronoField.HOUR_OF_AMPM,
+          ChronoField.MINUTE_OF_HOUR,
+          ChronoField.SECOND_OF_MINUTE,
+          ChronoField.NANO_OF_SECOND);
+
+  private TimePatterns() {}
+
+  /**
+   * Returns the formatter for a pattern.
+   *
+   * @throws IllegalArgumentException if the pattern is invalid
+   */
+  public static DateTimeFormatter formatter(String pattern) {
+    if (CACHE.size() >= MAX_CACHED) {
+      CACHE.clear();
+    }
+    return CACHE.computeIfAbsent(
+        pattern,
+        _ ->
+            new DateTimeFormatterBuilder()
+                .parseCaseInsensitive()
+                .appendPattern(pattern)
+                .toFormatter(Locale.US));
+  }
+
+  /**
+   * Parses a time. Fields that the pattern lacks are those of 1970-01-01T00:00.
+   *
+   * @param zone the time zone, unless the text has one
+   * @throws java.time.DateTimeException if the text does not match the pattern
+   */
+  public static ZonedDateTime parse(String text, String pattern, ZoneId zone) {
+    TemporalAccessor parsed = formatter(pattern).parse(text);
+    LocalDate date = parsed.query(TemporalQueries.localDate());
+    LocalTime time = parsed.query(TemporalQueries.localTime());
+    var local =
+        (date == null ? LocalDate.EPOCH : date).atTime(time == null ? LocalTime.MIDNIGHT : time);
+    for (ChronoField field : PARTIAL_FIELDS) {
+      boolean isResolved = field.isDateBased() ? date != null : time != null;
+      if (!isResolved && parsed.isSupported(field)) {
+        local = local.with(field, parsed.getLong(field));
+      }
+    }
+    ZoneId parsedZone = parsed.query(TemporalQueries.zone());
+    return local.truncatedTo(ChronoUnit.MILLIS).atZone(parsedZone == null ? zone : parsedZone);
+  }
+}
