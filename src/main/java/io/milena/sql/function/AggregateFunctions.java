@@ -1,0 +1,175 @@
+package io.milena.sql.function;
+
+import static io.milena.sql.function.Aggregators.MAX_COLLECTED;
+
+import io.milena.sql.function.Aggregators.Keep;
+import io.milena.sql.function.Aggregators.Selection;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.model.SqlType.Decimal;
+import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.syntax.Expression.Operator;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The aggregate functions. */
+final class AggregateFunctions {
+  private static final Term ONE = Term.literal(1, Primitive.INTEGER);
+
+  private AggregateFunctions() {}
+
+  static List<SqlFunction> all() {
+    Section s = new Section(SqlFunction.Category.AGGREGATE);
+    statistics(s);
+    collections(s);
+    byOffset(s, Keep.EARLIEST, "first");
+    byOffset(s, Keep.LATEST, "last");
+    return s.functions();
+  }
+
+  private static void statistics(Section s) {
+    s.custom(
+        "COUNT([value T]) BIGINT",
+        "Counts the values that are not NULL. `COUNT(*)` counts the rows.",
+        (call, terms, _) -> count(call, terms.isEmpty() ? ONE : terms.getFirst()));
+    s.custom(
+        "COUNT_DISTINCT(value T) BIGINT",
+        "Counts the distinct values exactly. `COUNT(DISTINCT value)` is the same.",
+        (call, terms, _) -> countDistinct(call, terms.getFirst()));
+    s.custom(
+        "SUM(value N) N",
+        "Adds the values. The sum of no values is 0, and that of decimals has the precision 38.",
+        (call, terms, _) -> sum(call, terms.getFirst()));
+    s.custom(
+        "AVG(value N) DOUBLE",
+        "Returns the mean, which is a DOUBLE even for integers.",
+        (call, terms, _) -> average(call, terms.getFirst()));
+    s.custom(
+        "MIN(value C) C",
+        "Returns the least value.",
+        (call, terms, type) -> call.aggregate(new Aggregators.Extreme(type, -1), terms.getFirst()));
+    s.custom(
+        "MAX(value C) C",
+        "Returns the greatest value.",
+        (call, terms, type) -> call.aggregate(new Aggregators.Extreme(type, 1), terms.getFirst()));
+    s.custom(
+        "STDDEV_SAMPLE(value DOUBLE) DOUBLE",
+        "Returns the sample standard deviation.",
+        (call, terms, _) -> call.aggregate(new Aggregators.StandardDeviation(), terms.getFirst()));
+    s.custom(
+        "HISTOGRAM(value STRING) MAP<STRING,BIGINT>",
+        "Counts the occurrences of each of the first 1000 distinct values.",
+        (call, terms, _) -> call.aggregate(new Aggregators.Histogram(), terms.getFirst()));
+  }
+
+  private static void collections(Section s) {
+    s.custom(
+        "COLLECT_LIST(value T) ARRAY<T>",
+        "Returns the first 1000 values, including NULL.",
+        (call, terms, _) -> {
+          Term value = terms.getFirst();
+          Selection all = new Selection(value.type(), Keep.EARLIEST, MAX_COLLECTED, false, false);
+          return select(call, new Aggregators.AllValues(all), value);
+        });
+    s.custom(
+        "COLLECT_SET(value T) ARRAY<T>",
+        "Returns the first 1000 distinct values, including NULL.",
+        (call, terms, _) -> {
+          Term value = terms.getFirst();
+          return select(
+              call, new Selection(value.type(), Keep.EARLIEST, MAX_COLLECTED, true, false), value);
+        });
+    s.custom(
+        "TOPK(value C, k INTEGER) ARRAY<C>",
+        "Returns the k greatest values, in descending order.",
+        (call, terms, _) -> top(call, terms, false));
+    s.custom(
+        "TOPKDISTINCT(value C, k INTEGER) ARRAY<C>",
+        "Returns the k greatest distinct values, in descending order.",
+        (call, terms, _) -> top(call, terms, true));
+  }
+
+  private static void byOffset(Section s, Keep keep, String adjective) {
+    s.custom(
+        keep + "_BY_OFFSET(value T, [ignoreNulls BOOLEAN]) T",
+        "Returns the " + adjective + " value. NULL is ignored unless ignoreNulls is false.",
+        (call, terms, type) -> {
+          Selection one = new Selection(type, keep, 1, false, ignoresNulls(terms, 1));
+          Term array = select(call, one, terms.getFirst());
+          return Operators.apply(Operator.SUBSCRIPT, List.of(array, ONE));
+        });
+    s.custom(
+        keep + "_BY_OFFSET(value T, n INTEGER, [ignoreNulls BOOLEAN]) ARRAY<T>",
+        "Returns the " + adjective + " n values, in the order of their offsets.",
+        (call, terms, _) -> {
+          Term value = terms.getFirst();
+          int limit = limit(terms.get(1));
+          return select(
+              call, new Selection(value.type(), keep, limit, false, ignoresNulls(terms, 2)), value);
+        });
+  }
+
+  private static Term count(CallSite call, Term value) {
+    return call.aggregate(new Aggregators.Count(), value);
+  }
+
+  private static Term countDistinct(CallSite call, Term value) {
+    if (Types.hasMap(value.type())) {
+      throw new InvalidCallException("Maps cannot be counted.", "Count TO_JSON_STRING(map).");
+    }
+    return call.aggregate(new Aggregators.CountDistinct(value.type()), value);
+  }
+
+  private static Term sum(CallSite call, Term value) {
+    SqlType type = value.type() instanceof Decimal ? accumulated(value.type()) : value.type();
+    Term total = Casts.cast(total(call, value), type);
+    return Operators.coalesce(List.of(total, Casts.cast(Term.literal(0, Primitive.INTEGER), type)));
+  }
+
+  private static Term average(CallSite call, Term value) {
+    // A sum of BIGINT values, such as timestamps, can overflow although their mean cannot.
+    Term summed = value.type() == Primitive.BIGINT ? Casts.cast(value, Primitive.DOUBLE) : value;
+    Term total = Casts.cast(total(call, summed), Primitive.DOUBLE);
+    return Arithmetic.binary(Operator.DIVIDE, total, count(call, value));
+  }
+
+  private static Term total(CallSite call, Term value) {
+    SqlType type = accumulated(value.type());
+    return call.aggregate(new Aggregators.Sum(type), Casts.cast(value, type));
+  }
+
+  private static SqlType accumulated(SqlType type) {
+    if (type instanceof Decimal decimal) {
+      return new Decimal(Decimal.MAX_PRECISION, decimal.scale());
+    }
+    return type == Primitive.INTEGER ? Primitive.BIGINT : type;
+  }
+
+  private static Term top(CallSite call, List<Term> terms, boolean distinct) {
+    Term value = terms.getFirst();
+    int limit = limit(terms.getLast());
+    return select(call, new Selection(value.type(), Keep.GREATEST, limit, distinct, true), value);
+  }
+
+  private static Term select(CallSite call, Aggregator selection, Term value) {
+    List<Term> item = new ArrayList<>(List.of(value));
+    item.addAll(call.arrivalOrder());
+    return call.aggregate(selection, Operators.tuple(item));
+  }
+
+  private static int limit(Term term) {
+    if (term.constant() instanceof Integer limit && limit >= 1 && limit <= MAX_COLLECTED) {
+      return limit;
+    }
+    throw new InvalidCallException(
+        "The number of values is invalid.", "Use a constant from 1 to " + MAX_COLLECTED + ".");
+  }
+
+  private static boolean ignoresNulls(List<Term> terms, int index) {
+    if (index >= terms.size()) {
+      return true;
+    } else if (terms.get(index).constant() instanceof Boolean ignore) {
+      return ignore;
+    }
+    throw new InvalidCallException("ignoreNulls is not a constant.", "Use TRUE or FALSE.");
+  }
+}

@@ -1,0 +1,160 @@
+package io.milena.sql.function;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
+
+import io.milena.sql.model.Names;
+import io.milena.sql.model.TimePatterns;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The table of all functions of ksqlDB's dialect. A statement can call no others, and the function
+ * reference is generated from this table.
+ */
+public final class Functions {
+  private static final List<SqlFunction> ALL =
+      Stream.of(
+              AggregateFunctions.all(),
+              NumberFunctions.all(),
+              StringFunctions.all(),
+              JsonFunctions.all(),
+              TimeFunctions.all(),
+              CollectionFunctions.all(),
+              general())
+          .flatMap(List::stream)
+          .sorted(Comparator.comparing(SqlFunction::name))
+          .toList();
+
+  private static final Map<String, List<SqlFunction>> BY_NAME =
+      ALL.stream().collect(groupingBy(SqlFunction::name));
+
+  /** Parsers by parameter name. An invalid constant would make the result NULL in every row. */
+  private static final Map<String, Function<String, ?>> SYNTAX =
+      Map.of(
+          "format",
+          TimePatterns::formatter,
+          "regex",
+          Patterns::compile,
+          "zone",
+          TimeFunctions::zone,
+          "fromZone",
+          TimeFunctions::zone,
+          "toZone",
+          TimeFunctions::zone,
+          "unit",
+          TimeFunctions::unit,
+          "direction",
+          CollectionFunctions::order,
+          "units",
+          NumberFunctions::radius,
+          "encoding",
+          StringFunctions::checkEncoding,
+          "path",
+          JsonFunctions::pointer);
+
+  /** The functions of other databases that have another name here. */
+  private static final Map<String, String> OTHER_NAMES =
+      Map.of(
+          "NOW", "UNIX_TIMESTAMP",
+          "ARRAY_AGG", "COLLECT_LIST",
+          "LAST_VALUE", "LATEST_BY_OFFSET",
+          "FIRST_VALUE", "EARLIEST_BY_OFFSET",
+          "JSON_VALUE", "EXTRACTJSONFIELD",
+          "UNNEST", "EXPLODE",
+          "LENGTH", "LEN",
+          "DATE_FORMAT", "FORMAT_TIMESTAMP");
+
+  private Functions() {}
+
+  /** Returns every overload of every function, sorted by name. */
+  public static List<SqlFunction> all() {
+    return ALL;
+  }
+
+  /** Returns the overloads with this upper-case name, or none if the function does not exist. */
+  public static List<SqlFunction> named(String name) {
+    return BY_NAME.getOrDefault(name, List.of());
+  }
+
+  /** Returns whether this is the name of an aggregate function. */
+  public static boolean isAggregate(String name) {
+    return named(name).stream().anyMatch(f -> f.category() == SqlFunction.Category.AGGREGATE);
+  }
+
+  /**
+   * Resolves a call to the first overload that accepts its arguments.
+   *
+   * @throws InvalidCallException if there is no such function or overload
+   */
+  public static Term call(String name, CallSite call) {
+    for (SqlFunction function : named(name)) {
+      Signature.Match match = function.signature().match(call);
+      if (match != null) {
+        checkConstants(function.signature(), match.arguments());
+        return function.implementation().apply(call, match.arguments(), match.result());
+      }
+    }
+    if (named(name).isEmpty()) {
+      throw new InvalidCallException(
+          "The function " + name + " does not exist.",
+          Names.closest(OTHER_NAMES.getOrDefault(name, name), new TreeSet<>(BY_NAME.keySet()))
+              .map(similar -> "Did you mean " + similar + "?")
+              .orElse("SHOW FUNCTIONS lists the functions."));
+    }
+    throw new InvalidCallException(
+        name + " does not accept the number or the types of these arguments.",
+        named(name).stream().map(SqlFunction::toString).collect(joining(" or ", "Use ", ".")));
+  }
+
+  private static void checkConstants(Signature signature, List<Term> arguments) {
+    for (int i = 0; i < arguments.size(); i++) {
+      String parameter = signature.parameter(i).name();
+      Function<String, ?> parser = SYNTAX.get(parameter);
+      if (parser != null && arguments.get(i).constant() instanceof String text) {
+        try {
+          var _ = parser.apply(text);
+        } catch (RuntimeException e) {
+          throw new InvalidCallException(
+              "The " + parameter + " '" + text + "' is invalid (" + e.getMessage() + ").",
+              "DESCRIBE FUNCTION " + signature.name() + " explains the argument.");
+        }
+      }
+    }
+  }
+
+  private static List<SqlFunction> general() {
+    Section s = new Section(SqlFunction.Category.GENERAL);
+    s.custom(
+        "COALESCE(value T...) T",
+        "Returns the first value that is not NULL.",
+        (_, terms, _) -> Operators.coalesce(terms));
+    s.custom(
+        "IFNULL(value T, [alternative T]) T",
+        "Returns the value, or the alternative if the value is NULL.",
+        (_, terms, _) -> Operators.coalesce(terms));
+    s.lenient(
+        "NULLIF(value T, other T) T",
+        "Returns NULL if the values are equal, and otherwise the first.",
+        a -> Values.same(a.nullable(0), a.nullable(1)) ? null : a.nullable(0));
+    s.custom(
+        "GREATEST(value C...) C",
+        "Returns the greatest value, ignoring NULL.",
+        (_, terms, _) -> Operators.extreme(terms, 1));
+    s.custom(
+        "LEAST(value C...) C",
+        "Returns the least value, ignoring NULL.",
+        (_, terms, _) -> Operators.extreme(terms, -1));
+    s.strict("AS_VALUE(key T) T", "Copies a key column into the record's value.", a -> a.get(0));
+    s.custom(
+        "EXPLODE(array ARRAY<T>) T",
+        "Returns a row for each element. Several calls in one SELECT advance together, and the"
+            + " shorter arrays are padded with NULL.",
+        (call, terms, _) -> call.explode(terms.getFirst()));
+    return s.functions();
+  }
+}

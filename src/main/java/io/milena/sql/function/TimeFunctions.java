@@ -1,0 +1,155 @@
+package io.milena.sql.function;
+
+import io.milena.sql.model.TimePatterns;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.temporal.TemporalAccessor;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** The functions on dates and times. The time zone is UTC unless a call specifies one. */
+final class TimeFunctions {
+  private TimeFunctions() {}
+
+  static List<SqlFunction> all() {
+    Section s = new Section(SqlFunction.Category.TIME);
+    conversions(s);
+    formatting(s);
+    parsing(s);
+    arithmetic(s, "ADD", "Adds", 1);
+    arithmetic(s, "SUB", "Subtracts", -1);
+    return s.functions();
+  }
+
+  private static void conversions(Section s) {
+    s.changing(
+        "UNIX_TIMESTAMP() BIGINT",
+        "Returns the current time, in milliseconds since the epoch.",
+        _ -> System.currentTimeMillis());
+    s.strict(
+        "UNIX_TIMESTAMP(timestamp TIMESTAMP) BIGINT",
+        "Converts to milliseconds since the epoch.",
+        a -> instant(a, 0).toEpochMilli());
+    s.strict(
+        "FROM_UNIXTIME(milliseconds BIGINT) TIMESTAMP",
+        "Converts from milliseconds since the epoch.",
+        a -> Instant.ofEpochMilli(a.bigint(0)));
+    s.changing(
+        "UNIX_DATE() INTEGER",
+        "Returns the current date, in days since the epoch.",
+        _ -> days(LocalDate.now(ZoneOffset.UTC)));
+    s.strict(
+        "UNIX_DATE(date DATE) INTEGER",
+        "Converts to days since the epoch.",
+        a -> days((LocalDate) a.get(0)));
+    s.strict(
+        "FROM_DAYS(days INTEGER) DATE",
+        "Converts from days since the epoch.",
+        a -> LocalDate.ofEpochDay(a.integer(0)));
+    s.strict(
+        "CONVERT_TZ(timestamp TIMESTAMP, fromZone STRING, toZone STRING) TIMESTAMP",
+        "Converts a wall-clock time in one time zone to the wall-clock time in another.",
+        a ->
+            instant(a, 0)
+                .atZone(ZoneOffset.UTC)
+                .withZoneSameLocal(zone(a.string(1)))
+                .withZoneSameInstant(zone(a.string(2)))
+                .toLocalDateTime()
+                .toInstant(ZoneOffset.UTC));
+  }
+
+  private static void formatting(Section s) {
+    s.strict(
+        "FORMAT_TIMESTAMP(timestamp TIMESTAMP, format STRING, [zone STRING]) STRING",
+        "Formats with a pattern of Java's `DateTimeFormatter`, such as `'yyyy-MM-dd HH:mm:ss'`.",
+        a -> format(a, instant(a, 0).atZone(zone(a.string(2, "UTC")))));
+    s.strict(
+        "TIMESTAMPTOSTRING(milliseconds BIGINT, format STRING, [zone STRING]) STRING",
+        "Formats milliseconds since the epoch.",
+        a -> format(a, Instant.ofEpochMilli(a.bigint(0)).atZone(zone(a.string(2, "UTC")))));
+    s.strict(
+        "FORMAT_DATE(date DATE, format STRING) STRING",
+        "Formats a date.",
+        a -> format(a, (LocalDate) a.get(0)));
+    s.strict(
+        "FORMAT_TIME(time TIME, format STRING) STRING",
+        "Formats a time.",
+        a -> format(a, (LocalTime) a.get(0)));
+    s.strict(
+        "DATETOSTRING(days INTEGER, format STRING) STRING",
+        "Formats days since the epoch.",
+        a -> format(a, LocalDate.ofEpochDay(a.integer(0))));
+  }
+
+  private static void parsing(Section s) {
+    s.strict(
+        "PARSE_TIMESTAMP(text STRING, format STRING, [zone STRING]) TIMESTAMP",
+        "Parses with a pattern of FORMAT_TIMESTAMP. A time zone in the text takes precedence.",
+        a -> parse(a).toInstant());
+    s.strict(
+        "STRINGTOTIMESTAMP(text STRING, format STRING, [zone STRING]) BIGINT",
+        "Parses to milliseconds since the epoch.",
+        a -> parse(a).toInstant().toEpochMilli());
+    s.strict(
+        "PARSE_DATE(text STRING, format STRING) DATE",
+        "Parses a date.",
+        a -> parse(a).toLocalDate());
+    s.strict(
+        "PARSE_TIME(text STRING, format STRING) TIME",
+        "Parses a time.",
+        a -> parse(a).toLocalTime());
+    s.strict(
+        "STRINGTODATE(text STRING, format STRING) INTEGER",
+        "Parses to days since the epoch.",
+        a -> days(parse(a).toLocalDate()));
+  }
+
+  private static void arithmetic(Section s, String suffix, String verb, int sign) {
+    String parameters = suffix + "(unit UNIT, amount BIGINT, ";
+    s.strict(
+        "TIMESTAMP" + parameters + "timestamp TIMESTAMP) TIMESTAMP",
+        verb + " MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS.",
+        a -> Instant.ofEpochMilli(Math.addExact(instant(a, 2).toEpochMilli(), millis(a, sign))));
+    s.strict(
+        "DATE" + parameters + "date DATE) DATE",
+        verb + " the whole days of a duration.",
+        a -> ((LocalDate) a.get(2)).plusDays(TimeUnit.MILLISECONDS.toDays(millis(a, sign))));
+    s.strict(
+        "TIME" + parameters + "time TIME) TIME",
+        verb + " a duration, wrapping around at midnight.",
+        a -> ((LocalTime) a.get(2)).plus(Duration.ofMillis(millis(a, sign))));
+  }
+
+  static TimeUnit unit(String name) {
+    return TimeUnit.valueOf(name.endsWith("S") ? name : name + "S");
+  }
+
+  static ZoneId zone(String name) {
+    return ZoneId.of(name, ZoneId.SHORT_IDS);
+  }
+
+  private static long millis(Arguments a, int sign) {
+    return Math.multiplyExact(unit(a.string(0)).toMillis(a.bigint(1)), sign);
+  }
+
+  private static Instant instant(Arguments a, int index) {
+    return (Instant) a.get(index);
+  }
+
+  private static int days(LocalDate date) {
+    return Math.toIntExact(date.toEpochDay());
+  }
+
+  private static String format(Arguments a, TemporalAccessor time) {
+    return TimePatterns.formatter(a.string(1)).format(time);
+  }
+
+  private static ZonedDateTime parse(Arguments a) {
+    return TimePatterns.parse(a.string(0), a.string(1), zone(a.string(2, "UTC")));
+  }
+}

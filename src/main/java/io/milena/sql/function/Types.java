@@ -1,0 +1,107 @@
+package io.milena.sql.function;
+
+import io.milena.sql.model.SqlType;
+import io.milena.sql.model.SqlType.ArrayOf;
+import io.milena.sql.model.SqlType.Decimal;
+import io.milena.sql.model.SqlType.Field;
+import io.milena.sql.model.SqlType.MapOf;
+import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.model.SqlType.Struct;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The rules for combining types. */
+public final class Types {
+  private static final int MIN_ADJUSTED_SCALE = 6;
+
+  private Types() {}
+
+  /** Returns the narrowest type to which both types widen, or null if there is none. */
+  public static @Nullable SqlType common(SqlType a, SqlType b) {
+    if (a.equals(b) || b == Primitive.NULL) {
+      return a;
+    } else if (a == Primitive.NULL) {
+      return b;
+    } else if (a.isNumeric() && b.isNumeric()) {
+      return commonNumber(a, b);
+    } else if (Set.of(a, b).equals(Set.of(Primitive.DATE, Primitive.TIMESTAMP))) {
+      return Primitive.TIMESTAMP;
+    } else if (a instanceof ArrayOf x && b instanceof ArrayOf y) {
+      SqlType element = common(x.element(), y.element());
+      return element == null ? null : new ArrayOf(element);
+    } else if (a instanceof MapOf x && b instanceof MapOf y) {
+      SqlType key = common(x.key(), y.key());
+      SqlType value = common(x.value(), y.value());
+      return key == null || value == null ? null : new MapOf(key, value);
+    }
+    return a instanceof Struct x && b instanceof Struct y ? commonStruct(x, y) : null;
+  }
+
+  private static SqlType commonNumber(SqlType a, SqlType b) {
+    if (a == Primitive.DOUBLE || b == Primitive.DOUBLE) {
+      return Primitive.DOUBLE;
+    } else if (!(a instanceof Decimal) && !(b instanceof Decimal)) {
+      return Primitive.BIGINT;
+    }
+    Decimal x = asDecimal(a);
+    Decimal y = asDecimal(b);
+    return decimal(Math.max(digits(x), digits(y)), Math.max(x.scale(), y.scale()));
+  }
+
+  private static @Nullable SqlType commonStruct(Struct a, Struct b) {
+    Map<String, Field> fields = new LinkedHashMap<>();
+    a.fields().forEach(field -> fields.put(field.name(), field));
+    for (Field field : b.fields()) {
+      SqlType type = common(fields.getOrDefault(field.name(), field).type(), field.type());
+      if (type == null) {
+        return null;
+      }
+      fields.put(field.name(), new Field(field.name(), type));
+    }
+    return new Struct(List.copyOf(fields.values()));
+  }
+
+  /** Returns the decimal type that holds every value of an exact numeric type. */
+  static Decimal asDecimal(SqlType type) {
+    return type instanceof Decimal decimal
+        ? decimal
+        : new Decimal(type == Primitive.BIGINT ? 19 : 10, 0);
+  }
+
+  /** Returns the number of digits before the point. */
+  static int digits(Decimal type) {
+    return type.precision() - type.scale();
+  }
+
+  /** Returns a decimal type. Beyond the largest precision, it gives up fractional digits first. */
+  static Decimal decimal(int digits, int scale) {
+    int fitting = Math.max(Decimal.MAX_PRECISION - digits, MIN_ADJUSTED_SCALE);
+    int adjusted = Math.min(scale, fitting);
+    return new Decimal(Math.clamp((long) digits + adjusted, 1, Decimal.MAX_PRECISION), adjusted);
+  }
+
+  /** Returns a struct for internal use, whose field names do not matter. */
+  public static Struct tuple(List<SqlType> types) {
+    List<Field> fields = new ArrayList<>();
+    types.forEach(type -> fields.add(new Field("f" + fields.size(), type)));
+    return new Struct(fields);
+  }
+
+  /** Returns whether the type is, or contains, the type of an untyped NULL. */
+  public static boolean isIncomplete(SqlType type) {
+    return type == Primitive.NULL || type.components().stream().anyMatch(Types::isIncomplete);
+  }
+
+  /** Returns whether the type is, or contains, a map. Maps cannot be used as keys. */
+  public static boolean hasMap(SqlType type) {
+    return type instanceof MapOf || type.components().stream().anyMatch(Types::hasMap);
+  }
+
+  static boolean isTemporal(SqlType type) {
+    return type == Primitive.DATE || type == Primitive.TIME || type == Primitive.TIMESTAMP;
+  }
+}
