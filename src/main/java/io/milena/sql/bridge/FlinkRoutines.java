@@ -1,0 +1,247 @@
+package io.milena.sql.bridge;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.sql.function.Aggregator;
+import io.milena.sql.function.Slot;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.translate.Routine;
+import io.milena.sql.translate.Translation;
+import java.io.IOException;
+import java.io.ObjectOutputStream;
+import java.io.Serializable;
+import java.util.List;
+import org.apache.flink.table.api.DataTypes;
+import org.apache.flink.table.api.TableEnvironment;
+import org.apache.flink.table.catalog.DataTypeFactory;
+import org.apache.flink.table.data.GenericRowData;
+import org.apache.flink.table.data.RowData;
+import org.apache.flink.table.functions.AggregateFunction;
+import org.apache.flink.table.functions.FunctionContext;
+import org.apache.flink.table.functions.ScalarFunction;
+import org.apache.flink.table.functions.TableFunction;
+import org.apache.flink.table.functions.UserDefinedFunction;
+import org.apache.flink.table.types.DataType;
+import org.apache.flink.table.types.inference.InputTypeStrategies;
+import org.apache.flink.table.types.inference.TypeInference;
+import org.apache.flink.table.types.inference.TypeStrategies;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the routines of a translation available as Flink functions. The nested classes are public
+ * only because the code that Flink generates calls them.
+ */
+public final class FlinkRoutines {
+  /** The name of the counters of the rows for which an expression was invalid. */
+  public static final String ERRORS_METRIC = "expressionErrors";
+
+  private FlinkRoutines() {}
+
+  /** Registers the routines, replacing those of an earlier translation. */
+  public static void register(TableEnvironment environment, Translation translation) {
+    translation
+        .routines()
+        .forEach((name, routine) -> {
+          environment.dropTemporarySystemFunction(name);
+          environment.createTemporarySystemFunction(name, function(name, routine));
+        });
+  }
+
+  private static UserDefinedFunction function(String name, Routine routine) {
+    return switch (routine) {
+      case Routine.Scalar scalar -> new Scalar(name, new Opaque<>(scalar));
+      case Routine.Table table -> new Table(name, new Opaque<>(table.rows()));
+      case Routine.Aggregate aggregate -> new Aggregate(new Opaque<>(aggregate));
+    };
+  }
+
+  private static TypeInference.Builder signature(List<SqlType> arguments, SqlType result) {
+    DataType[] types = arguments.stream().map(FlinkTypes::of).toArray(DataType[]::new);
+    return TypeInference.newBuilder()
+        .inputTypeStrategy(InputTypeStrategies.explicitSequence(types))
+        .outputTypeStrategy(TypeStrategies.explicit(FlinkTypes.of(result)));
+  }
+
+  private static List<SqlType> inputs(Routine.Scalar routine) {
+    return routine.inputs().stream().map(Slot::type).toList();
+  }
+
+  /** Stops Flink's closure cleaner, which fails on the private fields of the JDK's classes. */
+  private static final class Opaque<T extends Serializable> implements Serializable {
+    private final T value;
+
+    Opaque(T value) {
+      this.value = value;
+    }
+
+    private void writeObject(ObjectOutputStream out) throws IOException {
+      out.defaultWriteObject();
+    }
+  }
+
+  /** Calls a {@link Routine.Scalar}. */
+  public static final class Scalar extends ScalarFunction {
+    private final String name;
+    private final Opaque<Routine.Scalar> routine;
+    private transient @Nullable Invocation invocation;
+
+    private Scalar(String name, Opaque<Routine.Scalar> routine) {
+      this.name = name;
+      this.routine = routine;
+    }
+
+    @Override
+    public TypeInference getTypeInference(DataTypeFactory factory) {
+      return signature(inputs(routine.value), routine.value.type()).build();
+    }
+
+    @Override
+    public boolean isDeterministic() {
+      return routine.value.deterministic();
+    }
+
+    /** Folding would turn values into literals, which Flink compiles into Java source code. */
+    @Override
+    public boolean supportsConstantFolding() {
+      return false;
+    }
+
+    @Override
+    public void open(FunctionContext context) {
+      invocation = new Invocation(name, routine.value, context);
+    }
+
+    public @Nullable Object eval(@Nullable Object... arguments) {
+      return FlinkValues.toFlink(routine.value.type(), requireNonNull(invocation).call(arguments));
+    }
+  }
+
+  /** Calls a {@link Routine.Table}. */
+  public static final class Table extends TableFunction<Object> {
+    private final String name;
+    private final Opaque<Routine.Scalar> rows;
+    private transient @Nullable Invocation invocation;
+
+    private Table(String name, Opaque<Routine.Scalar> rows) {
+      this.name = name;
+      this.rows = rows;
+    }
+
+    private SqlType rowType() {
+      return ((SqlType.ArrayOf) rows.value.type()).element();
+    }
+
+    @Override
+    public TypeInference getTypeInference(DataTypeFactory factory) {
+      return signature(inputs(rows.value), rowType()).build();
+    }
+
+    @Override
+    public void open(FunctionContext context) {
+      invocation = new Invocation(name, rows.value, context);
+    }
+
+    public void eval(@Nullable Object... arguments) {
+      if (requireNonNull(invocation).call(arguments) instanceof List<?> structs) {
+        structs.forEach(struct -> collect(FlinkValues.toFlink(rowType(), struct)));
+      }
+    }
+  }
+
+  /** Calls a {@link Routine.Aggregate}. */
+  public static final class Aggregate extends AggregateFunction<Object, Accumulator> {
+    private final Opaque<Routine.Aggregate> routine;
+    private final Opaque<SqlType> stateType;
+    private final Opaque<SqlType> resultType;
+
+    private Aggregate(Opaque<Routine.Aggregate> routine) {
+      this.routine = routine;
+      this.stateType = new Opaque<>(aggregator().stateType());
+      this.resultType = new Opaque<>(aggregator().resultType());
+    }
+
+    private Aggregator aggregator() {
+      return routine.value.aggregator();
+    }
+
+    @Override
+    public TypeInference getTypeInference(DataTypeFactory factory) {
+      DataType state =
+          FlinkTypes.of(new SqlType.Struct(List.of(new SqlType.Field("value", stateType.value))));
+      DataType accumulator =
+          DataTypes.STRUCTURED(Accumulator.class, DataTypes.FIELD("state", state));
+      return signature(List.of(routine.value.input()), resultType.value)
+          .accumulatorTypeStrategy(TypeStrategies.explicit(accumulator))
+          .build();
+    }
+
+    @Override
+    public Accumulator createAccumulator() {
+      return new Accumulator();
+    }
+
+    public void accumulate(Accumulator accumulator, @Nullable Object argument) {
+      Object input = FlinkValues.fromFlink(routine.value.input(), argument);
+      if (input != null) {
+        accumulator.value = aggregator().add(accumulator.decode(stateType.value), input);
+      }
+    }
+
+    public void retract(Accumulator accumulator, @Nullable Object argument) {
+      Object input = FlinkValues.fromFlink(routine.value.input(), argument);
+      Object state = accumulator.decode(stateType.value);
+      if (input != null && state != null) {
+        accumulator.value = ((Aggregator.Retractable) aggregator()).remove(state, input);
+      }
+    }
+
+    public void merge(Accumulator accumulator, Iterable<Accumulator> others) {
+      for (Accumulator other : others) {
+        Object first = accumulator.decode(stateType.value);
+        Object second = other.copy(stateType.value);
+        accumulator.value =
+            first == null ? second : second == null ? first : aggregator().merge(first, second);
+      }
+    }
+
+    @Override
+    public @Nullable Object getValue(Accumulator accumulator) {
+      return FlinkValues.toFlink(
+          resultType.value, aggregator().result(accumulator.decode(stateType.value)));
+    }
+  }
+
+  /**
+   * The state of an aggregator. Flink stores it through the property {@code state}. It is converted
+   * only then, so that a batch job does not convert it for each row.
+   */
+  public static final class Accumulator {
+    private @Nullable RowData state;
+    private @Nullable SqlType decodedType;
+    private @Nullable Object value;
+
+    public @Nullable RowData getState() {
+      return decodedType == null
+          ? state
+          : GenericRowData.of(FlinkValues.toFlink(decodedType, value));
+    }
+
+    public void setState(@Nullable RowData state) {
+      this.state = state;
+      decodedType = null;
+    }
+
+    private @Nullable Object decode(SqlType type) {
+      if (decodedType == null) {
+        value = copy(type);
+        decodedType = type;
+      }
+      return value;
+    }
+
+    private @Nullable Object copy(SqlType type) {
+      RowData row = getState();
+      return row == null ? null : FlinkValues.field(type, row, 0);
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package io.milena.sql.bridge;
+
+import io.milena.sql.function.Values;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.model.SqlType.Primitive;
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.temporal.ChronoField;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.flink.table.data.ArrayData;
+import org.apache.flink.table.data.DecimalData;
+import org.apache.flink.table.data.GenericArrayData;
+import org.apache.flink.table.data.GenericMapData;
+import org.apache.flink.table.data.GenericRowData;
+import org.apache.flink.table.data.MapData;
+import org.apache.flink.table.data.RowData;
+import org.apache.flink.table.data.StringData;
+import org.apache.flink.table.data.TimestampData;
+import org.jspecify.annotations.Nullable;
+
+/** Converts between the Java values that {@link SqlType} describes and Flink's internal ones. */
+public final class FlinkValues {
+  private FlinkValues() {}
+
+  /** Returns Flink's representation of a value. */
+  public static @Nullable Object toFlink(SqlType type, @Nullable Object value) {
+    if (value == null) {
+      return null;
+    }
+    return switch (type) {
+      case Primitive primitive -> primitiveToFlink(primitive, value);
+      case SqlType.Decimal d ->
+          DecimalData.fromBigDecimal((BigDecimal) value, d.precision(), d.scale());
+      case SqlType.ArrayOf array ->
+          new GenericArrayData(
+              ((List<?>) value).stream().map(e -> toFlink(array.element(), e)).toArray());
+      case SqlType.MapOf map -> {
+        Map<@Nullable Object, @Nullable Object> entries = new LinkedHashMap<>();
+        ((Map<?, ?>) value)
+            .forEach((k, v) -> entries.put(toFlink(map.key(), k), toFlink(map.value(), v)));
+        yield new GenericMapData(entries);
+      }
+      case SqlType.Struct struct -> {
+        GenericRowData row = new GenericRowData(struct.fields().size());
+        for (int i = 0; i < row.getArity(); i++) {
+          row.setField(i, toFlink(struct.fields().get(i).type(), ((List<?>) value).get(i)));
+        }
+        yield row;
+      }
+    };
+  }
+
+  private static Object primitiveToFlink(Primitive type, Object value) {
+    return switch (type) {
+      case NULL, BOOLEAN, INTEGER, BIGINT, DOUBLE -> value;
+      case STRING -> StringData.fromString((String) value);
+      case BYTES -> Values.bytes((ByteBuffer) value);
+      case DATE -> (int) ((LocalDate) value).toEpochDay();
+      case TIME -> ((LocalTime) value).get(ChronoField.MILLI_OF_DAY);
+      case TIMESTAMP -> TimestampData.fromEpochMillis(((Instant) value).toEpochMilli());
+    };
+  }
+
+  /** Returns a row with a value of each type. */
+  public static GenericRowData toRow(List<SqlType> types, List<? extends @Nullable Object> values) {
+    GenericRowData row = new GenericRowData(types.size());
+    for (int i = 0; i < types.size(); i++) {
+      row.setField(i, toFlink(types.get(i), values.get(i)));
+    }
+    return row;
+  }
+
+  /** Returns a copy of one of Flink's values. Its lists and maps are mutable. */
+  public static @Nullable Object fromFlink(SqlType type, @Nullable Object value) {
+    if (value == null) {
+      return null;
+    }
+    return switch (type) {
+      case Primitive primitive -> primitiveFromFlink(primitive, value);
+      case SqlType.Decimal _ -> ((DecimalData) value).toBigDecimal();
+      case SqlType.ArrayOf array -> elements(array.element(), (ArrayData) value);
+      case SqlType.MapOf map -> {
+        List<@Nullable Object> keys = elements(map.key(), ((MapData) value).keyArray());
+        List<@Nullable Object> values = elements(map.value(), ((MapData) value).valueArray());
+        Map<@Nullable Object, @Nullable Object> entries = new LinkedHashMap<>();
+        for (int i = 0; i < keys.size(); i++) {
+          entries.put(keys.get(i), values.get(i));
+        }
+        yield entries;
+      }
+      case SqlType.Struct struct -> {
+        List<@Nullable Object> fields = new ArrayList<>(struct.fields().size());
+        struct
+            .fields()
+            .forEach(field -> fields.add(field(field.type(), (RowData) value, fields.size())));
+        yield fields;
+      }
+    };
+  }
+
+  private static Object primitiveFromFlink(Primitive type, Object value) {
+    return switch (type) {
+      case NULL, BOOLEAN, INTEGER, BIGINT, DOUBLE -> value;
+      case STRING -> value.toString();
+      case BYTES -> ByteBuffer.wrap((byte[]) value);
+      case DATE -> LocalDate.ofEpochDay((Integer) value);
+      case TIME -> LocalTime.MIDNIGHT.with(ChronoField.MILLI_OF_DAY, (Integer) value);
+      case TIMESTAMP -> Instant.ofEpochMilli(((TimestampData) value).getMillisecond());
+    };
+  }
+
+  /** Returns the leading fields of a row, one for each type. */
+  public static List<@Nullable Object> fromRow(List<SqlType> types, RowData row) {
+    List<@Nullable Object> values = new ArrayList<>(types.size());
+    types.forEach(type -> values.add(field(type, row, values.size())));
+    return values;
+  }
+
+  static @Nullable Object field(SqlType type, RowData row, int i) {
+    if (row.isNullAt(i)) {
+      return null;
+    }
+    return fromFlink(
+        type,
+        switch (type) {
+          case Primitive.NULL, Primitive.BOOLEAN -> row.getBoolean(i);
+          case Primitive.INTEGER, Primitive.DATE, Primitive.TIME -> row.getInt(i);
+          case Primitive.BIGINT -> row.getLong(i);
+          case Primitive.DOUBLE -> row.getDouble(i);
+          case Primitive.STRING -> row.getString(i);
+          case Primitive.BYTES -> row.getBinary(i);
+          case Primitive.TIMESTAMP -> row.getTimestamp(i, FlinkTypes.PRECISION);
+          case SqlType.Decimal decimal -> row.getDecimal(i, decimal.precision(), decimal.scale());
+          case SqlType.ArrayOf _ -> row.getArray(i);
+          case SqlType.MapOf _ -> row.getMap(i);
+          case SqlType.Struct struct -> row.getRow(i, struct.fields().size());
+        });
+  }
+
+  private static List<@Nullable Object> elements(SqlType type, ArrayData array) {
+    List<@Nullable Object> elements = new ArrayList<>(array.size());
+    for (int i = 0; i < array.size(); i++) {
+      elements.add(array.isNullAt(i) ? null : fromFlink(type, element(type, array, i)));
+    }
+    return elements;
+  }
+
+  private static Object element(SqlType type, ArrayData array, int i) {
+    return switch (type) {
+      case Primitive.NULL, Primitive.BOOLEAN -> array.getBoolean(i);
+      case Primitive.INTEGER, Primitive.DATE, Primitive.TIME -> array.getInt(i);
+      case Primitive.BIGINT -> array.getLong(i);
+      case Primitive.DOUBLE -> array.getDouble(i);
+      case Primitive.STRING -> array.getString(i);
+      case Primitive.BYTES -> array.getBinary(i);
+      case Primitive.TIMESTAMP -> array.getTimestamp(i, FlinkTypes.PRECISION);
+      case SqlType.Decimal decimal -> array.getDecimal(i, decimal.precision(), decimal.scale());
+      case SqlType.ArrayOf _ -> array.getArray(i);
+      case SqlType.MapOf _ -> array.getMap(i);
+      case SqlType.Struct struct -> array.getRow(i, struct.fields().size());
+    };
+  }
+}

@@ -1,0 +1,184 @@
+package io.milena.sql.translate;
+
+import io.milena.sql.function.Aggregator;
+import io.milena.sql.function.InvalidCallException;
+import io.milena.sql.function.Operators;
+import io.milena.sql.function.Slot;
+import io.milena.sql.function.Term;
+import io.milena.sql.function.Types;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.Names;
+import io.milena.sql.model.Position;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.model.Window;
+import io.milena.sql.syntax.Query;
+import io.milena.sql.translate.Grouping.Measure;
+import io.milena.sql.translate.Relation.Bounds;
+import io.milena.sql.translate.Relation.Field;
+import io.milena.sql.translate.Relation.KeyColumn;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the aggregate calls of a query while its clauses are bound, and then groups its rows.
+ */
+final class Aggregation {
+  private final Plan plan;
+  private final Query query;
+  private final Relation input;
+  private final List<KeyColumn> keys;
+  private final @Nullable Bounds bounds;
+  private final Map<String, Measure> measures = new LinkedHashMap<>();
+
+  /** The columns that exist after the rows are grouped. */
+  private final Set<Slot> available = new HashSet<>();
+
+  Aggregation(Plan plan, Query query, Relation input, List<KeyColumn> keys) {
+    this.plan = plan;
+    this.query = query;
+    this.input = input;
+    this.keys = keys;
+    Query.WindowClause window = query.window();
+    bounds =
+        window == null
+            ? null
+            : new Bounds(
+                Windows.model(window),
+                bound(plan, Column.WINDOWSTART),
+                bound(plan, Column.WINDOWEND));
+    keys.forEach(key -> available.add(key.slot()));
+    available.addAll(bounds == null ? List.of() : bounds.slots());
+  }
+
+  private static Slot bound(Plan plan, Column column) {
+    return plan.slot(column.name(), column.type());
+  }
+
+  /** Returns the scope of the arguments of aggregate functions. */
+  Scope input() {
+    return new Scope(input.fields());
+  }
+
+  /** Returns the scope of SELECT, HAVING and ORDER BY. */
+  Scope output() {
+    List<Field> fields = new ArrayList<>(input.fields());
+    if (bounds != null) {
+      fields.addAll(bounds.fields(null, true));
+      input().sources().stream()
+          .filter(source -> input.window() == null && input().sources().size() == 1)
+          .forEach(source -> fields.addAll(bounds.fields(source, true)));
+    }
+    return new Scope(fields);
+  }
+
+  /** Returns the column of the key if the term is an expression of GROUP BY, or else the term. */
+  Term replaceKey(Term term) {
+    for (KeyColumn key : keys) {
+      if (key.fingerprints().contains(term.fingerprint()) && !term.isConstant()) {
+        return Term.of(key.slot()).withFingerprint(term.fingerprint());
+      }
+    }
+    return term;
+  }
+
+  /** Rejects a term that reads a column of the ungrouped rows. */
+  void verify(Position position, Term term) {
+    for (Slot slot : term.inputs()) {
+      if (!available.contains(slot) && plan.isColumn(slot)) {
+        throw new SqlException(
+            position,
+            "The column " + Names.quote(slot.name()) + " has several values in a group.",
+            "Add it to GROUP BY, or pass it to an aggregate function such as LATEST_BY_OFFSET.");
+      }
+    }
+  }
+
+  Term add(Aggregator aggregator, Term argument) {
+    boolean canRetract =
+        aggregator.flinkCall() != null || aggregator instanceof Aggregator.Retractable;
+    if (input.isTable() && plan.isContinuous() && !canRetract) {
+      throw new InvalidCallException(
+          "This function cannot follow the updates and deletions of a table.",
+          "Declare the topic as a stream, or omit EMIT CHANGES.");
+    }
+    Measure measure =
+        measures.computeIfAbsent(
+            aggregator + argument.fingerprint(),
+            _ ->
+                new Measure(aggregator, argument, plan.slot("AGGREGATE", aggregator.resultType())));
+    available.add(measure.result());
+    return Term.of(measure.result());
+  }
+
+  /** Flink sorts the rows of a one-shot query by key, and merges partial windows in any order. */
+  List<Term> arrivalOrder() {
+    boolean merges =
+        query.emit() == Query.Emit.FINAL
+            || (bounds != null && bounds.window().type() == Window.Type.SESSION);
+    Term none = Term.literal(null, Primitive.BIGINT);
+    return plan.isContinuous() && !merges
+        ? List.of(none, none)
+        : List.of(Term.of(input.time().streamTime()), Term.of(input.time().offset()));
+  }
+
+  /** Groups the rows. No more aggregate calls can be added afterward. */
+  Relation apply(boolean isOutermost) {
+    Term updates = add(new Updates(), Term.of(input.time().rowtime()));
+    Stage stage = input.stage();
+    List<Slot> keySlots = keys.stream().map(KeyColumn::slot).toList();
+    if (plan.isContinuous()) {
+      // A record cannot update a table without a key.
+      keySlots.forEach(key -> stage.filter(plan.sql(key) + " IS NOT NULL"));
+    }
+    Grouping grouping = new Grouping(plan, input, keySlots, List.copyOf(measures.values()));
+    Query.WindowClause window = query.window();
+    if (window == null || bounds == null) {
+      grouping.byKey();
+    } else {
+      grouping.byWindow(window, query.emit(), bounds, isOutermost);
+    }
+    plan.markStateful();
+    Slot rowtime = stage.compute(Column.ROWTIME.name(), Operators.field(updates, 0));
+    return new Relation(
+        stage, Definition.Kind.TABLE, output().fields(), keys, bounds, Relation.Time.of(rowtime));
+  }
+
+  /**
+   * Computes the latest rowtime of a group and the number of its updates. Flink emits a row only if
+   * an aggregate has changed, and the number makes it emit one for each record, as ksqlDB does.
+   */
+  private record Updates() implements Aggregator.Retractable {
+    @Override
+    public SqlType stateType() {
+      return Types.tuple(List.of(Primitive.BIGINT, Primitive.BIGINT));
+    }
+
+    @Override
+    public Object add(@Nullable Object state, Object rowtime) {
+      List<Object> single = List.of(rowtime, 1L);
+      return state == null ? single : merge(state, single);
+    }
+
+    @Override
+    public Object remove(Object state, Object rowtime) {
+      return state;
+    }
+
+    @Override
+    public Object merge(Object first, Object second) {
+      List<?> a = (List<?>) first;
+      List<?> b = (List<?>) second;
+      return List.of(
+          Math.max((Long) a.getFirst(), (Long) b.getFirst()),
+          (Long) a.getLast() + (Long) b.getLast());
+    }
+  }
+}

@@ -1,0 +1,313 @@
+package io.milena.sql.translate;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.sql.function.Aggregator;
+import io.milena.sql.function.CallSite;
+import io.milena.sql.function.Casts;
+import io.milena.sql.function.Functions;
+import io.milena.sql.function.InvalidCallException;
+import io.milena.sql.function.Operators;
+import io.milena.sql.function.Slot;
+import io.milena.sql.function.Term;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Names;
+import io.milena.sql.model.Position;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.syntax.Expression;
+import io.milena.sql.syntax.Expression.Operator;
+import io.milena.sql.syntax.Identifier;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Resolves the names and types of the expressions in one clause. */
+final class Binder {
+  private static final Set<String> TIME_COLUMNS =
+      Set.of(Column.ROWTIME.name(), Column.WINDOWSTART.name(), Column.WINDOWEND.name());
+
+  private final Plan plan;
+  private final Scope scope;
+  private final Subqueries subqueries;
+  private final @Nullable Aggregation aggregation;
+  private final @Nullable Explosion explosion;
+
+  /** The parameters of the enclosing lambdas, innermost first. */
+  private final Deque<Slot> parameters = new ArrayDeque<>();
+
+  /** Translates a subquery, given its operand if it has one. */
+  interface Subqueries extends BiFunction<Expression.Subquery, @Nullable Term, Term> {}
+
+  /** Creates a binder for a clause that allows neither aggregate functions nor EXPLODE. */
+  Binder(Plan plan, Scope scope, Subqueries subqueries) {
+    this(plan, scope, subqueries, null, null);
+  }
+
+  Binder(
+      Plan plan,
+      Scope scope,
+      Subqueries subqueries,
+      @Nullable Aggregation aggregation,
+      @Nullable Explosion explosion) {
+    this.plan = plan;
+    this.scope = scope;
+    this.subqueries = subqueries;
+    this.aggregation = aggregation;
+    this.explosion = explosion;
+  }
+
+  Scope scope() {
+    return scope;
+  }
+
+  Term condition(Expression expression) {
+    Term term = bind(expression);
+    return checked(expression.position(), () -> Operators.condition(term));
+  }
+
+  Term bind(Expression expression) {
+    return verified(expression.position(), bindPart(expression));
+  }
+
+  /** Returns a column that {@code *} selects. */
+  Term bind(Position position, Relation.Field field) {
+    return verified(position, grouped(Term.of(field.slot())));
+  }
+
+  /** Builds a term. It is rejected at the position if it is a constant that cannot be evaluated. */
+  static Term checked(Position position, Supplier<Term> builder) {
+    Term term;
+    try {
+      term = builder.get();
+    } catch (InvalidCallException e) {
+      throw e.at(position);
+    }
+    try {
+      term.constant();
+    } catch (RuntimeException | StackOverflowError e) {
+      throw new SqlException(
+          position,
+          "The constant cannot be evaluated as " + term.type() + " (" + e.getMessage() + ").",
+          "Correct the value.");
+    }
+    return term;
+  }
+
+  private Term verified(Position position, Term term) {
+    if (aggregation != null) {
+      aggregation.verify(position, term);
+    }
+    return term;
+  }
+
+  private Term grouped(Term term) {
+    return aggregation == null ? term : aggregation.replaceKey(term);
+  }
+
+  private Term bindPart(Expression expression) {
+    return grouped(checked(expression.position(), () -> build(expression)));
+  }
+
+  private Term build(Expression expression) {
+    return switch (expression) {
+      case Expression.Literal literal -> Term.literal(literal.value(), literal.type());
+      case Expression.Reference reference -> reference(reference);
+      case Expression.Operation operation -> operation(operation);
+      case Expression.Cast cast -> Casts.cast(bindPart(cast.operand()), cast.type());
+      case Expression.FieldAccess access -> field(bindPart(access.struct()), access.field());
+      case Expression.StructConstructor struct -> struct(struct);
+      case Expression.Call call -> call(call);
+      case Expression.Subquery subquery -> subquery(subquery);
+      case Expression.Lambda _ ->
+          throw new InvalidCallException(
+              "A lambda is not allowed here.", "Pass it to TRANSFORM, FILTER or REDUCE.");
+    };
+  }
+
+  private Term reference(Expression.Reference reference) {
+    List<Slot> found = reference.name().select(List.copyOf(parameters), Slot::name);
+    return Term.of(
+        found.isEmpty() || reference.source() != null
+            ? scope.resolve(reference).slot()
+            : found.getFirst());
+  }
+
+  private Term operation(Expression.Operation operation) {
+    List<Term> operands = new ArrayList<>();
+    boolean comparesTime = comparesTime(operation);
+    for (Expression operand : operation.operands()) {
+      Term term = bindPart(operand);
+      boolean isTime = comparesTime && term.isConstant() && term.type() == Primitive.STRING;
+      operands.add(
+          isTime
+              ? checked(
+                  operand.position(), () -> Windows.millis(Casts.cast(term, Primitive.TIMESTAMP)))
+              : term);
+    }
+    return Operators.apply(operation.operator(), operands);
+  }
+
+  /** ROWTIME and the bounds of a window are numbers, but can be compared with an ISO 8601 text. */
+  private static boolean comparesTime(Expression.Operation operation) {
+    return switch (operation.operator()) {
+      case EQUAL, NOT_EQUAL, LESS, LESS_OR_EQUAL, GREATER, GREATER_OR_EQUAL, BETWEEN, IN ->
+          operation.operands().stream()
+              .anyMatch(operand ->
+                  operand instanceof Expression.Reference reference
+                      && TIME_COLUMNS.contains(reference.name().name()));
+      default -> false;
+    };
+  }
+
+  private static Term field(Term struct, Identifier name) {
+    List<SqlType.Field> fields = fieldsOf(struct);
+    List<SqlType.Field> found = name.select(fields, SqlType.Field::name);
+    if (found.size() != 1) {
+      throw new SqlException(
+          name.position(),
+          "The struct has " + (found.isEmpty() ? "no field " : "several fields ") + name + ".",
+          Names.suggest(name.text(), fields.stream().map(SqlType.Field::name).toList()));
+    }
+    return Operators.field(struct, fields.indexOf(found.getFirst()));
+  }
+
+  static List<SqlType.Field> fieldsOf(Term term) {
+    if (term.type() instanceof SqlType.Struct struct) {
+      return struct.fields();
+    }
+    throw new InvalidCallException(
+        term.type() + " has no fields.",
+        "Use [] with an array or a map, and EXTRACTJSONFIELD with a string.");
+  }
+
+  private Term struct(Expression.StructConstructor struct) {
+    List<Term> values = struct.operands().stream().map(this::bindPart).toList();
+    List<String> names = struct.fields().stream().map(Identifier::name).toList();
+    if (names.isEmpty() || Set.copyOf(names).size() < names.size()) {
+      throw new InvalidCallException(
+          "A struct needs one or more fields with distinct names.",
+          "Write STRUCT(a := 1, b := 2).");
+    }
+    List<SqlType.Field> fields = new ArrayList<>();
+    values.forEach(value -> fields.add(new SqlType.Field(names.get(fields.size()), value.type())));
+    return Operators.struct(new SqlType.Struct(fields), values);
+  }
+
+  private Term subquery(Expression.Subquery subquery) {
+    requireNoLambda("A subquery");
+    Expression operand = subquery.operand();
+    return subqueries.apply(subquery, operand == null ? null : bindPart(operand));
+  }
+
+  private Term call(Expression.Call call) {
+    if (call.distinct() && !call.name().equals("COUNT")) {
+      throw new InvalidCallException(
+          "Only COUNT accepts DISTINCT.", "Use COLLECT_SET, or a subquery with GROUP BY.");
+    }
+    String name = call.distinct() ? "COUNT_DISTINCT" : call.name();
+    if (!Functions.isAggregate(name)) {
+      return Functions.call(name, new Call(call.operands(), this));
+    } else if (aggregation == null) {
+      throw new InvalidCallException(
+          "The aggregate function " + name + " is not allowed here.",
+          "Use it in SELECT, HAVING or ORDER BY, and not inside another aggregate function.");
+    }
+    return Functions.call(
+        name, new Call(call.operands(), new Binder(plan, aggregation.input(), subqueries)));
+  }
+
+  private void requireNoLambda(String subject) {
+    if (!parameters.isEmpty()) {
+      throw new InvalidCallException(
+          subject + " is not allowed in a lambda.", "Compute it in a subquery in FROM.");
+    }
+  }
+
+  /** A call in this binder's clause, whose arguments can belong to an earlier stage. */
+  private final class Call implements CallSite {
+    private final List<Expression> operands;
+    private final Binder binder;
+    private final Map<Integer, Term> bound = new HashMap<>();
+
+    Call(List<Expression> operands, Binder binder) {
+      this.operands = operands;
+      this.binder = binder;
+    }
+
+    @Override
+    public int size() {
+      return operands.size();
+    }
+
+    @Override
+    public @Nullable Term argument(int index) {
+      Expression operand = operands.get(index);
+      return operand instanceof Expression.Lambda
+          ? null
+          : bound.computeIfAbsent(index, _ -> binder.bindPart(operand));
+    }
+
+    @Override
+    public @Nullable String keyword(int index) {
+      return operands.get(index) instanceof Expression.Reference name ? name.name().name() : null;
+    }
+
+    @Override
+    public @Nullable Term lambda(int index, List<SqlType> types) {
+      if (!(operands.get(index) instanceof Expression.Lambda lambda)
+          || lambda.parameters().size() != types.size()) {
+        return null;
+      }
+      List<Slot> slots = new ArrayList<>();
+      lambda
+          .parameters()
+          .forEach(name -> slots.add(plan.slot(name.name(), types.get(slots.size()))));
+      slots.forEach(parameters::push);
+      Term body = bindPart(lambda.body());
+      slots.forEach(_ -> parameters.pop());
+      return Term.lambda(slots, body);
+    }
+
+    @Override
+    public Term aggregate(Aggregator aggregator, Term input) {
+      return requireNonNull(aggregation).add(aggregator, input);
+    }
+
+    @Override
+    public List<Term> arrivalOrder() {
+      return requireNonNull(aggregation).arrivalOrder();
+    }
+
+    @Override
+    public Term explode(Term array) {
+      requireNoLambda("EXPLODE");
+      if (explosion == null) {
+        throw new InvalidCallException(
+            "EXPLODE is allowed only in the SELECT list of a query without aggregation.",
+            "Move it to a subquery in FROM.");
+      }
+      return explosion.add(array);
+    }
+  }
+
+  /** Returns the conditions that an expression combines with AND. */
+  static List<Expression> conjuncts(Expression expression) {
+    return expression instanceof Expression.Operation and && and.operator() == Operator.AND
+        ? and.operands().stream().flatMap(operand -> conjuncts(operand).stream()).toList()
+        : List.of(expression);
+  }
+
+  /** Returns whether an expression has the form {@code a = b}. */
+  static boolean isEquality(Expression expression) {
+    return expression instanceof Expression.Operation test && test.operator() == Operator.EQUAL;
+  }
+}

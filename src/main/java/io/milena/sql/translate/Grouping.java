@@ -1,0 +1,201 @@
+package io.milena.sql.translate;
+
+import io.milena.sql.function.Aggregator;
+import io.milena.sql.function.Operators;
+import io.milena.sql.function.Slot;
+import io.milena.sql.function.Term;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.model.Window;
+import io.milena.sql.syntax.Query;
+import io.milena.sql.syntax.Query.WindowClause;
+import io.milena.sql.translate.Relation.Bounds;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the SQL that groups rows. Afterward they have only the keys, bounds and results. */
+final class Grouping {
+  private final Plan plan;
+  private final Relation input;
+  private final Stage stage;
+  private final List<Slot> keys;
+  private final List<Measure> measures;
+
+  /** A call of an aggregator. */
+  record Measure(Aggregator aggregator, Term argument, Slot result) {}
+
+  Grouping(Plan plan, Relation input, List<Slot> keys, List<Measure> measures) {
+    this.plan = plan;
+    this.input = input;
+    this.stage = input.stage();
+    this.keys = keys.stream().distinct().toList();
+    this.measures = measures;
+  }
+
+  void byKey() {
+    groupBy(keys, calls(measures));
+  }
+
+  /**
+   * Groups by key and window.
+   *
+   * @param isOutermost whether no later operation has state that must not expire
+   */
+  void byWindow(WindowClause window, Query.Emit emit, Bounds bounds, boolean isOutermost) {
+    if (emit == Query.Emit.FINAL) {
+      closedWindows(window, bounds);
+      return;
+    }
+    long graceMs = Windows.graceMs(window, emit, plan.mode());
+    if (plan.isContinuous() && isOutermost) {
+      plan.set("table.exec.state.ttl", Windows.stateTtlMs(window, graceMs) + " ms");
+    }
+    if (window.type() == Window.Type.SESSION) {
+      sessions(window, graceMs, bounds);
+    } else {
+      // Flink's windows emit nothing until they close, but ordinary groups emit every update.
+      List<String> calls = calls(measures);
+      stage.flatten(Windows.open(window, graceMs, input.time()), bounds.slots());
+      groupBy(concat(keys, bounds.slots()), calls);
+    }
+  }
+
+  private List<String> calls(List<Measure> called) {
+    List<String> calls = new ArrayList<>();
+    for (Measure measure : called) {
+      String flinkCall = measure.aggregator().flinkCall();
+      String call =
+          flinkCall != null && measure.argument().constant() instanceof Integer constant
+              ? flinkCall.replace("%s", constant.toString())
+              : plan.aggregateCall(
+                  measure.aggregator(), stage.compute("ARGUMENT", measure.argument()));
+      calls.add(call + " AS " + plan.sql(measure.result()));
+    }
+    return calls;
+  }
+
+  private void groupBy(List<Slot> columns, List<String> calls) {
+    List<String> selected = concat(columns.stream().map(plan::sql).toList(), calls);
+    String groups = columns.isEmpty() ? "" : " GROUP BY " + plan.sql(columns);
+    stage.replace("SELECT " + String.join(", ", selected) + " FROM " + stage.from() + groups);
+  }
+
+  private void closedWindows(WindowClause window, Bounds bounds) {
+    List<String> calls = calls(measures);
+    Slot start = plan.slot("START", Primitive.TIMESTAMP);
+    Slot end = plan.slot("END", Primitive.TIMESTAMP);
+    plan.define(start, "window_start");
+    plan.define(end, "window_end");
+    stage.replace("SELECT * FROM TABLE(" + windowFunction(window) + ")");
+    groupBy(concat(keys, List.of(start, end)), calls);
+    // Flink's session ends one gap after its last record, and ksqlDB's ends at that record.
+    long excess = window.type() == Window.Type.SESSION ? window.sizeMs() : 0;
+    Term lastMs =
+        Term.strict(
+            "END",
+            Primitive.BIGINT,
+            List.of(Windows.millis(Term.of(end))),
+            a -> a.bigint(0) - excess);
+    select(bounds.slots(), List.of(Windows.millis(Term.of(start)), lastMs));
+  }
+
+  private String windowFunction(WindowClause window) {
+    Slot attribute = input.time().attribute();
+    if (attribute == null || input.time().attributeLagMs() > 0) {
+      throw new SqlException(
+          window.position(),
+          "EMIT FINAL cannot follow a join of two streams.",
+          "Write the join to a stream with CREATE STREAM AS, and aggregate that stream.");
+    } else if (window.sizeMs() % window.advanceMs() != 0) {
+      throw new SqlException(
+          window.position(),
+          "EMIT FINAL needs a SIZE that is a multiple of ADVANCE BY.",
+          "Change one of them, or use EMIT CHANGES.");
+    }
+    String time = ", DESCRIPTOR(" + plan.sql(attribute) + "), ";
+    String size = Plan.interval(window.sizeMs(), window.position());
+    String advance = Plan.interval(window.advanceMs(), window.position());
+    String partitions = keys.isEmpty() ? "" : " PARTITION BY (" + plan.sql(keys) + ")";
+    return switch (window.type()) {
+      case TUMBLING -> "TUMBLE(" + stage.from() + time + size + ")";
+      case HOPPING -> "HOP(" + stage.from() + time + advance + ", " + size + ")";
+      case SESSION -> "SESSION(" + stage.from() + partitions + time + size + ")";
+    };
+  }
+
+  private void sessions(WindowClause window, long graceMs, Bounds bounds) {
+    if (!plan.isContinuous() && window.graceMs() != null) {
+      throw new SqlException(
+          window.position(),
+          "A one-shot query cannot apply a grace period to sessions.",
+          "Remove GRACE PERIOD, or add EMIT CHANGES.");
+    }
+    List<Term> row =
+        new ArrayList<>(
+            List.of(Term.of(input.time().rowtime()), Term.of(input.time().streamTime())));
+    measures.forEach(measure -> row.add(Term.of(stage.compute("ARGUMENT", measure.argument()))));
+    List<Aggregator> aggregators = measures.stream().map(Measure::aggregator).toList();
+    Sessions sessions = new Sessions(aggregators, window.sizeMs(), graceMs, plan.isContinuous());
+    Slot status = plan.slot("STATUS", Primitive.INTEGER);
+    List<Slot> results = concat(List.of(status), measures.stream().map(Measure::result).toList());
+    Term argument = Operators.tuple(row);
+    if (plan.isContinuous()) {
+      stage.flatten(Term.of(runningAggregate(sessions, argument)), concat(bounds.slots(), results));
+      keepLatest(concat(keys, bounds.slots()), results);
+      stage.filter(plan.sql(status) + " <> " + Sessions.DELETED);
+    } else {
+      Slot all = plan.slot("SESSIONS", sessions.resultType());
+      groupBy(keys, calls(List.of(new Measure(sessions, argument, all))));
+      stage.flatten(Term.of(all), concat(bounds.slots(), results));
+    }
+  }
+
+  /** Adds a column with the aggregate of the rows of the same key, up to the current one. */
+  private Slot runningAggregate(Aggregator aggregator, Term argument) {
+    String call = plan.aggregateCall(aggregator, stage.compute("ARGUMENT", argument));
+    Slot arrival = stage.add("ARRIVAL", Primitive.TIMESTAMP, "PROCTIME()");
+    String partitions = keys.isEmpty() ? "" : "PARTITION BY " + plan.sql(keys);
+    Slot result = plan.slot("RUNNING", aggregator.resultType());
+    stage.replace(
+        "SELECT *, %s OVER (%s ORDER BY %s ROWS UNBOUNDED PRECEDING) AS %s FROM %s"
+            .formatted(call, partitions, plan.sql(arrival), plan.sql(result), stage.from()));
+    return result;
+  }
+
+  /** Turns the rows into a table, in which each replaces the previous one with its identity. */
+  private void keepLatest(List<Slot> identity, List<Slot> values) {
+    Term struct = Operators.tuple(values.stream().map(Term::of).toList());
+    Slot latest = plan.slot("LATEST", struct.type());
+    groupBy(identity, calls(List.of(new Measure(new Latest(struct.type()), struct, latest))));
+    List<Term> fields = new ArrayList<>();
+    values.forEach(_ -> fields.add(Operators.field(Term.of(latest), fields.size())));
+    select(values, fields);
+  }
+
+  /** Adds columns for slots that expressions refer to already. */
+  private void select(List<Slot> slots, List<Term> values) {
+    List<String> columns = new ArrayList<>();
+    slots.forEach(
+        slot -> columns.add(plan.sql(values.get(columns.size())) + " AS " + plan.sql(slot)));
+    stage.replace("SELECT *, " + String.join(", ", columns) + " FROM " + stage.from());
+  }
+
+  static <T> List<T> concat(List<T> first, List<T> second) {
+    return Stream.concat(first.stream(), second.stream()).toList();
+  }
+
+  private record Latest(SqlType stateType) implements Aggregator {
+    @Override
+    public Object add(@Nullable Object state, Object input) {
+      return input;
+    }
+
+    @Override
+    public Object merge(Object first, Object second) {
+      return second;
+    }
+  }
+}

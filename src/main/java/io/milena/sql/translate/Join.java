@@ -1,0 +1,271 @@
+package io.milena.sql.translate;
+
+import static io.milena.sql.translate.Grouping.concat;
+
+import io.milena.sql.function.Casts;
+import io.milena.sql.function.Operators;
+import io.milena.sql.function.Slot;
+import io.milena.sql.function.Term;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.syntax.Expression.Operator;
+import io.milena.sql.syntax.Query;
+import io.milena.sql.syntax.Query.JoinType;
+import io.milena.sql.translate.JoinCondition.Equality;
+import io.milena.sql.translate.Relation.Bounds;
+import io.milena.sql.translate.Relation.Field;
+import io.milena.sql.translate.Relation.KeyColumn;
+import io.milena.sql.translate.Relation.Time;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Translates one JOIN. In a continuous query, a stream looks up the current rows of a table, two
+ * streams are an interval join, and two tables are a regular join. A one-shot join is always
+ * regular.
+ */
+final class Join {
+  private final Plan plan;
+  private final Query.Join clause;
+  private final Relation left;
+  private final Relation right;
+  private final Stage stage;
+  private final JoinCondition condition;
+
+  Join(Plan plan, Query.Join clause, Relation left, Relation right) {
+    this.plan = plan;
+    this.clause = clause;
+    this.left = left;
+    this.right = right;
+    this.stage = left.stage();
+    String alias = clause.source().alias().name();
+    if (new Scope(left.fields()).sources().stream().anyMatch(s -> s.name().equals(alias))) {
+      throw error("Two sources have the name " + alias + ".", "Give each of them its own alias.");
+    }
+    Binder.Subqueries none =
+        (subquery, _) -> {
+          throw new SqlException(
+              subquery.position(), "ON cannot contain a subquery.", "Move it to WHERE.");
+        };
+    Binder binder = new Binder(plan, new Scope(concat(left.fields(), right.fields())), none);
+    condition = JoinCondition.of(clause.on(), binder, right);
+  }
+
+  /**
+   * Joins the rows.
+   *
+   * @param lookup the right source, if its scan is a lookup
+   */
+  Relation apply(@Nullable Source lookup) {
+    validate(lookup != null);
+    if (lookup == null) {
+      joinRows();
+    } else {
+      lookUp(lookup);
+    }
+    Bounds bounds = bounds();
+    List<KeyColumn> keys =
+        plan.isContinuous()
+            ? new JoinKeys(clause.type(), left, right, condition).keys()
+            : List.of();
+    Time time = lookup == null ? time() : left.time();
+    boolean isTable = left.isTable() && right.isTable();
+    Definition.Kind kind = isTable ? Definition.Kind.TABLE : Definition.Kind.STREAM;
+    return new Relation(stage, kind, fields(keys, bounds, time), keys, bounds, time);
+  }
+
+  private void validate(boolean isLookup) {
+    Query.Within within = clause.within();
+    boolean bothStreams = !left.isTable() && !right.isTable();
+    if (within != null && !bothStreams) {
+      throw error("WITHIN applies only to a join of two streams.", "Remove it.");
+    } else if (!plan.isContinuous()) {
+      return;
+    } else if (condition.equalities().isEmpty()) {
+      throw error("A continuous join needs an equality of its two sides.", "Write ON a.x = b.y.");
+    } else if ((left.window() == null) != (right.window() == null)) {
+      throw error(
+          "Only one side of the join is windowed.",
+          "Declare the windowed topic as a stream, and use PARTITION BY to remove the window.");
+    } else if (left.isTable() && !right.isTable()) {
+      throw error("A table cannot be joined with a stream on its right.", "Put the stream first.");
+    } else if (!left.isTable() && right.isTable() && !isLookup) {
+      throw error(
+          "A stream cannot look up the rows of a subquery.", "Store them with CREATE TABLE AS.");
+    } else if (isLookup && clause.type() != JoinType.INNER && clause.type() != JoinType.LEFT) {
+      throw error(
+          "The rows of a table cannot trigger a join with a stream.", "Use JOIN or LEFT JOIN.");
+    } else if (bothStreams && within == null) {
+      throw error(
+          "A continuous join of two streams needs a time limit.",
+          "Add a clause such as WITHIN 1 HOUR, or declare the right topic with CREATE TABLE.");
+    } else if (within != null && within.graceMs() == null && clause.type() != JoinType.INNER) {
+      throw error(
+          "An outer join of two streams must know how long to wait for a match.",
+          "Add a clause such as GRACE PERIOD 1 MINUTE after WITHIN.");
+    }
+  }
+
+  private void joinRows() {
+    List<String> tests = new ArrayList<>();
+    for (Equality equality : equalities()) {
+      List<Term> sides = equality.unified();
+      Slot leftKey = stage.compute("LEFT_KEY", sides.getFirst());
+      tests.add(
+          plan.sql(leftKey)
+              + " = "
+              + plan.sql(right.stage().compute("RIGHT_KEY", sides.getLast())));
+    }
+    condition.others().forEach(test -> tests.add(plan.sql(test)));
+    Query.Within within = clause.within();
+    if (within != null) {
+      tests.addAll(timeTests(within));
+    }
+    plan.markStateful();
+    stage.replace(
+        "SELECT * FROM %s %s JOIN %s ON %s"
+            .formatted(
+                stage.from(), clause.type(), right.stage().from(), String.join(" AND ", tests)));
+  }
+
+  /** Returns the equalities of ON. A continuous join also matches the windows of its sides. */
+  private List<Equality> equalities() {
+    List<Equality> all = new ArrayList<>(condition.equalities());
+    Bounds a = left.window();
+    Bounds b = right.window();
+    for (int i = 0; plan.isContinuous() && a != null && b != null && i < 2; i++) {
+      if (!a.window().equals(b.window())) {
+        throw error("The two sides have different windows.", "Use the same WINDOW for both.");
+      }
+      List<Term> sides = List.of(Term.of(a.slots().get(i)), Term.of(b.slots().get(i)));
+      all.add(
+          new Equality(sides.getFirst(), sides.getLast(), Operators.apply(Operator.EQUAL, sides)));
+    }
+    return all;
+  }
+
+  /** The bounds on the time attributes let Flink discard old rows. The other test is exact. */
+  private List<String> timeTests(Query.Within within) {
+    long before = within.beforeMs();
+    long after = within.afterMs();
+    Term exact =
+        Term.strict(
+            "WITHIN",
+            Primitive.BOOLEAN,
+            List.of(Term.of(left.time().rowtime()), Term.of(right.time().rowtime())),
+            a -> a.bigint(0) - a.bigint(1) <= before && a.bigint(1) - a.bigint(0) <= after);
+    if (!plan.isContinuous()) {
+      return List.of(plan.sql(exact));
+    }
+    Slot a = left.time().attribute();
+    Slot b = right.time().attribute();
+    if (a == null || b == null) {
+      throw error(
+          "A join of two streams cannot follow a RIGHT or FULL join.",
+          "Write the first join to a stream with CREATE STREAM AS.");
+    }
+    String lower = Plan.interval(before + right.time().attributeLagMs(), clause.position());
+    String upper = Plan.interval(after + left.time().attributeLagMs(), clause.position());
+    String bounds =
+        plan.sql(b)
+            + " BETWEEN "
+            + plan.sql(a)
+            + " - "
+            + lower
+            + " AND "
+            + plan.sql(a)
+            + " + "
+            + upper;
+    return List.of(bounds, plan.sql(exact));
+  }
+
+  private void lookUp(Source table) {
+    List<String> tests = new ArrayList<>();
+    List<Term> others = new ArrayList<>(condition.others());
+    List<Slot> looked = new ArrayList<>();
+    for (Equality equality : equalities()) {
+      Slot column = equality.right().slot();
+      if (column == null || looked.contains(column)) {
+        others.add(equality.test());
+      } else {
+        Term value =
+            Binder.checked(clause.position(), () -> Casts.assign(equality.left(), column.type()));
+        tests.add(plan.sql(stage.compute("LOOKUP_KEY", value)) + " = " + table.column(column));
+        looked.add(column);
+      }
+    }
+    if (tests.isEmpty()) {
+      throw error(
+          "A table can be looked up only by its columns.",
+          "Compare an expression of the stream with a plain column of the table.");
+    }
+    table.slots().forEach(slot -> plan.define(slot, table.column(slot)));
+    others.forEach(test -> tests.add(plan.sql(test)));
+    table.slots().forEach(slot -> plan.define(slot, null));
+    Slot now = stage.add("ARRIVAL", Primitive.TIMESTAMP, "PROCTIME()");
+    stage.replace(
+        "SELECT probe.*, %s FROM %s AS probe %s JOIN %s FOR SYSTEM_TIME AS OF probe.%s ON %s"
+            .formatted(
+                table.renamedColumns(plan),
+                stage.from(),
+                clause.type(),
+                table.table(),
+                plan.sql(now),
+                String.join(" AND ", tests)));
+  }
+
+  private @Nullable Bounds bounds() {
+    Bounds a = left.window();
+    Bounds b = right.window();
+    return a == null || b == null || !plan.isContinuous()
+        ? null
+        : new Bounds(a.window(), either(a.start(), b.start()), either(a.end(), b.end()));
+  }
+
+  private Time time() {
+    Time a = left.time();
+    Time b = right.time();
+    Term latest = Operators.extreme(List.of(Term.of(a.rowtime()), Term.of(b.rowtime())), 1);
+    Query.Within within = clause.within();
+    return new Time(
+        stage.compute(Column.ROWTIME.name(), latest),
+        either(a.streamTime(), b.streamTime()),
+        either(a.offset(), b.offset()),
+        keepsLeft() ? a.attribute() : null,
+        a.attributeLagMs() + (within == null ? 0 : within.afterMs()));
+  }
+
+  /** Returns whether each result has a left row. */
+  private boolean keepsLeft() {
+    return clause.type() == JoinType.INNER || clause.type() == JoinType.LEFT;
+  }
+
+  private Slot either(Slot a, Slot b) {
+    return keepsLeft()
+        ? a
+        : stage.compute(a.name(), Operators.coalesce(List.of(Term.of(a), Term.of(b))));
+  }
+
+  /** Returns the fields of both sides, and those that the join adds without a qualifier. */
+  private List<Field> fields(List<KeyColumn> keys, @Nullable Bounds bounds, Time time) {
+    List<Field> fields = new ArrayList<>();
+    for (KeyColumn key : keys) {
+      if (key.synthetic()) {
+        fields.add(new Field(null, Objects.requireNonNull(key.name()), key.slot(), false));
+      }
+    }
+    left.fields().stream().filter(field -> field.source() != null).forEach(fields::add);
+    fields.addAll(right.fields());
+    fields.addAll(bounds == null ? List.of() : bounds.fields(null, true));
+    fields.add(new Field(null, Column.ROWTIME.name(), time.rowtime(), true));
+    return fields;
+  }
+
+  private SqlException error(String problem, String suggestion) {
+    return new SqlException(clause.position(), problem, suggestion);
+  }
+}

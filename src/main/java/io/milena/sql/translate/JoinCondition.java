@@ -1,0 +1,55 @@
+package io.milena.sql.translate;
+
+import io.milena.sql.function.Casts;
+import io.milena.sql.function.Slot;
+import io.milena.sql.function.Term;
+import io.milena.sql.function.Types;
+import io.milena.sql.syntax.Expression;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * An ON clause, split into the equalities by which Flink can partition or look up rows, and the
+ * remaining conditions.
+ */
+record JoinCondition(List<Equality> equalities, List<Term> others) {
+
+  /**
+   * An expression of the left rows that equals one of the right rows.
+   *
+   * @param test the whole comparison
+   */
+  record Equality(Term left, Term right, Term test) {
+    /** Returns both sides in their common type. */
+    List<Term> unified() {
+      return Casts.unify(List.of(left, right), "=");
+    }
+  }
+
+  static JoinCondition of(Expression on, Binder binder, Relation right) {
+    List<Slot> rightSlots = right.fields().stream().map(Relation.Field::slot).toList();
+    List<Equality> equalities = new ArrayList<>();
+    List<Term> others = new ArrayList<>();
+    for (Expression conjunct : Binder.conjuncts(on)) {
+      Term test = binder.condition(conjunct);
+      List<Term> sides =
+          Binder.isEquality(conjunct)
+              ? conjunct.operands().stream().map(binder::bind).toList()
+              : List.of();
+      List<Term> lefts = sides.stream().filter(side -> reads(side, rightSlots, false)).toList();
+      List<Term> rights = sides.stream().filter(side -> reads(side, rightSlots, true)).toList();
+      if (lefts.size() == 1 && rights.size() == 1) {
+        equalities.add(new Equality(lefts.getFirst(), rights.getFirst(), test));
+      } else {
+        others.add(test);
+      }
+    }
+    return new JoinCondition(equalities, others);
+  }
+
+  private static boolean reads(Term side, List<Slot> rightSlots, boolean right) {
+    return !side.inputs().isEmpty()
+        && !Types.hasMap(side.type())
+        && side.inputs().stream().allMatch(slot -> rightSlots.contains(slot) == right);
+  }
+}

@@ -1,0 +1,158 @@
+package io.milena.sql.translate;
+
+import static java.util.stream.Collectors.joining;
+
+import io.milena.sql.function.Aggregator;
+import io.milena.sql.function.Slot;
+import io.milena.sql.function.Term;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.Names;
+import io.milena.sql.model.Position;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.model.SqlType;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the scans, routines and settings of one statement, and writes the SQL for its terms.
+ * Each slot is a column with a name that is unique in the statement, so that the generated SQL
+ * needs no qualified names.
+ */
+final class Plan {
+  private static final int MAX_NAME_LENGTH = 30;
+  private static final int MAX_INTERVAL_DAYS = 999;
+
+  private final Mode mode;
+  private final List<Scan> scans = new ArrayList<>();
+  private final Map<String, Routine> routines = new LinkedHashMap<>();
+  private final Map<String, String> settings = new TreeMap<>();
+  private final Map<Slot, String> definitions = new HashMap<>();
+  private int slots;
+  private boolean stateful;
+
+  Plan(Mode mode) {
+    this.mode = mode;
+  }
+
+  Mode mode() {
+    return mode;
+  }
+
+  boolean isContinuous() {
+    return mode != Mode.ONE_SHOT;
+  }
+
+  Slot slot(String name, SqlType type) {
+    return new Slot(++slots, name, type);
+  }
+
+  /** Makes a slot stand for a SQL expression instead of a column, or for its column again. */
+  void define(Slot slot, @Nullable String sql) {
+    if (sql == null) {
+      definitions.remove(slot);
+    } else {
+      definitions.put(slot, sql);
+    }
+  }
+
+  boolean isColumn(Slot slot) {
+    return !definitions.containsKey(slot);
+  }
+
+  /** Adds a scan, and returns its name in the SQL. */
+  String scan(Definition definition, Scan.Kind kind, @Nullable Long watermarkDelayMs) {
+    String name = readable(definition.name()) + "_" + scans.size();
+    scans.add(new Scan(name, definition, kind, watermarkDelayMs));
+    stateful |= kind == Scan.Kind.CHANGELOG;
+    return Names.quote(name);
+  }
+
+  int scanCount() {
+    return scans.size();
+  }
+
+  void set(String flinkOption, String value) {
+    settings.put(flinkOption, value);
+  }
+
+  void markStateful() {
+    stateful = true;
+  }
+
+  String sql(Slot slot) {
+    return definitions.getOrDefault(slot, Names.quote(readable(slot.name()) + "_" + slot.index()));
+  }
+
+  String sql(List<Slot> columns) {
+    return columns.stream().map(this::sql).collect(joining(", "));
+  }
+
+  String sql(Term term) {
+    Slot slot = term.slot();
+    return slot != null ? sql(slot) : call("EXPRESSION", Routine.Scalar.of(term), term.inputs());
+  }
+
+  /** Returns the call of a table function that returns the structs of an array as rows. */
+  String tableCall(Term rows) {
+    return call("ROWS", new Routine.Table(Routine.Scalar.of(rows)), rows.inputs());
+  }
+
+  String aggregateCall(Aggregator aggregator, Slot input) {
+    String flinkCall = aggregator.flinkCall();
+    return flinkCall != null
+        ? flinkCall.replace("%s", sql(input))
+        : call("AGGREGATE", new Routine.Aggregate(input.type(), aggregator), List.of(input));
+  }
+
+  private String call(String kind, Routine routine, List<Slot> arguments) {
+    String name = kind + "_" + routines.size();
+    routines.put(name, routine);
+    return name + "(" + sql(arguments) + ")";
+  }
+
+  /** Returns the literal for a duration that the clause at the given position implies. */
+  static String interval(long millis, Position position) {
+    Duration d = Duration.ofMillis(millis);
+    if (d.toDays() > MAX_INTERVAL_DAYS) {
+      throw new SqlException(
+          position, "The duration is too long.", "Use at most " + MAX_INTERVAL_DAYS + " DAYS.");
+    }
+    return String.format(
+        Locale.ROOT,
+        "INTERVAL '%d %02d:%02d:%02d.%03d' DAY(3) TO SECOND(3)",
+        d.toDays(),
+        d.toHoursPart(),
+        d.toMinutesPart(),
+        d.toSecondsPart(),
+        d.toMillisPart());
+  }
+
+  Translation finish(
+      String sql,
+      Translation.Output output,
+      Translation.@Nullable Sink sink,
+      @Nullable DirectQuery direct) {
+    return new Translation(
+        mode,
+        sql,
+        List.copyOf(scans),
+        Collections.unmodifiableMap(routines),
+        Collections.unmodifiableMap(settings),
+        stateful,
+        output,
+        sink,
+        direct);
+  }
+
+  private static String readable(String name) {
+    return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH)).replaceAll("\\W", "_");
+  }
+}

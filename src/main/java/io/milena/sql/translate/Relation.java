@@ -1,0 +1,96 @@
+package io.milena.sql.translate;
+
+import io.milena.sql.function.Slot;
+import io.milena.sql.function.Term;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.Window;
+import io.milena.sql.syntax.Identifier;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows at some point of a query: their SQL, and the meaning of its columns.
+ *
+ * @param fields the columns that the next clause can name, in the order of {@code *}
+ * @param keys the key of a record, which also identifies the row of a table within its window
+ */
+record Relation(
+    Stage stage,
+    Definition.Kind kind,
+    List<Field> fields,
+    List<KeyColumn> keys,
+    @Nullable Bounds window,
+    Time time) {
+
+  /**
+   * A column that a query can name.
+   *
+   * @param source the alias that qualifies it, or null if the query itself generates it
+   * @param hidden whether {@code *} omits it
+   */
+  record Field(@Nullable Identifier source, String name, Slot slot, boolean hidden) {}
+
+  /**
+   * A column of the key.
+   *
+   * @param fingerprints the expressions that select this key. Only the first one always has the
+   *     key's value: another can be NULL in an outer join.
+   * @param name the name of the column if the query does not select it, or null to generate one
+   * @param synthetic whether a join adds the key as a column, because neither side has it
+   */
+  record KeyColumn(Slot slot, List<String> fingerprints, @Nullable String name, boolean synthetic) {
+    static KeyColumn of(Slot slot, Term term, @Nullable String name) {
+      return new KeyColumn(slot, List.of(term.fingerprint()), name, false);
+    }
+  }
+
+  /** The window of each row, in milliseconds since the epoch. */
+  record Bounds(Window window, Slot start, Slot end) {
+    List<Slot> slots() {
+      return List.of(start, end);
+    }
+
+    List<Field> fields(@Nullable Identifier source, boolean hidden) {
+      return List.of(
+          new Field(source, Column.WINDOWSTART.name(), start, hidden),
+          new Field(source, Column.WINDOWEND.name(), end, hidden));
+    }
+  }
+
+  /**
+   * The times of a row.
+   *
+   * @param rowtime the event time, which becomes the timestamp of the written record
+   * @param streamTime the latest event time in the row's partition, up to and including this row
+   * @param offset a number that orders rows with the same stream time
+   * @param attribute Flink's event time attribute, if the query has watermarks
+   * @param attributeLagMs the most by which the attribute is before the rowtime, after a join
+   */
+  record Time(
+      Slot rowtime, Slot streamTime, Slot offset, @Nullable Slot attribute, long attributeLagMs) {
+
+    /** Returns the times of a row that is computed from several records. */
+    static Time of(Slot rowtime) {
+      return new Time(rowtime, rowtime, rowtime, null, 0);
+    }
+  }
+
+  boolean isTable() {
+    return kind == Definition.Kind.TABLE;
+  }
+
+  /** Returns the columns of the key and the window. */
+  List<Slot> identity() {
+    List<Slot> slots = new ArrayList<>(keys.stream().map(KeyColumn::slot).toList());
+    if (window != null) {
+      slots.addAll(window.slots());
+    }
+    return slots;
+  }
+
+  Relation withFields(List<Field> others) {
+    return new Relation(stage, kind, others, keys, window, time);
+  }
+}

@@ -1,0 +1,50 @@
+package io.milena.sql.translate;
+
+import io.milena.sql.function.Aggregator;
+import io.milena.sql.function.Evaluator;
+import io.milena.sql.function.Slot;
+import io.milena.sql.function.Term;
+import io.milena.sql.model.SqlType;
+import java.io.Serializable;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A function that the generated SQL calls. Flink plans the scans, joins, groups and windows of a
+ * query, but each expression is a routine, so that it has ksqlDB's semantics and cannot fail a job.
+ */
+public sealed interface Routine extends Serializable {
+
+  /** A scalar function. It is called with the values of its inputs. */
+  record Scalar(List<Slot> inputs, SqlType type, Evaluator evaluator, boolean deterministic)
+      implements Routine {
+
+    static Scalar of(Term term) {
+      return new Scalar(
+          List.copyOf(term.inputs()), term.type(), term.evaluator(), term.deterministic());
+    }
+
+    /** Returns an array that can hold each input at the index of its slot. */
+    public @Nullable Object[] newFrame() {
+      return new Object[inputs.stream().mapToInt(Slot::index).max().orElse(0) + 1];
+    }
+
+    /** Returns the value for a row. If the row is invalid, it reports why and returns null. */
+    public @Nullable Object evaluate(@Nullable Object[] frame, Consumer<Throwable> errors) {
+      try {
+        return evaluator.evaluate(frame);
+      } catch (RuntimeException | StackOverflowError e) {
+        // A regular expression can overflow the stack on a long value.
+        errors.accept(e);
+        return null;
+      }
+    }
+  }
+
+  /** A table function. It returns a row for each struct in the array that {@code rows} computes. */
+  record Table(Scalar rows) implements Routine {}
+
+  /** An aggregate function with one argument. */
+  record Aggregate(SqlType input, Aggregator aggregator) implements Routine {}
+}

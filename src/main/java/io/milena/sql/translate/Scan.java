@@ -1,0 +1,31 @@
+package io.milena.sql.translate;
+
+import io.milena.sql.model.Definition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A table that must be registered in Flink before a translated query is planned. It has the {@link
+ * Definition#scannedColumns} under their exact names.
+ *
+ * @param name the name of the table in the generated SQL, which is unique in its statement
+ * @param watermarkDelayMs null if the query needs no watermarks. Otherwise the table also has the
+ *     column {@link #EVENT_TIME}, whose watermark follows each record by this many milliseconds and
+ *     ignores idle partitions.
+ */
+public record Scan(String name, Definition definition, Kind kind, @Nullable Long watermarkDelayMs) {
+
+  /** The name of the column that has ROWTIME as a TIMESTAMP(3) with a watermark. */
+  public static final String EVENT_TIME = "$rowtime";
+
+  /** The ways to read a topic. */
+  public enum Kind {
+    /** The records of a stream. The order of each partition must be preserved. */
+    RECORDS,
+    /** The upserts and deletes of a table, with its key and window as the primary key. */
+    CHANGELOG,
+    /** The current rows of a table, in a one-shot query. */
+    SNAPSHOT,
+    /** The current rows of a table, which a join looks up by the values of any columns. */
+    LOOKUP
+  }
+}
