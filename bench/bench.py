@@ -7,6 +7,7 @@ import itertools
 import json
 import os
 import re
+import shutil
 import signal
 import sys
 import time
@@ -14,16 +15,18 @@ import time
 sys.dont_write_bytecode = True
 
 import failover
+import groups
 import lifecycle
 import machine
 import report
 import wire
 from machine import progress
-from sides import Kafka, Milena, SideFailed
+from sides import Kafka, Milena, RabbitMq, SideFailed
 from tools import HOME, ToolFailed, Tools
 from workloads import http_workloads, secured_workloads, workloads
 
 QUICK_SCALE, QUICK_RECOVERY_GIB = 0.1, 0.5
+DEBIAN_RABBITMQ = '/usr/lib/rabbitmq/bin/rabbitmq-server'  # the script in /usr/sbin would switch to the user of the service
 WARM_PASS = 3  # results count as warm from this pass on, because all workloads have run twice
 
 
@@ -34,16 +37,17 @@ def partition_counts(text):
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1); the failover workloads require 3')
     parser.add_argument('--partitions', type=partition_counts, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
     parser.add_argument('--scale', type=float, help='length factor for the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
     parser.add_argument('--passes', type=int, default=WARM_PASS, help='number of passes over the workloads: the first is cold, the third and later are warm (default 3)')
-    parser.add_argument('--sides', default='milena,kafka', help='systems to measure (default milena,kafka)')
+    parser.add_argument('--sides', default='milena,kafka,rabbitmq', help='systems to measure (default milena,kafka,rabbitmq; only %s uses RabbitMQ)' % groups.SINGLE_JOBS)
+    parser.add_argument('--rabbitmq', metavar='FILE', help="RabbitMQ's rabbitmq-server script (default: Debian's, or the one on the PATH)")
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
     parser.add_argument('--recovery-gib', type=float, help='size of the log to recover after kill -9; default 5, with --quick %s' % QUICK_RECOVERY_GIB)
-    parser.add_argument('--port', type=int, default=19700, help='first of four free ports, or of nine with --nodes 3 (default 19700)')
+    parser.add_argument('--port', type=int, default=19700, help='first of seven free ports, or of nine with --nodes 3 (default 19700)')
     parser.add_argument('--dir', default=os.path.join(HOME, 'target', 'bench'), help="directory for data, Kafka's jars and logs (default target/bench)")
     parser.add_argument('--out', metavar='FILE', help='file to which results are appended as JSON lines (default DIR/results-TIME.jsonl)')
     parser.add_argument('--lock', metavar='FILE', help='hold a flock on FILE during each measurement, for shared machines')
@@ -64,8 +68,18 @@ def arguments():
         parser.error('--nodes 3 cannot be combined with --secure or the HTTP workloads')
     if options.nodes == 1 and 'failover' in options.only:
         parser.error('the failover workloads require a cluster: add --nodes 3')
-    if not set(options.sides) <= {'milena', 'kafka'}:
-        parser.error('--sides must be milena, kafka, or both separated by a comma')
+    if not set(options.sides) <= {'milena', 'kafka', 'rabbitmq'}:
+        parser.error('--sides must be one or more of milena, kafka and rabbitmq, separated by commas')
+    options.groups = [name for name in groups.NAMES if 'groups' in options.only and re.search(options.only, name)]
+    if options.groups and (options.nodes > 1 or options.secure):
+        parser.error('the groups workloads cannot be combined with --nodes 3 or --secure')
+    if 'rabbitmq' in options.sides and groups.SINGLE_JOBS in options.groups:
+        found = shutil.which(options.rabbitmq) if options.rabbitmq else shutil.which(DEBIAN_RABBITMQ) or shutil.which('rabbitmq-server')
+        if not found:
+            parser.error('%s needs RabbitMQ: install it (see bench/README.md) and pass --rabbitmq, or use --sides milena,kafka' % groups.SINGLE_JOBS)
+        options.rabbitmq = os.path.abspath(found)
+    else:
+        options.rabbitmq = None
     return options
 
 
@@ -88,7 +102,10 @@ class Bench:
         ports = {'milena': options.port, 'kafka': options.port + max(2, options.nodes)}
         kinds = {'milena': Milena, 'kafka': Kafka}
         self.sides = [kinds[name](os.path.join(self.directory, 'data', name), self.tools, ports[name], options.secure, options.nodes)
-                      for name in options.sides]
+                      for name in options.sides if name in kinds]
+        self.all_sides = list(self.sides)  # RabbitMQ takes part only in the groups workloads
+        if options.rabbitmq:
+            self.all_sides.append(RabbitMq(options.rabbitmq, os.path.join(self.directory, 'data', 'rabbitmq'), self.tools, options.port + 4, False, 1))
         for side in self.sides:
             if options.http and isinstance(side, Milena):
                 side.serve_http(options.port + 1)
@@ -120,6 +137,7 @@ class Bench:
             self._passes()
             if 'failover' in self.options.only:
                 self._failovers()
+            self._groups()
             if 'partitions' in self.options.only:
                 for side in self.sides:
                     self._lifecycle(lifecycle.many_partitions, side, self.options.partitions, 5 if self.options.quick else 10)
@@ -135,7 +153,7 @@ class Bench:
         return re.search(self.options.only, name) is not None
 
     def _check_ports(self):
-        for side in self.sides:
+        for side in self.all_sides:
             taken = [port for port in side.ports if not machine.port_is_free(port)]
             if taken:
                 raise SystemExit('bench: port %d, which %s would use, is in use: choose other ports with --port' % (taken[0], side.name))
@@ -215,6 +233,42 @@ class Bench:
                     self._write({'kind': 'failover', 'pass': number, 'side': side.name, 'workload': fault.name, 'longest_gap_s': gap_s})
                     progress('bench: pass %d  %-7s %-28s longest gap %.2f s' % (number, side.name, fault.name, gap_s))
                 side.kill()  # a controlled shutdown would wait for the quorum, which is shutting down too
+
+    def _groups(self):
+        """Runs the share group workloads in each pass, and then the other groups workloads once."""
+        selected, scale = self.options.groups, self.options.scale
+        sides = [side for side in self.all_sides if any(side.name in groups.SIDES[name] for name in selected)]
+        for side in sides:
+            with self._locked():
+                side.wipe()
+                side.start('first')
+                if side.name != 'rabbitmq' and any(name in selected and side.name in groups.SIDES[name] for name in (groups.BATCHES, groups.SINGLE_JOBS)):
+                    groups.fill(side, scale)
+                machine.await_idle(side.pids, 20)
+                side.pause()
+        for number in range(1, self.options.passes + 1):
+            order = sides if number % 2 else sides[::-1]
+            self._run_group_workload(groups.BATCHES, order, number, groups.batches, number, scale)
+            self._run_group_workload(groups.SINGLE_JOBS, order, number, groups.single_jobs, number, scale)
+        self._run_group_workload(groups.JOIN, sides, self.options.passes, groups.join)
+        self._run_group_workload(groups.DELAYED, sides, self.options.passes, groups.delayed, scale)
+        for side in sides:
+            side.stop()
+
+    def _run_group_workload(self, name, sides, number, measure, *parameters):
+        with self._locked():
+            for side in sides:
+                if name not in self.options.groups or side.name not in groups.SIDES[name]:
+                    continue
+                side.resume()
+                try:
+                    for figures in measure(side, *parameters):
+                        self._write({'kind': 'groups', 'pass': number, 'side': side.name, 'workload': name, **figures})
+                        progress('bench: pass %d  %-8s %-27s %s' % (number, side.name, name, ', '.join('%s %s' % pair for pair in figures.items())))
+                except (SideFailed, ToolFailed, wire.WireError, OSError) as failure:
+                    self._record_failure(side, name, number, failure)
+                finally:
+                    side.pause()
 
     def _run_workload(self, side, workload, number, read_later):
         """Runs one workload on one system while the other is paused."""
@@ -296,7 +350,7 @@ class Bench:
         for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, signal.SIG_IGN)
         self.tools.stop()
-        for side in self.sides:
+        for side in self.all_sides:
             side.stop()
 
 
@@ -320,7 +374,7 @@ def main():
     if options.list:
         known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
         print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery',
-                         'partitions', *(fault.name for fault in failover.FAULTS)]))
+                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES]))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)
@@ -329,7 +383,7 @@ def main():
     bench = Bench(options)
     try:
         failed = bench.run()
-    except SideFailed as failure:
+    except (SideFailed, ToolFailed) as failure:
         progress('bench: %s' % failure)
         return 1
     except KeyboardInterrupt:

@@ -58,7 +58,7 @@ def measure(side, fault, topic, warmup_s):
 
     wire.await_partitions(side.endpoint, topic, 1, time.monotonic() + REJOIN_TIMEOUT_S, has_intended_leader, 'are led by node %d' % replicas[0])
     machine.await_idle(side.pids)
-    load = side.tools.start_failover_load(side.bootstrap_servers, topic, RECORDS_PER_S)
+    load = side.tools.start_load('FailoverLoad', side.bootstrap_servers, topic, RECORDS_PER_S)
     try:
         _read_line(load)
         time.sleep(warmup_s)

@@ -1,6 +1,8 @@
 """Operating system helpers for CPU time, memory, ports and warming the page cache."""
+import contextlib
 import os
 import socket
+import subprocess
 import sys
 import threading
 import time
@@ -14,12 +16,31 @@ def progress(text):
 
 def cpu_seconds(*pids):
     """Returns the total user and system CPU time of the processes since they started."""
-    ticks = 0
+    return sum(_name_and_seconds('/proc/%d/stat' % pid)[1] for pid in pids)
+
+
+def jit_seconds(*pids):
+    """Returns the part of cpu_seconds that the current compiler threads of JVMs have used."""
+    total = 0
     for pid in pids:
-        with open('/proc/%d/stat' % pid) as stat:
-            fields = stat.read().rpartition(')')[2].split()
-        ticks += int(fields[11]) + int(fields[12])
-    return ticks / _TICKS
+        for thread in os.listdir('/proc/%d/task' % pid):
+            with contextlib.suppress(OSError):  # the thread has ended
+                name, seconds = _name_and_seconds('/proc/%d/task/%s/stat' % (pid, thread))
+                total += seconds if name.startswith(('C1 Compiler', 'C2 Compiler')) else 0
+    return total
+
+
+def _name_and_seconds(path):
+    with open(path) as stat:
+        name, _, rest = stat.read().partition('(')[2].rpartition(')')
+    fields = rest.split()
+    return name, (int(fields[11]) + int(fields[12])) / _TICKS
+
+
+def live_heap_bytes(pid):
+    """Returns the size of the objects on a JVM's heap after a full garbage collection."""
+    jcmd = os.path.join(os.path.dirname(os.readlink('/proc/%d/exe' % pid)), 'jcmd')
+    return int(subprocess.run([jcmd, str(pid), 'GC.class_histogram'], check=True, capture_output=True, text=True).stdout.split()[-1])
 
 
 def idle_cpu_ms_per_s(pids, seconds):

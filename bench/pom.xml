@@ -4,6 +4,7 @@
 
     mvn -f bench/pom.xml -P broker prepare-package -Djars=DIRECTORY    the baseline broker, and the client of Latency.java
     mvn -f bench/pom.xml -P tools  prepare-package -Djars=DIRECTORY    the perf tools that generate load for both systems
+    mvn -f bench/pom.xml -P rabbitmq prepare-package -Djars=DIRECTORY  the client of RabbitLoad.java
 
   Two versions are needed. The tools' artifacts were not published for 4.4.0, and those of 4.3.1 do not link against newer clients
   (internal classes moved), so the tools run with the clients of their own version. Both systems get the same tools.
@@ -21,6 +22,7 @@
   <properties>
     <kafka.broker.version>4.4.0</kafka.broker.version>
     <kafka.tools.version>4.3.1</kafka.tools.version>
+    <rabbitmq.client.version>5.38.0</rabbitmq.client.version>
     <log4j2.version>2.25.5</log4j2.version>
     <jars>${project.basedir}/../target/bench/jars</jars>
   </properties>
@@ -67,6 +69,16 @@
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-clients</artifactId>
           <version>${kafka.broker.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>rabbitmq</id>
+      <dependencies>
+        <dependency>
+          <groupId>com.rabbitmq</groupId>
+          <artifactId>amqp-client</artifactId>
+          <version>${rabbitmq.client.version}</version>
         </dependency>
       </dependencies>
     </profile>

@@ -4,6 +4,8 @@ import re
 import statistics
 from dataclasses import dataclass
 
+import groups
+
 WARM_PASS = 3
 
 
@@ -56,6 +58,14 @@ SECURED_TARGETS = [
 ]
 SECURED_START_LATER_S = 0.3
 
+GROUP_CPU_TARGETS = [  # workload, the system that it is compared with, the limit of the ratio
+    (groups.BATCHES, 'kafka', 0.6),
+    (groups.SINGLE_JOBS, 'rabbitmq', 0.5),
+]
+JOIN_RATIO = 0.25
+JOIN_GAP_MS = 5 * groups.RECORD_INTERVAL_MS  # a longer gap between the records of a member counts as a pause
+DELAYED_JOB_BYTES = 64
+
 
 class Results:
     """figures[phase][workload][side][figure] -> list of values; phase is cold or warm."""
@@ -64,6 +74,7 @@ class Results:
         self.figures, self.failures, self.header = {}, [], {}
         self.gaps = {}  # fault -> side -> the longest gap of each pass
         self.partitions = {}  # figure -> side -> values
+        self.groups = []  # the lines of the groups workloads
         self._peaks = {}
         for path in paths:
             with open(path) as file:
@@ -93,6 +104,8 @@ class Results:
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
             case 'failover':
                 self.gaps.setdefault(line['workload'], {}).setdefault(line['side'], []).append(line['longest_gap_s'])
+            case 'groups':
+                self.groups.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
                     self.partitions.setdefault(figure, {}).setdefault(line['side'], []).append(value)
@@ -202,6 +215,42 @@ def _partitions_rows(results):
     return ['', '| many partitions | Milena | Kafka | ratio |', '|---|---|---|---|', *rows] if rows else []
 
 
+def _group_figure(results, workload, side, figure, combine=statistics.median):
+    """Combines the values of the warm passes, or of the last pass of a shorter run. Of several fetch sizes, the best one counts."""
+    lines = [line for line in results.groups if (line['workload'], line['side']) == (workload, side)]
+    first_pass = min(WARM_PASS, max((line['pass'] for line in lines), default=0))
+    by_size = {}
+    for line in lines:
+        if line['pass'] >= first_pass:
+            by_size.setdefault(line.get('fetch_kib'), []).append(line[figure])
+    return min(map(combine, by_size.values()), default=None)
+
+
+def _groups_rows(results):
+    rows = []
+
+    def add(workload, title, figure, peer, ratio_max=None, value_max=None, combine=statistics.median):
+        milena, other = (_group_figure(results, workload, side, figure, combine) for side in ('milena', peer))
+        if milena is None and other is None:
+            return
+        ratio = milena / other if ratio_max and milena is not None and other else None
+        value, limit = (ratio, ratio_max) if ratio_max else (milena, value_max)
+        rows.append('| %s | %s | %s | %s | %s | %s | %s |' % (
+            workload, title, _text(milena), '-' if other is None else '%s (%s)' % (_text(other), peer),
+            '-' if ratio is None else '**%.2f**' % ratio, '≤ %g' % limit if limit else '-',
+            '-' if value is None or not limit else 'met' if value <= limit else 'missed'))
+
+    for workload, peer, limit in GROUP_CPU_TARGETS:
+        add(workload, 'broker CPU, s/million', 'cpu_s_per_million', peer, ratio_max=limit)
+        add(workload, 'the same without JIT compiler threads', 'cpu_s_per_million_without_jit', peer, ratio_max=limit)
+        add(workload, 'CPU of other processes, s', 'other_cpu_s', peer)
+    add(groups.JOIN, 'first record of a new member, s', 'first_record_s', 'kafka', ratio_max=JOIN_RATIO)
+    add(groups.JOIN, 'longest gap of another member, ms', 'longest_gap_ms', 'kafka', value_max=JOIN_GAP_MS, combine=max)
+    add(groups.JOIN, 'the same before the joins', 'stable_gap_ms', 'kafka', combine=max)
+    add(groups.DELAYED, 'live heap per job, bytes', 'bytes_per_job', None, value_max=DELAYED_JOB_BYTES)
+    return ['', '| workload | figure | Milena | compared with | ratio | target | |', '|---|---|---|---|---|---|---|', *rows] if rows else []
+
+
 def _targets(results, name):
     """Returns the targets of a workload. A secured run uses the secured targets if the workload has any."""
     for targets in SECURED_TARGETS if results.header.get('secure') else [], TARGETS:
@@ -219,7 +268,7 @@ def summarise(paths):
         print('| workload | figure | cold: Milena | Kafka | ratio | warm: Milena | Kafka | ratio | target | | other CPU s, Milena / Kafka: cold; warm |')
         print('|---|---|---|---|---|---|---|---|---|---|---|')
     print('\n'.join(rows + _fsync_rows(results) + _http_rows(results) + _secured_start_rows(results)
-                    + _failover_rows(results) + _partitions_rows(results)))
+                    + _failover_rows(results) + _partitions_rows(results) + _groups_rows(results)))
     for failure in results.failures:
         print('\nFAILED: pass %d, %s, %s: %s' % (failure['pass'], failure['side'], failure['workload'], failure['error'].splitlines()[0][:300]))
     return 0

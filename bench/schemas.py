@@ -2,13 +2,12 @@
 """Measures the schema registry's memory and CPU use on a fresh local node: schemas.py PID HTTP_PORT [TOPICS]. Requires wrk and jcmd."""
 import http.client
 import json
-import os
 import re
 import subprocess
 import sys
 import time
 
-from machine import cpu_seconds, resident_mib
+from machine import cpu_seconds, live_heap_bytes, resident_mib
 
 
 def run(*command):
@@ -16,8 +15,7 @@ def run(*command):
 
 
 def live_mb(pid):
-    jcmd = os.path.join(os.path.dirname(os.readlink(f"/proc/{pid}/exe")), "jcmd")
-    return int(run(jcmd, str(pid), "GC.class_histogram").split()[-1]) / 1e6
+    return live_heap_bytes(pid) / 1e6
 
 
 def register(connection, subject, fields):

@@ -1,9 +1,10 @@
-"""Starts, pauses, kills and stops the two systems. Both listen on the loopback interface, with default or equally secured settings."""
+"""Starts, pauses, kills and stops the systems. All listen on the loopback interface, with default or equally secured settings."""
 import base64
 import contextlib
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import time
 import uuid
@@ -222,7 +223,8 @@ class Kafka(Side):
                         'default.replication.factor=3', 'min.insync.replicas=2']
         else:
             topology = ['controller.quorum.bootstrap.servers=' + controller, 'offsets.topic.replication.factor=1',
-                        'transaction.state.log.replication.factor=1', 'transaction.state.log.min.isr=1']
+                        'transaction.state.log.replication.factor=1', 'transaction.state.log.min.isr=1',
+                        'share.coordinator.state.topic.replication.factor=1', 'share.coordinator.state.topic.min.isr=1']
         with open(self._properties(node), 'w') as file:
             file.write('\n'.join([
                 'process.roles=broker,controller', 'node.id=%d' % node, *topology,
@@ -279,3 +281,55 @@ class Kafka(Side):
         super()._await_exit(nodes, timeout_s)
         for node in self._processes.keys() & nodes:
             self._processes.pop(node).wait()
+
+
+class RabbitMq(Side):
+    """One RabbitMQ node with default settings and no plugins. It has its own Erlang port mapper, and leaves an installed service alone."""
+
+    name = 'rabbitmq'
+
+    def __init__(self, server, *arguments):
+        """`server` is the path of the rabbitmq-server script."""
+        super().__init__(*arguments)
+        self._server = server
+        self._processes = []
+
+    def _ports(self, node):
+        return [self.port, self.port + 1, self.port + 2]  # AMQP, Erlang distribution, port mapper
+
+    def start(self, topic, new_topic=True):
+        """Starts the node and waits until it accepts connections. The arguments are ignored."""
+        self._launch(self.nodes)
+        pid_file, deadline = Path(self.directory, 'rabbitmq.pid'), time.monotonic() + READY_TIMEOUT_S
+        while time.monotonic() < deadline and all(process.poll() is None for process in self._processes):
+            with contextlib.suppress(OSError, ValueError):
+                self.running[1] = int(pid_file.read_text())
+                socket.create_connection(self.endpoint.address).close()
+                return
+            time.sleep(0.1)
+        raise SideFailed('rabbitmq did not become ready; its log is in %s' % self.directory)
+
+    def _launch(self, nodes):
+        amqp, distribution, port_mapper = map(str, self._ports(1))
+        files = {'CONF_ENV_FILE': 'rabbitmq-env.conf', 'CONFIG_FILE': 'rabbitmq.conf', 'ENABLED_PLUGINS_FILE': 'plugins',
+                 'MNESIA_BASE': 'data', 'LOG_BASE': 'log', 'PID_FILE': 'rabbitmq.pid'}
+        environment = {
+            **os.environ, **{'RABBITMQ_' + name: os.path.join(self.directory, file) for name, file in files.items()},
+            'PATH': os.path.dirname(self._server) + os.pathsep + os.environ['PATH'],  # a conda environment has its own Erlang
+            'HOME': self.directory, 'ERL_EPMD_ADDRESS': '127.0.0.1', 'ERL_EPMD_PORT': port_mapper, 'RABBITMQ_DIST_PORT': distribution,
+            'RABBITMQ_NODENAME': 'bench@localhost', 'RABBITMQ_NODE_IP_ADDRESS': '127.0.0.1', 'RABBITMQ_NODE_PORT': amqp,
+            'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS': '-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}'}
+        Path(self.directory, 'rabbitmq.conf').touch()
+        with open(os.path.join(self.directory, 'out.log'), 'ab') as log:
+            for command in 'epmd', self._server:
+                self._processes.append(subprocess.Popen([command], env=environment, cwd=self.directory,
+                                                        stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True))
+
+    def _await_exit(self, nodes, timeout_s):
+        while self._processes:
+            process = self._processes.pop()  # first the server's script, then the port mapper
+            machine.await_exit(process.pid, timeout_s if self._processes and self.running else 0)
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+        super()._await_exit(nodes, timeout_s)

@@ -1,4 +1,5 @@
-"""Kafka's perf tools, Latency.java and FailoverLoad.java, and the jars and payloads they need."""
+"""Kafka's perf tools, the Java programs in this directory, and the jars and payloads they need."""
+import glob
 import json
 import os
 import random
@@ -54,8 +55,8 @@ class Tools:
         """Fetches the jars and compiles the classes, so that neither happens between measurements."""
         self.jars('broker'), self.jars('tools')
         os.makedirs(self._classes, exist_ok=True)
-        compile_ = [os.path.join(self._bin, 'javac'), '-nowarn', '-d', self._classes,
-                    '-cp', self.jars('broker'), os.path.join(HERE, 'Latency.java'), os.path.join(HERE, 'FailoverLoad.java')]
+        compile_ = [os.path.join(self._bin, 'javac'), '-nowarn', '-proc:none', '-d', self._classes,
+                    '-cp', self.jars('broker') + os.pathsep + self.jars('rabbitmq'), *glob.glob(os.path.join(HERE, '*.java'))]
         subprocess.run(compile_, check=True)
         with open(self._log_config, 'w') as file:
             file.write('rootLogger.level = ERROR\nrootLogger.appenderRef.stderr.ref = stderr\nappender.stderr.type = Console\n'
@@ -66,10 +67,10 @@ class Tools:
         directory = os.path.join(self._directory, 'jars', profile)
         done, pom = os.path.join(directory, '.complete'), os.path.join(HERE, 'pom.xml')
         if not os.path.exists(done) or os.path.getmtime(done) < os.path.getmtime(pom):
-            progress("bench: fetching Kafka's jars (%s) ..." % profile)
+            progress("bench: fetching jars (%s) ..." % profile)
             command = ['mvn', '-q', '-B', '-ntp', '-f', pom, '-P', profile, 'prepare-package', '-Djars=' + directory]
             if subprocess.run(command, stdout=2).returncode:
-                raise SystemExit("bench: could not fetch Kafka's jars: see Maven's output above")
+                raise SystemExit("bench: could not fetch the jars: see Maven's output above")
             open(done, 'w').close()
         return os.path.join(directory, '*')
 
@@ -96,9 +97,9 @@ class Tools:
         return [self.java, TOOL_HEAP, *KAFKA_JVM_FLAGS, '-Dlog4j2.configurationFile=' + self._log_config,
                 '-cp', classpath, main, *map(str, arguments)]
 
-    def start_failover_load(self, bootstrap_servers, topic, per_second):
-        """Starts FailoverLoad.java and returns its process, whose standard input and output are text pipes."""
-        command = self._command(self._classes + os.pathsep + self.jars('broker'), 'FailoverLoad', [bootstrap_servers, topic, per_second])
+    def start_load(self, main, *arguments):
+        """Starts a Java program of this directory and returns its process, whose standard input and output are text pipes."""
+        command = self._command(self._classes + os.pathsep + self.jars('rabbitmq' if main == 'RabbitLoad' else 'broker'), main, arguments)
         self._current = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         return self._current
 
