@@ -68,8 +68,10 @@ final class BatchFinder {
       return null;
     }
     if (position - windowPosition + BatchLayout.HEADER_BYTES > window.limit()) {
-      window =
-          RegionReader.read(region.slice(position, Math.min(leftBytes, WINDOW_BYTES))).buffer();
+      // After a large batch, the window would probably contain only this header.
+      boolean isLarge = current != null && current.sizeBytes() >= WINDOW_BYTES / 2;
+      int readBytes = isLarge ? BatchLayout.HEADER_BYTES : Math.min(leftBytes, WINDOW_BYTES);
+      window = RegionReader.read(region.slice(position, readBytes)).buffer();
       windowPosition = position;
     }
     StoredBatch batch =
