@@ -257,6 +257,10 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
     private long sequence;
     private boolean isWriterClosed;
+    private boolean requiresSync;
+
+    /** The metadata index from which {@link #requiresSync} was derived. */
+    private long durabilityIndex = Long.MIN_VALUE;
 
     Writer(SharePartitionKey key, int leaderEpoch) {
       this.key = key;
@@ -278,10 +282,7 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
     public synchronized CompletableFuture<Void> write(
         long startOffset, List<StateRange> ranges, SkipCounts skipped) {
       ShareStateResponse state = Objects.requireNonNull(opened, "the writer is not open");
-      MetadataImage image = metadata.image();
-      TopicImage topic = image.topic(key.topicId());
-      boolean requiresSync =
-          topic != null && EffectiveConfigs.isFsyncOnAnyNode(image, topic.name());
+      refreshDurability();
       return start(
               new ShareStateRequest.Write(
                   key,
@@ -294,6 +295,15 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
                   skipped,
                   requiresSync))
           .thenAccept(_ -> {});
+    }
+
+    private void refreshDurability() {
+      MetadataImage image = metadata.image();
+      if (image.appliedIndex() != durabilityIndex) {
+        TopicImage topic = image.topic(key.topicId());
+        requiresSync = topic != null && EffectiveConfigs.isFsyncOnAnyNode(image, topic.name());
+        durabilityIndex = image.appliedIndex();
+      }
     }
 
     private CompletableFuture<ShareStateResponse> start(ShareStateRequest request) {
