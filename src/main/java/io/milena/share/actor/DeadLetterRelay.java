@@ -117,13 +117,7 @@ final class DeadLetterRelay {
               : new BatchFinder(view.log(), view.highWatermark(), false).find(failure.offset());
       List<Record> match = new ArrayList<>(1);
       if (batch != null) {
-        decoder.forEach(
-            batch,
-            record -> {
-              if (record.offset() == failure.offset()) {
-                match.add(record);
-              }
-            });
+        decoder.forEach(batch, failure.offset(), failure.offset(), match::add);
       }
       Record original = match.isEmpty() ? null : match.getFirst();
       sizeBytes += original == null ? 0 : original.sizeInBytes();

@@ -62,6 +62,23 @@ final class DeliveryReader {
    *     fails. They are not part of the result.
    */
   Delivery read(ReplicaView view, LongConsumer onCompacted) throws IOException {
+    if (!addFromCache()) {
+      addFromLog(view);
+    }
+    BaseRecords records = parts.size() == 1 ? parts.getFirst() : concatenate();
+    return new Delivery(rangesFound(onCompacted), records, acquisition.remaining());
+  }
+
+  /** Copies the records if the decoder has all of them, which needs no access to the log. */
+  private boolean addFromCache() throws IOException {
+    StoredBatch batch = decoder.cachedBatch(offsets[0], offsets[offsets.length - 1]);
+    return batch != null
+        && !isWorthSendingWhole(batch, offsets.length)
+        && addCopy(batch, 0, offsets.length);
+  }
+
+  private void addFromLog(ReplicaView view) throws IOException {
+    found.clear();
     // The checksums were verified when the cursor passed these batches.
     BatchFinder batches = new BatchFinder(view.log(), view.highWatermark(), false);
     int from = 0;
@@ -78,8 +95,6 @@ final class DeliveryReader {
       from = to;
     }
     endRun();
-    BaseRecords records = parts.size() == 1 ? parts.getFirst() : concatenate();
-    return new Delivery(rangesFound(onCompacted), records, acquisition.remaining());
   }
 
   /** Returns the index of the first acquired offset at or after an offset. */
@@ -89,19 +104,29 @@ final class DeliveryReader {
   }
 
   private void add(StoredBatch batch, int from, int to) throws IOException {
-    boolean isWorthSendingWhole =
-        to - from == batch.recordCount()
-            || (2 * (to - from) >= batch.recordCount()
-                && batch.sizeBytes() <= PARTIAL_BATCH_BYTES_MAX);
-    if (!batch.hasGaps() && isWorthSendingWhole) {
+    if (isWorthSendingWhole(batch, to - from)) {
       found.set(from, to);
       addWhole(batch);
-      return;
+    } else if (!addCopy(batch, from, to)) {
+      addWhole(batch);
     }
+  }
+
+  private static boolean isWorthSendingWhole(StoredBatch batch, int acquired) {
+    return !batch.hasGaps()
+        && (acquired == batch.recordCount()
+            || (2 * acquired >= batch.recordCount()
+                && batch.sizeBytes() <= PARTIAL_BATCH_BYTES_MAX));
+  }
+
+  /** Copies the acquired records, or returns false if the whole compressed batch is smaller. */
+  private boolean addCopy(StoredBatch batch, int from, int to) throws IOException {
     List<Record> subset = new ArrayList<>();
     long[] subsetBytes = {0};
     decoder.forEach(
         batch,
+        offsets[from],
+        offsets[to - 1],
         record -> {
           int index = Arrays.binarySearch(offsets, from, to, record.offset());
           if (index >= 0) {
@@ -113,11 +138,13 @@ final class DeliveryReader {
           }
         });
     if (subsetBytes[0] >= batch.sizeBytes()) {
-      addWhole(batch); // The compressed batch is smaller than the copy would be.
-    } else if (!subset.isEmpty()) {
+      return false;
+    }
+    if (!subset.isEmpty()) {
       endRun();
       parts.add(batch.withOnly(subset));
     }
+    return true;
   }
 
   private void addWhole(StoredBatch batch) {
