@@ -20,6 +20,11 @@ public class CarrierThread extends Thread {
     super(null, task, name, stackBytes, false);
   }
 
+  /** Returns whether this thread is an event loop, whose {@link #carry} only queues a task. */
+  public boolean isLoop() {
+    return false;
+  }
+
   /**
    * Runs a task that may block on a disk. Only this thread may call this method. An event loop
    * overrides it to run the task after its current step (see {@link LoopThreads}).

@@ -198,6 +198,11 @@ public final class LoopThreads {
     }
 
     @Override
+    public boolean isLoop() {
+      return true;
+    }
+
+    @Override
     public boolean carry(Runnable task) {
       if (!isInTask) {
         deferred.add(task);

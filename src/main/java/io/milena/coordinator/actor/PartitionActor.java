@@ -3,6 +3,7 @@ package io.milena.coordinator.actor;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.AbstractOnMessageBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -250,10 +251,12 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private ActorRef<StateMachineActor.Command> spawn(
       CoordinatorStateMachine owned, boolean resuming) {
     String key = owned.key();
+    String dispatcher = log.kind().dispatcher();
     ActorRef<StateMachineActor.Command> actor =
         getContext()
             .spawnAnonymous(
-                StateMachineActor.create(owned, resuming, log, listing, getContext().getSelf()));
+                StateMachineActor.create(owned, resuming, log, listing, getContext().getSelf()),
+                dispatcher == null ? Props.empty() : DispatcherSelector.fromConfig(dispatcher));
     getContext().watchWith(actor, new Ended(key, actor));
     live.put(key, actor);
     routes.put(key, actor);

@@ -22,9 +22,12 @@ final class LogScanner {
 
   /**
    * The work of one call, so that a long run of filtered or delayed records does not delay
-   * acknowledgements.
+   * acknowledgements or the other connections of a network loop.
    */
   private static final int SCAN_BYTES_MAX = 4 * 1024 * 1024;
+
+  /** The number of bytes that each record counts as, in addition to its stored size. */
+  private static final long RECORD_COST_BYTES = 256;
 
   private final SharePartition partition;
   private final BatchDecoder decoder;
@@ -74,7 +77,7 @@ final class LogScanner {
       if (batch == null) {
         break;
       }
-      scannedBytes += batch.sizeBytes();
+      scannedBytes += batch.sizeBytes() + RECORD_COST_BYTES * batch.recordCount();
       if (!batch.has(BatchLayout.CONTROL_FLAG) && !(isCommitted && isAborted(view.log(), batch))) {
         add(batch, config, retentionMs, now);
       }

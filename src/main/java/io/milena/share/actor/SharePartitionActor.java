@@ -36,6 +36,9 @@ final class SharePartitionActor {
   private static final long EPOCH_CHECK_MS = 5_000;
   private static final long IDLE_MS = 60_000;
 
+  /** A timer continues a long scan, because a message to itself would keep a network loop busy. */
+  private static final Duration SCAN_PAUSE = Duration.ofMillis(1);
+
   private final SharePartitions owner;
   private final ShareEnvironment environment;
   private final SharePartitionKey key;
@@ -253,7 +256,7 @@ final class SharePartitionActor {
       boolean hadRecords = partition.hasRecords();
       if (!isScanQueued && partition.scan(view, 1, now)) {
         isScanQueued = true;
-        self.tell(Signal.SCAN);
+        timers.startSingleTimer(Signal.SCAN, SCAN_PAUSE);
       }
       if (partition.hasRecords() && (mayWake || !hadRecords)) {
         wakeOne();

@@ -11,6 +11,7 @@ import io.milena.share.LockOwner;
 import io.milena.share.SharePartitionStatus;
 import io.milena.share.Unblock;
 import io.milena.share.state.SharePartitionKey;
+import io.milena.share.state.ShareStateKind;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -151,12 +152,11 @@ public final class SharePartitions {
         != null;
   }
 
-  /** The actor reads the log, so it runs on the dispatcher for blocking calls. */
   private ActorRef<ShareCommand> spawn(SharePartitionKey key, Replica replica) {
     return system.systemActorOf(
         SharePartitionActor.create(this, environment, key, replica),
         "share-partition-" + spawned.incrementAndGet(),
-        DispatcherSelector.blocking());
+        DispatcherSelector.fromConfig(ShareStateKind.DISPATCHER));
   }
 
   void remove(SharePartitionKey key, ActorRef<ShareCommand> actor) {
