@@ -227,9 +227,12 @@ class ShareGroupMembershipTest {
 
     assertThat(groups(ExitCode.OK, "describe " + name))
         .contains("share group")
-        .containsPattern(name + " +0 +0 +7 +1");
-    assertThat(groups(ExitCode.USAGE, "reset-offsets " + name + " --all-topics --to earliest"))
-        .contains("is a share group");
+        .containsPattern(name + " +0 +0 +7 +7 +0");
+    assertThat(
+            groups(
+                ExitCode.CONFLICT,
+                "reset-offsets " + name + " --all-topics --to earliest --execute"))
+        .contains("still has members");
     leave("a");
     groups(ExitCode.OK, "delete " + name);
     groups(ExitCode.NOT_FOUND, "describe " + name);

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ClassicGroupDescription;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
@@ -36,7 +37,6 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -98,7 +98,7 @@ final class DescribeCommand implements Callable<Integer> {
             ? ShareGroups.find(admin, id)
             : Optional.empty();
     if (share.isPresent()) {
-      GroupReport details = GroupReports.fetch(connection, id, share.get().coordinator());
+      GroupReport details = GroupReports.ofShareGroup(connection, admin, id);
       return report -> describeShare(share.get(), details, report);
     }
     // The admin client throws IllegalArgumentException if the group is not a consumer group.
@@ -132,12 +132,10 @@ final class DescribeCommand implements Callable<Integer> {
         lines);
   }
 
-  /** Returns the members and the last rebalance, or nothing if the coordinator does not tell. */
-  private List<String> membership(String id, @Nullable Node coordinator, ObjectNode report) {
+  /** Returns the members and the last rebalance, or nothing if the broker cannot report them. */
+  private List<String> membership(String id, Supplier<Node> coordinator, ObjectNode report) {
     try {
-      return coordinator == null
-          ? List.of()
-          : GroupReports.membership(GroupReports.fetch(connection, id, coordinator), report);
+      return GroupReports.membership(GroupReports.fetch(connection, id, coordinator), report);
     } catch (CliException e) {
       output.warning(String.valueOf(e.getMessage()));
       return List.of();
@@ -263,7 +261,7 @@ final class DescribeCommand implements Callable<Integer> {
     String kind = group.type().toString().toLowerCase(Locale.ROOT) + " group, ";
     String epoch = group.groupEpoch().map(it -> "epoch " + it + ", ").orElse("");
     List<String> lines = new ArrayList<>(table.isEmpty() ? List.of() : table.lines());
-    lines.addAll(membership(group.groupId(), group.coordinator(), report));
+    lines.addAll(membership(group.groupId(), () -> coordinator(admin, group.groupId()), report));
     show(group.groupId(), report, kind + epoch + describe(total), lines);
     ends.warnAboutMissing(output);
   }
@@ -276,6 +274,13 @@ final class DescribeCommand implements Callable<Integer> {
     return "lag unknown in %d partition%s%s"
         .formatted(
             unknown, unknown == 1 ? "" : "s", lag.known() == 0 ? "" : ", at least " + lag.known());
+  }
+
+  private static Node coordinator(Admin admin, String id) {
+    return Failures.await(
+            admin.describeConsumerGroups(List.of(id)).describedGroups().get(id),
+            "describe group '" + id + "'")
+        .coordinator();
   }
 
   /** Returns 0 for a topic that cannot be described; reading its offsets reports the reason. */

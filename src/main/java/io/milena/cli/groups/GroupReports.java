@@ -17,26 +17,61 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.NotCoordinatorException;
+import org.apache.kafka.common.utils.Utils;
 
 /** Requests and formats the facts about a group that Kafka's APIs do not provide. */
 public final class GroupReports {
 
+  private static final long RETRY_PAUSE_MS = 50;
+
   private GroupReports() {}
 
-  /** Requests the report of a group from its coordinator. */
-  static GroupReport fetch(Connection connection, String group, Node coordinator) {
-    try {
-      return GroupReportApi.call(
-          connection.privateClient(),
-          addressOf(coordinator),
-          group,
-          (int) connection.timeout().toMillis());
-    } catch (IOException | ApiException e) {
-      throw Failures.failed("get the details of group '" + group + "' from its coordinator", e);
+  /**
+   * Requests the report of a group.
+   *
+   * @param coordinator looks up the coordinator before each attempt
+   */
+  static GroupReport fetch(Connection connection, String group, Supplier<Node> coordinator) {
+    return retrying(
+        connection,
+        NotCoordinatorException.class,
+        "get the details of group '" + group + "' from its coordinator",
+        timeoutMs ->
+            GroupReportApi.call(
+                connection.privateClient(), addressOf(coordinator.get()), group, timeoutMs));
+  }
+
+  static GroupReport ofShareGroup(Connection connection, Admin admin, String id) {
+    return fetch(connection, id, () -> ShareGroups.require(admin, id).coordinator());
+  }
+
+  /** A request of one of Milena's own APIs. */
+  interface Call<T> {
+    T run(int timeoutMs) throws IOException;
+  }
+
+  /** Repeats a call while it fails with a temporary error, until the timeout has passed. */
+  static <T> T retrying(
+      Connection connection,
+      Class<? extends ApiException> temporary,
+      String operation,
+      Call<T> call) {
+    long deadlineNanos = System.nanoTime() + connection.timeout().toNanos();
+    while (true) {
+      try {
+        return call.run((int) connection.timeout().toMillis());
+      } catch (IOException | ApiException e) {
+        if (!temporary.isInstance(e) || System.nanoTime() - deadlineNanos >= 0) {
+          throw Failures.failed(operation, e);
+        }
+        Utils.sleep(RETRY_PAUSE_MS);
+      }
     }
   }
 
@@ -46,7 +81,7 @@ public final class GroupReports {
 
   /** Returns the jobs of a share group. */
   public static QueueReport queue(Connection connection, Admin admin, String group) {
-    return queueOf(fetch(connection, group, ShareGroups.require(admin, group).coordinator()));
+    return queueOf(ofShareGroup(connection, admin, group));
   }
 
   static QueueReport queueOf(GroupReport report) {
@@ -69,7 +104,7 @@ public final class GroupReports {
       table.row(
           Utf8.printable(member.id()),
           Utf8.printable(member.clientId()),
-          member.host(),
+          member.host().replace("/", ""),
           member.epoch() < 0 ? "-" : member.epoch(),
           partitions(member.assigned(), json.putObject("assigned")),
           partitions(member.revoking(), json.putObject("revoking")));

@@ -5,16 +5,13 @@ import io.milena.api.share.UnblockKeyApi;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
-import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
 import io.milena.monitor.QueueReport;
 import io.milena.notation.Utf8;
 import io.milena.share.SharePartitionStatus;
 import io.milena.share.Unblock;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,8 +46,6 @@ import picocli.CommandLine.Parameters;
       "  bin/milena groups unblock ledger --topic payments --partition 2 --offset 1200"
     })
 final class UnblockCommand implements Callable<Integer> {
-
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
 
   @Parameters(paramLabel = "GROUP", description = "The ID of the share group.")
   private String group = "";
@@ -199,25 +194,17 @@ final class UnblockCommand implements Callable<Integer> {
   }
 
   private long send(TopicPartition source, Unblock request, SourcePartitions partitions) {
-    String operation = "unblock the key in " + source;
-    long deadlineNanos = System.nanoTime() + connection.timeout().toNanos();
-    while (true) {
-      try {
-        return UnblockKeyApi.call(
-            connection.privateClient(),
-            partitions.leader(source),
-            group,
-            source,
-            request,
-            (int) connection.timeout().toMillis());
-      } catch (CoordinatorLoadInProgressException loading) {
-        if (System.nanoTime() - deadlineNanos >= 0) {
-          throw Failures.failed(operation, loading);
-        }
-        Utils.sleep(RETRY_PAUSE.toMillis());
-      } catch (IOException | ApiException e) {
-        throw Failures.failed(operation, e);
-      }
-    }
+    return GroupReports.retrying(
+        connection,
+        CoordinatorLoadInProgressException.class,
+        "unblock the key in " + source,
+        timeoutMs ->
+            UnblockKeyApi.call(
+                connection.privateClient(),
+                partitions.leader(source),
+                group,
+                source,
+                request,
+                timeoutMs));
   }
 }

@@ -42,7 +42,14 @@ record ShareLoop(
   private static final int POLL_RECORDS_MAX = 500;
 
   /** How long to wait for jobs that are locked, because this consumer may have prefetched them. */
-  private static final Duration LOCKED_WAIT = Duration.ofSeconds(2);
+  private static final int LOCKED_POLLS_MAX = 8;
+
+  /** The jobs that are left to wait for. */
+  private enum Remaining {
+    MORE,
+    LOCKED,
+    NONE
+  }
 
   static Map<String, String> settings(String group, long countMax) {
     return Map.of(
@@ -66,15 +73,22 @@ record ShareLoop(
       consumer.subscribe(List.of(topic));
       long count = 0;
       long lastJobNanos = System.nanoTime();
-      while (count < countMax) {
+      int pollsWithOnlyLocked = 0;
+      while (count < countMax && pollsWithOnlyLocked < LOCKED_POLLS_MAX) {
         int taken = take(consumer.poll(POLL_TIMEOUT), countMax - count);
         count += taken;
         if (taken > 0) {
           lastJobNanos = System.nanoTime();
-        } else if (isFinished(
-            admin, topic, group, Duration.ofNanos(System.nanoTime() - lastJobNanos))) {
+        }
+        Remaining remaining =
+            taken > 0
+                ? Remaining.MORE
+                : remaining(
+                    admin, topic, group, Duration.ofNanos(System.nanoTime() - lastJobNanos));
+        if (remaining == Remaining.NONE) {
           break;
         }
+        pollsWithOnlyLocked = remaining == Remaining.LOCKED ? pollsWithOnlyLocked + 1 : 0;
       }
       return count;
     }
@@ -111,9 +125,11 @@ record ShareLoop(
   /**
    * Decides after an empty poll whether to stop. A share consumer cannot see the end of a queue.
    */
-  private boolean isFinished(Admin admin, String topic, String group, Duration idle) {
+  private Remaining remaining(Admin admin, String topic, String group, Duration idle) {
     if (isFollowing) {
-      return idleTimeout != null && idle.compareTo(idleTimeout) >= 0;
+      return idleTimeout != null && idle.compareTo(idleTimeout) >= 0
+          ? Remaining.NONE
+          : Remaining.MORE;
     }
     boolean isLate = idle.compareTo(connection.timeout()) >= 0;
     QueueReport queue;
@@ -123,11 +139,11 @@ record ShareLoop(
       if (isLate) {
         throw e;
       }
-      return false; // The group may not have been created yet.
+      return Remaining.MORE; // The group may not have been created yet.
     }
     RecordCounts counts = queue.counts();
     if (!queue.partitions().isEmpty() && queue.lag().total() != null && counts.available() == 0) {
-      return counts.locked() == 0 || idle.compareTo(LOCKED_WAIT) >= 0;
+      return counts.locked() == 0 ? Remaining.NONE : Remaining.LOCKED;
     }
     if (isLate) {
       throw new CliException(
@@ -135,6 +151,6 @@ record ShareLoop(
           "received no job from '%s' for %d s, although some may be ready: other members may have their partitions. See 'bin/milena groups describe %s'"
               .formatted(topic, idle.toSeconds(), group));
     }
-    return false;
+    return Remaining.MORE;
   }
 }
