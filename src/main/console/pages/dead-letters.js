@@ -13,7 +13,7 @@ import { path } from '../lib/route.js';
 import { Search } from '../lib/search.js';
 
 const TOPIC_SETTING = 'errors.deadletterqueue.topic.name';
-const SHOWN_CHARACTERS = 40;
+const SHOWN_CHARACTERS = 80;
 
 /** Returns a header that the node has added to a dead letter. */
 const fact = (record, name) => record.headers.findLast(({ key }) => key === `__dlq.errors.${name}`)?.value ?? '';
@@ -29,7 +29,7 @@ function job(record) {
 const payload = part => record =>
   record.key === null && record.value === null
     ? html`<i class="muted">not copied</i>`
-    : html`<code><${InlineValue} of=${record} part=${part} length=${SHOWN_CHARACTERS} /></code>`;
+    : html`<code class="clipped"><${InlineValue} of=${record} part=${part} length=${SHOWN_CHARACTERS} /></code>`;
 
 const COLUMNS = [
   { label: 'Failed', cell: row => recordLink(row.topic, row.partition, row.offset, time(row.timestamp)) },

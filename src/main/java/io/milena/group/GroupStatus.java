@@ -160,13 +160,15 @@ public record GroupStatus(
   }
 
   /**
-   * Returns the member that each partition is assigned to. The result is empty for a classic group
-   * whose members are not consumers.
+   * Returns the member that owns each partition, including those that it is revoking. The result is
+   * empty for a classic group whose members are not consumers.
    */
   public Map<TopicPartition, MemberStatus> readers() {
     Map<TopicPartition, MemberStatus> readers = new HashMap<>();
-    members.forEach(
-        member -> assigned(member).forEach(partition -> readers.put(partition, member)));
+    for (MemberStatus member : members) {
+      assigned(member).forEach(partition -> readers.put(partition, member));
+      member.pendingRevocation().forEach(partition -> readers.put(partition, member));
+    }
     return readers;
   }
 

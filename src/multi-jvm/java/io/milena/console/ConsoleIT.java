@@ -367,6 +367,11 @@ class ConsoleIT {
               joining.poll(Duration.ofMillis(100)).isEmpty()
                   && visitor.text().contains("revoking 1 partition"),
           "the pending revocation");
+      visitor.sees("shipments 0 packer", "shipments 1 packer", "shipments 2 packer");
+      assertThat(
+              Commands.run(0, "groups", "describe", "packing", "-b", nodes.getFirst().bootstrap()))
+          .contains("consumer group, epoch", "packer at 127.0.0.1 joined")
+          .containsPattern("shipments:\\S+ +shipments:\\d");
       visitor.inspect("consumer-group");
     }
   }
