@@ -68,7 +68,7 @@ public final class PrivateApiKeys {
   /** Returns the status of share-partitions that the node leads. */
   public static final short QUEUE_STATUS = 0x4D28;
 
-  /** Returns what Kafka's APIs do not tell about a group that the node coordinates, for the CLI. */
+  /** Returns the details of a group that the node coordinates, for the CLI. */
   public static final short GROUP_REPORT = 0x4D29;
 
   /** Unblocks a key of a share-partition that the node leads, for the CLI. */

@@ -30,8 +30,7 @@ public final class QueueDiagnosis {
     diagnosis.unwrittenDeadLetters();
     diagnosis.blockedKeys();
     diagnosis.paused(PauseReason.LOCK_LIMIT, Severity.NOTE);
-    // Workers that use HTTP hold locks without being members.
-    if (members == 0 && queue.counts().locked() == 0) {
+    if (members == 0) {
       diagnosis.noWorkers();
     }
     diagnosis.lostJobs();

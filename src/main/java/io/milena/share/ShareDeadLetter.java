@@ -58,7 +58,7 @@ public record ShareDeadLetter(
     return value;
   }
 
-  /** Returns the number of delivery attempts, or 0 if the letter does not tell. */
+  /** Returns the number of delivery attempts, or 0 if the letter does not have it. */
   public int deliveryCount() {
     String count = header(content, "delivery.count");
     return count.matches("\\d{1,9}") ? Integer.parseInt(count) : 0;

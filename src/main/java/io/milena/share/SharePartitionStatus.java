@@ -4,7 +4,7 @@ import io.milena.share.state.SkipCounts;
 import java.util.List;
 
 /**
- * What the leader of a partition knows about the jobs of one share group.
+ * The jobs of one share group in one partition, as reported by the partition's leader.
  *
  * @param startOffset the offset of the oldest incomplete record
  * @param isExact whether all unread records are known to be ready. Otherwise, some of them may turn
@@ -50,5 +50,11 @@ public record SharePartitionStatus(
         pauseReason,
         deadLetterProblem,
         newHeldOffsets);
+  }
+
+  /** Returns this status with another reason why dead letters cannot be written. */
+  public SharePartitionStatus withDeadLetterProblem(String problem) {
+    return new SharePartitionStatus(
+        startOffset, counts, isExact, skipped, totals, pauseReason, problem, heldOffsets);
   }
 }

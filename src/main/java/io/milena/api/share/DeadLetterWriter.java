@@ -88,6 +88,25 @@ public final class DeadLetterWriter implements DeadLetterSink {
     return created.thenCompose(_ -> produce(groupId, config, source, letters));
   }
 
+  @Override
+  public String problem(DeadLetterConfig config) {
+    MetadataImage image = metadata.image();
+    TopicImage topic = image.topic(config.topic());
+    boolean isUsable =
+        topic == null
+            ? config.topic().isEmpty() || config.autoCreatesTopic()
+            : hasOptedIn(image, topic);
+    return isUsable ? "" : requirement(config);
+  }
+
+  private boolean hasOptedIn(MetadataImage image, TopicImage topic) {
+    return Boolean.parseBoolean(topicValue(image, topic, OPT_IN));
+  }
+
+  private static String requirement(DeadLetterConfig config) {
+    return "Topic %s must exist and have %s=true.".formatted(config.topic(), OPT_IN);
+  }
+
   private CompletionStage<?> create(String topic) {
     var definition =
         new MetadataCommand.NewTopic(
@@ -108,9 +127,8 @@ public final class DeadLetterWriter implements DeadLetterSink {
       String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters) {
     MetadataImage image = metadata.image();
     TopicImage topic = image.topic(config.topic());
-    if (topic == null || !Boolean.parseBoolean(topicValue(image, topic, OPT_IN))) {
-      throw Errors.INVALID_CONFIG.exception(
-          "Topic %s must exist and have %s=true.".formatted(config.topic(), OPT_IN));
+    if (topic == null || !hasOptedIn(image, topic)) {
+      throw Errors.INVALID_CONFIG.exception(requirement(config));
     }
     boolean mayCopy = DeadLetterPermissions.mayCopy(authorizer, config, source.topic());
     int bytesMax = Integer.parseInt(topicValue(image, topic, TopicConfig.MAX_MESSAGE_BYTES_CONFIG));

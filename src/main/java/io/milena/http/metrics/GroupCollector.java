@@ -36,7 +36,7 @@ record GroupCollector(HttpNode node) implements MultiCollector {
     Samples revocations =
         new Samples(
             "milena_group_pending_revocations",
-            "Partitions that members have been told to give up and still own");
+            "Partitions that members must give up and still own");
     Samples rebalances =
         new Samples(
             "milena_group_last_rebalance_timestamp_seconds",

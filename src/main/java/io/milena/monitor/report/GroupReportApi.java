@@ -57,7 +57,7 @@ public final class GroupReportApi extends SingleVersionApi {
    * @param epoch the member epoch, or -1 in a classic group
    * @param isAwaited whether the rebalance in progress is waiting for this member
    * @param assigned the partition numbers by topic
-   * @param revoking the partitions that the member has been told to give up
+   * @param revoking the partitions that the member must give up
    */
   public record Member(
       String id,

@@ -26,4 +26,7 @@ public interface DeadLetterSink {
    */
   CompletionStage<Integer> write(
       String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters);
+
+  /** Returns why a write with these settings would fail, or an empty string if none is known. */
+  String problem(DeadLetterConfig config);
 }

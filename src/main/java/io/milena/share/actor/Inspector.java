@@ -39,7 +39,7 @@ final class Inspector {
   record Loaded(int stateEpoch, SharePartitionStatus status) {}
 
   /**
-   * What a preview depends on, apart from the time and the end of the log.
+   * The inputs of a preview, apart from the time and the end of the log.
    *
    * @param totals those of the actor, which reveal changes that the summary does not show
    */
@@ -139,7 +139,14 @@ final class Inspector {
     }
     Inputs inputs = new Inputs(summary, config, view.log().logStartOffset(), totals);
     return cached(key, inputs, endOffset, () -> compute(key, replica, inputs))
-        .thenApply(preview -> preview.statusAt(endOffset));
+        .thenApply(preview -> withProblem(preview.statusAt(endOffset), config));
+  }
+
+  /** Explains why failed records are waiting, although nothing is trying to write them now. */
+  private SharePartitionStatus withProblem(SharePartitionStatus status, ShareGroupConfig config) {
+    return status.counts().awaitingDeadLetter() == 0
+        ? status
+        : status.withDeadLetterProblem(environment.deadLetters().problem(config.deadLetters()));
   }
 
   /** Returns the previous preview if it is still valid or in progress, and otherwise starts one. */

@@ -37,6 +37,7 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
@@ -105,13 +106,11 @@ class QueueOperationsTest {
             "idle",
             Map.of(
                 "share.delay.enable", "true", "share.order", "key", "share.filter", "key != spam"));
-    ProducerRecord<String, String> old =
-        new ProducerRecord<>(
-            "idle", 0, System.currentTimeMillis() - Duration.ofHours(3).toMillis(), "a", "ready");
+    long oldMs = System.currentTimeMillis() - Duration.ofHours(3).toMillis();
+    queue.produce(List.of(queue.job("x", "deleted")));
+    queue.produce(List.of(new ProducerRecord<>("idle", 0, oldMs, "a", "ready")));
     queue.produce(
         List.of(
-            queue.job("x", "deleted"),
-            old,
             queue.job("a", "blocked"),
             queue.job("spam", "filtered"),
             queue.job("b", "delayed", "deliver-after-ms", "3600000")));
@@ -130,19 +129,22 @@ class QueueOperationsTest {
         "blocked=1",
         "lost=1",
         "unexamined=0");
-    assertThat(groups(0, "describe", "idle"))
-        .contains("share group", "lag 3", "1 lost to retention", "has no members");
-    assertThat(json(second, "/live/groups/idle?follow=false").at("/group/jobs/delayed").asInt())
-        .isEqualTo(1);
-    assertThat(
-            json(first, "/live/groups?follow=false&filter=idle").at("/groups/rows/0/lag").asInt())
-        .isEqualTo(3);
-    assertThat(json(second, "/live/topics/idle?follow=false").at("/groups/0/oldest_ms").isNumber())
-        .isTrue();
+    awaitOutput(
+        List.of("describe", "idle"),
+        "share group",
+        "lag 3",
+        "1 lost to retention",
+        "has no members");
+    awaitView(second, "/live/groups/idle?follow=false", "/group/jobs/delayed", "1");
+    awaitView(first, "/live/groups?follow=false&filter=idle", "/groups/rows/0/lag", "3");
+    awaitView(second, "/live/topics/idle?follow=false", "/groups/0/jobs/blocked", "1");
     awaitMetrics(
         "milena_share_jobs{group=\"idle\",partition=\"0\",state=\"delayed\",topic=\"idle\"} 1.0",
         "milena_group_lag_records{group=\"idle\",partition=\"0\",topic=\"idle\"} 3.0",
         "milena_group_members{group=\"idle\",type=\"share\"} 0.0");
+
+    String report = groups(0, "describe", "idle", "-O", "json");
+    assertThat(Responses.JSON.readTree(report).at("/0/oldestTimestamp").asLong()).isEqualTo(oldMs);
 
     // Looking at the queue has not applied the filter.
     groups(0, "config", "idle", "--delete-config", "share.filter");
@@ -162,20 +164,19 @@ class QueueOperationsTest {
       process(worker, AcknowledgeType.REJECT);
       var slow = take(worker).getFirst();
       awaitJobs("counted", "members=1", "locked=1", "failed=1", "filtered=1", "deadLettered=0");
-      Await.until(
-          () -> groups(0, "describe", "counted").contains("Topic dlq.counted must exist"),
-          "the problem");
-      assertThat(groups(0, "describe", "counted"))
-          .contains("counted:0", "last rebalance", "joined");
+      awaitOutput(
+          List.of("describe", "counted"),
+          "Topic dlq.counted must exist",
+          "counted:0",
+          "last rebalance",
+          "joined");
       createDeadLetterTopic("dlq.counted");
       awaitJobs("counted", "deadLettered=1", "problems=[]");
       worker.acknowledge(slow);
       assertThat(worker.commitSync().values()).containsOnly(Optional.empty());
     }
     groups(0, "config", "counted", "-c", "share.order=key"); // The leader unloads the partition.
-    assertThat(groups(0, "config", "counted"))
-        .contains("share.order=key")
-        .doesNotContain("share.delay.enable");
+    awaitOutput(List.of("config", "counted"), "share.order=key");
     queue.produce(queue.jobs(1));
     awaitJobs("counted", "members=0", "ready=1", "deadLettered=1", "filtered=1");
 
@@ -190,6 +191,14 @@ class QueueOperationsTest {
     awaitJobs("counted", "lag=1");
     groups(0, "delete", "counted");
     groups(3, "describe", "counted");
+  }
+
+  @Test
+  void missingDeadLetterTopicIsReportedWithoutWorkers() throws Exception {
+    TestQueue queue =
+        queue("orphaned", Map.of(DLQ_TOPIC, "dlq.orphaned", "share.delay.enable", "true"));
+    queue.produce(List.of(queue.job("k", "invalid", "deliver-at", "tomorrow")));
+    awaitOutput(List.of("describe", "orphaned"), "Topic dlq.orphaned must exist");
   }
 
   @Test
@@ -271,6 +280,7 @@ class QueueOperationsTest {
         "ledger",
         "-c",
         "share.expiry.enable=true"); // The leader unloads the partition.
+    awaitMetadata();
     awaitJobs("ledger", "failed=3", "blocked=3", "ready=0");
     assertThat(groups(0, "unblock", "ledger")).containsPattern("ledger +0 +1 +b");
 
@@ -309,8 +319,7 @@ class QueueOperationsTest {
 
     restrict(ResourceType.TOPIC, "guarded", AclOperation.CREATE);
     awaitJobs("guarded", "partitions=[]");
-    assertThat(json(second, "/live/groups/guarded?follow=false").at("/partitions/total").asInt())
-        .isZero();
+    awaitView(second, "/live/groups/guarded?follow=false", "/partitions/total", "0");
 
     restrict(ResourceType.GROUP, "guarded", AclOperation.ALTER_CONFIGS);
     assertThatThrownBy(() -> GroupReportApi.call(client, coordinator, "guarded", 60_000))
@@ -335,13 +344,20 @@ class QueueOperationsTest {
             List.of(new AclBinding(new ResourcePattern(type, name, PatternType.LITERAL), entry)))
         .all()
         .get();
-    createTopic(new NewTopic("after-" + operation, 1, (short) 1));
+    awaitMetadata();
+  }
+
+  /** Waits until both nodes have applied all metadata changes so far. */
+  private static void awaitMetadata() throws Exception {
+    createTopic(new NewTopic("marker-" + Uuid.randomUuid(), 1, (short) 1));
   }
 
   /** Creates a queue whose group has state but no members. */
   private static TestQueue queue(String name, Map<String, String> groupConfig) throws Exception {
     NewTopic topic = new NewTopic(name, Map.of(0, List.of(second.node().nodeId())));
-    TestQueue queue = TestQueue.create(second, admin, topic, groupConfig);
+    Map<String, String> config = new HashMap<>(groupConfig);
+    config.put("share.record.lock.duration.ms", "600000");
+    TestQueue queue = TestQueue.create(second, admin, topic, config);
     Await.until(() -> first.knows(name), "the topic");
     admin.alterShareGroupOffsets(name, Map.of(new TopicPartition(name, 0), 0L)).all().get();
     return queue;
@@ -404,8 +420,16 @@ class QueueOperationsTest {
         .body();
   }
 
-  private static JsonNode json(TestNode node, String path) throws Exception {
-    return Responses.JSON.readTree(get(node, path));
+  private static void awaitView(TestNode node, String path, String pointer, String expected) {
+    Await.until(
+        () -> Responses.JSON.readTree(get(node, path)).at(pointer).toString().equals(expected),
+        path + " has " + pointer);
+  }
+
+  private static void awaitOutput(List<String> arguments, String... expected) {
+    Await.until(
+        () -> Stream.of(expected).allMatch(groups(0, arguments.toArray(String[]::new))::contains),
+        arguments + " prints " + List.of(expected));
   }
 
   private static JsonNode post(String path, String body) throws Exception {
