@@ -45,7 +45,8 @@ groups:
           summary: "{{ $value }} nodes are fenced"
           description: "These nodes are registered, but the leader of the metadata quorum is not receiving their heartbeats."
       - alert: MilenaConsumerGroupBehind
-        expr: max by (group) (milena_group_lag_seconds) > 600
+        # The oldest job of a share group is old by design while jobs are delayed.
+        expr: max by (group) (milena_group_lag_seconds unless on (group, topic, partition) milena_share_jobs{state="delayed"} > 0) > 600
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -58,6 +59,19 @@ groups:
         annotations:
           summary: "The lag of consumer group {{ $labels.group }} is unknown in {{ $value }} partitions"
           description: "These partitions hold records but have no committed offset, or have no leader. See 'bin/milena groups describe {{ $labels.group }}'."
+      - alert: MilenaShareGroupPaused
+        expr: max by (group, reason) (milena_share_paused{reason!="lock_limit"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.group }} is held up: {{ $labels.reason }}"
+          description: "'bin/milena groups describe {{ $labels.group }}' shows the cause and the remedy."
+      - alert: MilenaShareGroupLostJobs
+        expr: sum by (group) (increase(milena_share_skipped_jobs_total{reason="lost"}[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Jobs of share group {{ $labels.group }} were deleted before they were processed"
+          description: "Raise the topic's retention.ms, or add workers."
       - alert: MilenaMalformedConnections
         expr: rate(milena_kafka_connections_malformed_total[5m]) > 0.1
         for: 10m

@@ -13,6 +13,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -34,12 +35,24 @@ class MonitoringFilesTest {
       }
     }
     assertThat(named).hasSizeGreaterThan(15);
-    try (TestNode node = TestNode.start(data, Map.of("milena.http", "127.0.0.1:0"));
+    try (TestNode node =
+            TestNode.start(
+                data,
+                Map.of(
+                    "milena.http",
+                    "127.0.0.1:0",
+                    "share.coordinator.state.topic.num.partitions",
+                    "1"));
+        Admin admin = node.admin();
         HttpClients http = new HttpClients(node.http());
         var producer = node.producer(Map.of());
         var consumer = node.consumer(Map.of("group.id", "behind"))) {
       producer.send(new ProducerRecord<>("measured", "a")).get();
       consumer.commitSync(Map.of(new TopicPartition("measured", 0), new OffsetAndMetadata(0)));
+      admin
+          .alterShareGroupOffsets("queue", Map.of(new TopicPartition("measured", 0), 0L))
+          .all()
+          .get();
       System.gc(); // So that there is a pause to be measured.
       Await.until(
           () -> {
