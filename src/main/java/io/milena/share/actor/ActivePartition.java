@@ -71,7 +71,7 @@ final class ActivePartition {
     this.stateEpoch = state.stateEpoch();
     this.config = environment.configs().of(key.groupId()).share();
     this.partition =
-        new SharePartition(state, config, SharePartition.RangeLimits.DEFAULT, environment.now());
+        new SharePartition(state, config, SharePartition.Limits.DEFAULT, environment.now());
     this.scanner =
         new LogScanner(partition, decoder, environment, key.groupId(), replica.partition().topic());
     this.deadLetters =

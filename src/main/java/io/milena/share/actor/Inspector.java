@@ -175,7 +175,7 @@ final class Inspector {
     ReplicaView view = replica.view();
     ShareGroupConfig config = inputs.config();
     SharePartition copy =
-        new SharePartition(state, config, SharePartition.RangeLimits.DEFAULT, now);
+        new SharePartition(state, config, SharePartition.Limits.DEFAULT, now);
     copy.onLogStart(view.log().logStartOffset());
     try {
       new LogScanner(

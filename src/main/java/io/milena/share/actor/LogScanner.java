@@ -57,8 +57,49 @@ final class LogScanner {
    */
   boolean scan(ReplicaView view, ShareGroupConfig config, int requested, Moment now)
       throws IOException {
-    boolean isCommitted = config.isolationLevel() == IsolationLevel.READ_COMMITTED;
     long endOffset = endOffset(view, config);
+    boolean hasMoreToReread = reread(view.log(), endOffset, config, now);
+    return readAhead(view, endOffset, config, requested, now) || hasMoreToReread;
+  }
+
+  /** Refills the queues of hot keys, and returns whether it stopped early. */
+  private boolean reread(LogView log, long endOffset, ShareGroupConfig config, Moment now)
+      throws IOException {
+    BatchFinder batches = null;
+    long previousOffset = Long.MAX_VALUE;
+    long scannedBytes = 0;
+    for (long offset = partition.nextReread(now); offset >= 0; offset = partition.nextReread(now)) {
+      if (scannedBytes >= SCAN_BYTES_MAX) {
+        return true;
+      }
+      if (batches == null || offset < previousOffset) {
+        batches = new BatchFinder(log, endOffset, true);
+      }
+      previousOffset = offset;
+      StoredBatch batch = batches.find(offset);
+      if (batch == null) {
+        break;
+      }
+      scannedBytes += batch.sizeBytes();
+      long retentionMs = retentionMs(config);
+      decoder.forEach(
+          batch,
+          record ->
+              partition.onReread(
+                  record.offset(),
+                  record.sizeInBytes(),
+                  termsOf(record, config, retentionMs),
+                  now));
+      partition.rereadTo(batch.lastOffset() + 1);
+    }
+    return false;
+  }
+
+  /** Advances the cursor, and returns whether it stopped early. */
+  private boolean readAhead(
+      ReplicaView view, long endOffset, ShareGroupConfig config, int requested, Moment now)
+      throws IOException {
+    boolean isCommitted = config.isolationLevel() == IsolationLevel.READ_COMMITTED;
     if (partition.cursor() >= endOffset || partition.needsRecords(requested) == 0) {
       return false;
     }
@@ -66,7 +107,7 @@ final class LogScanner {
       filter = config.filter().isEmpty() ? _ -> true : environment.filters().apply(config.filter());
       filterText = config.filter();
     }
-    long retentionMs = config.isDelayEnabled() ? environment.retentionMs().applyAsLong(topic) : -1;
+    long retentionMs = retentionMs(config);
     BatchFinder batches = new BatchFinder(view.log(), endOffset, true);
     long scannedBytes = 0;
     while (partition.needsRecords(requested) > 0) {
@@ -119,15 +160,22 @@ final class LogScanner {
           }
           if (filter.test(record)
               && !(isRedrive && Redrive.isForOtherGroup(record.headers(), groupId))) {
-            DeliveryTerms terms =
-                DeliveryHeaders.termsOf(
-                    config, record.key(), record.headers(), record.timestamp(), retentionMs);
+            DeliveryTerms terms = termsOf(record, config, retentionMs);
             partition.onRecord(record.offset(), record.sizeInBytes(), startsBatch[0], terms, now);
             startsBatch[0] = false;
           } else {
             partition.onFiltered(record.offset());
           }
         });
+  }
+
+  private long retentionMs(ShareGroupConfig config) {
+    return config.isDelayEnabled() ? environment.retentionMs().applyAsLong(topic) : -1;
+  }
+
+  private static DeliveryTerms termsOf(Record record, ShareGroupConfig config, long retentionMs) {
+    return DeliveryHeaders.termsOf(
+        config, record.key(), record.headers(), record.timestamp(), retentionMs);
   }
 
   private static boolean dependsOnContent(ShareGroupConfig config) {

@@ -13,6 +13,7 @@ final class Backlog {
   private final RecordTable table;
   private final DueQueue delayed = new DueQueue();
   private final KeyQueues keys = new KeyQueues();
+  private final HotKeys hotKeys;
 
   /** Ready records that did not wait for a time. */
   private final OffsetQueue fresh = new OffsetQueue();
@@ -25,8 +26,17 @@ final class Backlog {
 
   private boolean isTurnOfDue = true;
 
-  Backlog(RecordTable table) {
+  /**
+   * @param keyQueueMax the number of records that may wait for a key before further ones are
+   *     deferred
+   */
+  Backlog(RecordTable table, int keyQueueMax) {
     this.table = table;
+    this.hotKeys = new HotKeys(keys, keyQueueMax);
+  }
+
+  HotKeys hotKeys() {
+    return hotKeys;
   }
 
   /**
@@ -70,7 +80,8 @@ final class Backlog {
     if (key == 0 || table.has(index, RecordTable.HOLDS_KEY)) {
       return true;
     }
-    boolean isTaken = keys.takeOrWait(key, table.offset(index));
+    long offset = table.offset(index);
+    boolean isTaken = !hotKeys.holdBack(key, offset) && keys.takeOrWait(key, offset);
     if (isTaken) {
       table.mark(index, RecordTable.HOLDS_KEY);
     }
@@ -85,17 +96,33 @@ final class Backlog {
       return;
     }
     for (long offset = keys.passOn(key); offset >= 0; offset = keys.passOn(key)) {
-      Long backoffEndMs = backoffByOffset.remove(offset);
       int next = table.indexOf(offset);
       if (next >= 0) {
         table.mark(next, RecordTable.HOLDS_KEY);
-        if (table.state(next) == RecordState.BLOCKED && backoffEndMs != null) {
-          schedule(next, backoffEndMs, nowMs);
-        } else if (table.state(next) == RecordState.BLOCKED) {
-          makeReady(next, fresh);
-        }
-        return;
+        onKeyTaken(next, nowMs);
+        break;
       }
+      backoffByOffset.remove(offset);
+    }
+    hotKeys.onDequeued(key);
+  }
+
+  /** Lets a record queue for its key after it was held back behind deferred records. */
+  void release(long offset, long nowMs) {
+    int index = table.indexOf(offset);
+    if (index < 0) {
+      backoffByOffset.remove(offset);
+    } else if (takeKey(index)) {
+      onKeyTaken(index, nowMs);
+    }
+  }
+
+  private void onKeyTaken(int index, long nowMs) {
+    Long backoffEndMs = backoffByOffset.remove(table.offset(index));
+    if (table.state(index) == RecordState.BLOCKED && backoffEndMs != null) {
+      schedule(index, backoffEndMs, nowMs);
+    } else if (table.state(index) == RecordState.BLOCKED) {
+      makeReady(index, fresh);
     }
   }
 
@@ -159,6 +186,10 @@ final class Backlog {
   }
 
   long memoryBytes() {
-    return delayed.memoryBytes() + keys.memoryBytes() + fresh.memoryBytes() + due.memoryBytes();
+    return delayed.memoryBytes()
+        + keys.memoryBytes()
+        + hotKeys.memoryBytes()
+        + fresh.memoryBytes()
+        + due.memoryBytes();
   }
 }

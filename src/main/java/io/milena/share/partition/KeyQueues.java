@@ -41,6 +41,12 @@ final class KeyQueues {
     return queue.poll();
   }
 
+  /** Returns the number of records that wait for a key. */
+  int waitingFor(long key) {
+    OffsetQueue queue = waitingByKey.get(key);
+    return queue == null ? 0 : queue.size();
+  }
+
   long memoryBytes() {
     return (long) waitingByKey.size() * KEY_BYTES + waiting * OFFSET_BYTES;
   }

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * The incomplete records behind the cursor, in offset order. Each attribute is a primitive array,
  * so that an entry takes 19 bytes, plus 8 each for a key and an expiry time if any record has one.
  *
- * <p>Entries are addressed by index. An index is valid until the next {@link #append} or {@link
- * #trim}.
+ * <p>Entries are addressed by index. An index is valid until the next {@link #append}, {@link
+ * #restore} or {@link #trim}. The deferred records of {@link HotKeys} have no entries.
  */
 @SuppressWarnings("EnumOrdinal") // The ordinals pack a state into three bits and are never stored.
 final class RecordTable {
@@ -40,7 +40,9 @@ final class RecordTable {
   private int size;
   private final int[] countByState = new int[STATES.length];
 
-  /** The number of maximal sequences of entries with consecutive offsets. */
+  private final OffsetRanges deferred = new OffsetRanges();
+
+  /** The number of maximal sequences of consecutive offsets that are deferred or have entries. */
   private int runs;
 
   private int stored;
@@ -56,6 +58,13 @@ final class RecordTable {
       compact();
     }
     int index = end++;
+    initialize(index, offset, state, sizeBytes, key, expiresAtMs);
+    runs += isIncomplete(index - 1, offset - 1) ? 0 : 1;
+    return index;
+  }
+
+  private void initialize(
+      int index, long offset, RecordState state, int sizeBytes, long key, long expiresAtMs) {
     offsets[index] = offset;
     flags[index] = (byte) state.ordinal();
     deliveryCounts[index] = 0;
@@ -64,8 +73,66 @@ final class RecordTable {
     expiries = set(expiries, index, expiresAtMs);
     size++;
     countByState[state.ordinal()]++;
-    runs += isLive(index - 1, offset - 1) ? 0 : 1;
+  }
+
+  /** Adds a record after all others, but without an entry. */
+  void defer(long offset) {
+    runs += isIncomplete(end - 1, offset - 1) ? 0 : 1;
+    deferred.append(offset);
+  }
+
+  /** Returns the offsets of the deferred records. The caller must not change them. */
+  OffsetRanges deferred() {
+    return deferred;
+  }
+
+  /** Creates the entry of a deferred record in the state BLOCKED, and returns its index. */
+  int restore(long offset, int sizeBytes, long key, long expiresAtMs) {
+    if (end == offsets.length) {
+      compact();
+    }
+    deferred.remove(offset, offset + 1);
+    int index = makeRoomBefore(-Arrays.binarySearch(offsets, first, end, offset) - 1);
+    locks[index] = null;
+    initialize(index, offset, RecordState.BLOCKED, sizeBytes, key, expiresAtMs);
     return index;
+  }
+
+  /**
+   * Shifts entries towards the nearest unused one, and returns the index that has become free. The
+   * completed predecessors of a deferred record usually leave unused entries nearby.
+   */
+  private int makeRoomBefore(int index) {
+    for (int left = index - 1, right = index; ; left--, right++) {
+      if (left >= 0 && state(left) == RecordState.REMOVED) {
+        for (int target = left; target < index - 1; target++) {
+          move(target + 1, target);
+        }
+        first = Math.min(first, left);
+        return index - 1;
+      }
+      if (right == end || state(right) == RecordState.REMOVED) {
+        for (int target = right; target > index; target--) {
+          move(target - 1, target);
+        }
+        end = Math.max(end, right + 1);
+        return index;
+      }
+    }
+  }
+
+  /** Removes the deferred records from an offset to an exclusive end. All must be deferred. */
+  void removeDeferred(long firstOffset, long endOffset) {
+    deferred.remove(firstOffset, endOffset);
+    runs +=
+        runsAfterRemoval(
+            isIncomplete(indexOf(firstOffset - 1), firstOffset - 1),
+            isIncomplete(indexOf(endOffset), endOffset));
+  }
+
+  /** Returns how the number of runs changes when the offsets between two neighbors complete. */
+  private static int runsAfterRemoval(boolean hasPredecessor, boolean hasSuccessor) {
+    return (hasPredecessor ? 1 : 0) + (hasSuccessor ? 1 : 0) - 1;
   }
 
   private long @Nullable [] set(long @Nullable [] column, int index, long value) {
@@ -78,7 +145,8 @@ final class RecordTable {
 
   void remove(int index) {
     long offset = offsets[index];
-    runs += (isLive(index - 1, offset - 1) ? 1 : 0) + (isLive(index + 1, offset + 1) ? 1 : 0) - 1;
+    runs +=
+        runsAfterRemoval(isIncomplete(index - 1, offset - 1), isIncomplete(index + 1, offset + 1));
     stored -= has(index, STORED) ? 1 : 0;
     countByState[flags[index] & STATE_MASK]--;
     flags[index] = 0;
@@ -86,6 +154,10 @@ final class RecordTable {
     while (first < end && state(first) == RecordState.REMOVED) {
       first++;
     }
+  }
+
+  private boolean isIncomplete(int index, long offset) {
+    return isLive(index, offset) || deferred.contains(offset);
   }
 
   private boolean isLive(int index, long offset) {
@@ -200,7 +272,8 @@ final class RecordTable {
   }
 
   long memoryBytes() {
-    return offsets.length * (19L + (keys == null ? 0 : 8) + (expiries == null ? 0 : 8));
+    return offsets.length * (19L + (keys == null ? 0 : 8) + (expiries == null ? 0 : 8))
+        + deferred.memoryBytes();
   }
 
   /** Frees memory if most of the table is unused. */

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A cursor reads ahead in the log. The caller feeds it with {@link #onRecord} and {@link
  * #skipTo} while {@link #needsRecords} is true. Only locked records count against {@code
- * share.partition.max.record.locks}, so a slow job does not hold back later ones.
+ * share.partition.max.record.locks}, so a slow job does not hold back later ones. The caller also
+ * reads the records of hot keys a second time, as {@link #nextReread} requests.
  *
  * <p>After each call, the caller stores the result of {@link #nextWrite}, writes the {@link
  * #deadLetters}, and arranges to call {@link #advance} after {@link #delayUntilNextEventMs}. An
@@ -53,27 +54,27 @@ public final class SharePartition {
   private static final long HELD_DUE_AT_MS = Long.MAX_VALUE;
 
   /**
-   * Limits on the number of ranges in the stored state.
+   * Limits on the size of the state.
    *
-   * @param readAhead the number at which the cursor stops
-   * @param delivery the number at which only the oldest records are delivered, because completing
-   *     any other could add a range
+   * @param readAheadRanges the number of stored ranges at which the cursor stops
+   * @param deliveryRanges the number of stored ranges at which only the oldest records are
+   *     delivered, because completing any other could add a range
+   * @param keyQueue the number of records that wait in memory for one key, at least 1
    */
-  public record RangeLimits(int readAhead, int delivery) {
+  public record Limits(int readAheadRanges, int deliveryRanges, int keyQueue) {
 
     /** The limits of a node. The margin covers the records that are locked at the time. */
-    public static final RangeLimits DEFAULT =
-        new RangeLimits(40_000, ShareState.RANGES_MAX / 4 * 3);
+    public static final Limits DEFAULT = new Limits(40_000, ShareState.RANGES_MAX / 4 * 3, 64);
   }
 
   private final RecordTable table = new RecordTable();
-  private final Backlog backlog = new Backlog(table);
   private final Locks locks = new Locks(table);
   private final StateChanges changes = new StateChanges();
   private final Totals totals = new Totals();
   private final ArrayDeque<FailedRecord> failures = new ArrayDeque<>();
+  private final Backlog backlog;
   private final Cursor cursor;
-  private final RangeLimits rangeLimits;
+  private final Limits bounds;
   private final SkipCounts skippedBeforeLoad;
   private ShareGroupConfig config;
 
@@ -90,11 +91,11 @@ public final class SharePartition {
   private boolean isMemoryExhausted;
 
   /** Creates the state machine from the stored state, which has just been read. */
-  public SharePartition(
-      ShareState state, ShareGroupConfig config, RangeLimits rangeLimits, Moment now) {
+  public SharePartition(ShareState state, ShareGroupConfig config, Limits bounds, Moment now) {
+    this.backlog = new Backlog(table, bounds.keyQueue());
     this.cursor = new Cursor(state);
     this.config = config;
-    this.rangeLimits = rangeLimits;
+    this.bounds = bounds;
     this.skippedBeforeLoad = state.skipped();
     this.leaseEndMs = now.monotonicMs() + LEASE_MS;
   }
@@ -155,11 +156,25 @@ public final class SharePartition {
     }
     StateRange stored = cursor.storedRange();
     cursor.moveTo(offset + 1);
+    boolean waitsOnlyForKey =
+        terms.key() != 0
+            && stored == null
+            && terms.problem().isEmpty()
+            && terms.dueAtMs() <= now.wallClockMs();
+    if (waitsOnlyForKey && backlog.hotKeys().defer(terms.key(), offset)) {
+      table.defer(offset);
+      return;
+    }
     int index =
         table.append(offset, RecordState.BLOCKED, sizeBytes, terms.key(), terms.expiresAtMs());
     if (startsBatch) {
       table.mark(index, RecordTable.STARTS_BATCH);
     }
+    admit(index, stored, terms, now);
+  }
+
+  /** Gives a new entry its first state. */
+  private void admit(int index, @Nullable StateRange stored, DeliveryTerms terms, Moment now) {
     if (stored != null) {
       table.markStored(index);
       table.setDeliveryCount(index, stored.deliveryCount());
@@ -184,6 +199,65 @@ public final class SharePartition {
   }
 
   /**
+   * Returns the offset from which the log must be read again to refill the queue of a hot key, or
+   * -1 if there is no need. The caller passes the next records to {@link #onReread} in offset
+   * order, without applying the filter, and reports how far it has read to {@link #rereadTo}.
+   */
+  public long nextReread(Moment now) {
+    return backlog
+        .hotKeys()
+        .nextReread(table.deferred(), offset -> backlog.release(offset, now.wallClockMs()));
+  }
+
+  /** Adds a record that was read again. It is ignored unless the queue of its key needs it. */
+  public void onReread(long offset, int sizeBytes, DeliveryTerms terms, Moment now) {
+    HotKeys hotKeys = backlog.hotKeys();
+    if (offset < hotKeys.position() || !table.deferred().contains(offset)) {
+      return;
+    }
+    rereadTo(offset);
+    hotKeys.moveTo(offset + 1);
+    Runnable restore =
+        () ->
+            admit(
+                table.restore(offset, sizeBytes, terms.key(), terms.expiresAtMs()),
+                null,
+                terms,
+                now);
+    if (terms.problem().isEmpty()) {
+      hotKeys.refill(
+          terms.key(), offset, restore, held -> backlog.release(held, now.wallClockMs()));
+    } else {
+      restore.run(); // A limit for delays has been lowered since the first read.
+    }
+  }
+
+  /**
+   * Reports that the log has been read again up to an exclusive end. The deferred records that were
+   * not found have been removed by compaction, and are completed.
+   */
+  public void rereadTo(long endOffset) {
+    completeDeferred(backlog.hotKeys().position(), endOffset);
+    backlog.hotKeys().moveTo(Math.min(endOffset, cursor.offset()));
+  }
+
+  /**
+   * Completes the deferred records from an offset to an exclusive end, and returns their number.
+   */
+  private long completeDeferred(long fromOffset, long endOffset) {
+    OffsetRanges deferred = table.deferred();
+    long before = deferred.size();
+    for (long first = deferred.firstPresent(fromOffset);
+        first < endOffset;
+        first = deferred.firstPresent(first)) {
+      long end = Math.min(endOffset, deferred.firstAbsent(first));
+      table.removeDeferred(first, end);
+      changes.complete(first, end);
+    }
+    return before - deferred.size();
+  }
+
+  /**
    * Gives up the records that retention or DeleteRecords has removed. A locked record can still be
    * accepted, and counts as lost only if its attempt fails.
    */
@@ -192,8 +266,8 @@ public final class SharePartition {
       return;
     }
     logStartOffset = offset;
-    long firstLost = cursor.offset();
-    long lost = cursor.incompleteBefore(offset);
+    long firstLost = firstWithoutEntry();
+    long lost = cursor.incompleteBefore(offset) + completeDeferred(0, offset);
     boolean hasDropped = false;
     for (int i = table.first(); i >= 0 && table.offset(i) < offset; i = table.next(i)) {
       switch (table.state(i)) {
@@ -239,7 +313,7 @@ public final class SharePartition {
     Selection selection = new Selection(table, config, limits, freeLocks());
     Lock lock = locks.create(owner, now.monotonicMs(), now, config.recordLockDurationMs());
     IntPredicate taker = index -> take(index, selection, lock, now);
-    if (table.ranges() < rangeLimits.delivery()) {
+    if (table.ranges() < bounds.deliveryRanges()) {
       backlog.offerReady(taker);
     } else {
       backlog.offerOldest(config.partitionMaxRecordLocks(), taker);
@@ -566,7 +640,12 @@ public final class SharePartition {
     while (index >= 0 && table.state(index) == RecordState.COMPLETING) {
       index = table.next(index);
     }
-    return index < 0 ? cursor.offset() : table.offset(index);
+    return Math.min(firstWithoutEntry(), index < 0 ? Long.MAX_VALUE : table.offset(index));
+  }
+
+  /** Returns the offset of the oldest record that is deferred or has not been read. */
+  private long firstWithoutEntry() {
+    return Math.min(cursor.offset(), table.deferred().firstPresent(0));
   }
 
   private int freeLocks() {
@@ -582,7 +661,7 @@ public final class SharePartition {
     if (isMemoryExhausted && table.size() >= 2 * config.partitionMaxRecordLocks()) {
       return PauseReason.MEMORY_LIMIT;
     }
-    return table.ranges() >= rangeLimits.readAhead() && !cursor.isRestoring()
+    return table.ranges() >= bounds.readAheadRanges() && !cursor.isRestoring()
         ? PauseReason.RANGE_LIMIT
         : PauseReason.NONE;
   }
@@ -622,7 +701,8 @@ public final class SharePartition {
         table.count(RecordState.READY),
         table.count(RecordState.LOCKED),
         table.count(RecordState.DELAYED),
-        table.count(RecordState.BLOCKED),
+        (int)
+            Math.min(Integer.MAX_VALUE, table.count(RecordState.BLOCKED) + table.deferred().size()),
         table.count(RecordState.FAILED),
         table.count(RecordState.HELD));
   }

@@ -201,6 +201,20 @@ class ShareConsumerTest {
   }
 
   @Test
+  void hotKeyIsReadAgainInOrderAndDoesNotBlockOthers() throws Exception {
+    TestQueue queue = queue("hot", Map.of("share.order", "key"));
+    var hot = queue.jobs(150);
+    queue.produce(hot.subList(0, 100));
+    queue.produce(hot.subList(100, 150));
+    queue.produce(List.of(queue.job("other", "cold")));
+    try (var consumer = queue.consumer(Map.of())) {
+      assertThat(accept(consumer, 2)).containsExactly("0", "cold");
+      assertThat(accept(consumer, 149))
+          .isEqualTo(hot.stream().skip(1).map(job -> job.value()).toList());
+    }
+  }
+
+  @Test
   void filterSelectsRecords() throws Exception {
     TestQueue queue = queue("filter", Map.of("share.filter", "key = orders.*.eu"));
     queue.produce(

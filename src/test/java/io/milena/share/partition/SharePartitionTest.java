@@ -176,13 +176,39 @@ class SharePartitionTest {
     assertThat(partition.needsRecords(1)).isZero();
   }
 
+  @Test
+  void hotKeyTakesLittleMemoryAndDoesNotBlockOtherKeys() {
+    DeliveryTerms hot = new DeliveryTerms(7, 0, 0, "");
+    partition.setMemoryExhausted(true);
+    read(200_000, hot);
+    assertThat(partition.memoryBytes()).isLessThan(10_000);
+    assertThat(partition.counts(200_000).blocked()).isEqualTo(199_999);
+    assertThat(acquire(10)).containsExactly(new AcquiredRange(0, 0, 1));
+
+    assertThat(partition.needsRecords(1)).isEqualTo(1);
+    read(1, new DeliveryTerms(8, 0, 0, ""));
+    assertThat(acquire(10)).containsExactly(new AcquiredRange(200_000, 200_000, 1));
+
+    int rereads = 0;
+    for (long offset = 0; offset < 1_000; offset++) {
+      finish(List.of(new AcquiredRange(offset, offset, 1)), Type.ACCEPT);
+      assertThat(write().startOffset()).isEqualTo(offset + 1);
+      for (long next = partition.nextReread(now); next >= 0; next = partition.nextReread(now)) {
+        partition.onReread(next, 100, hot, now);
+        rereads++;
+      }
+      assertThat(acquire(10)).containsExactly(new AcquiredRange(offset + 1, offset + 1, 1));
+    }
+    assertThat(rereads).isLessThan(1_100);
+  }
+
   private SharePartition create(Map<String, String> settings) {
     return create(settings, new ShareState(0, 0, List.of()));
   }
 
   private SharePartition create(Map<String, String> settings, ShareState state) {
     return new SharePartition(
-        state, EffectiveGroupConfig.of(settings).share(), SharePartition.RangeLimits.DEFAULT, now);
+        state, EffectiveGroupConfig.of(settings).share(), SharePartition.Limits.DEFAULT, now);
   }
 
   /** Reads records from a log with batches of 10. */

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a share-partition in virtual time, with dying consumers, leader changes, late and lost
- * writes, a failing dead-letter topic and retention, and checks it against a model of each record.
+ * writes, hot keys, a failing dead-letter topic and retention, and checks it against a model of
+ * each record.
  */
 final class ShareSimulation {
 
@@ -39,7 +40,8 @@ final class ShareSimulation {
     IGNORES_KEYS,
     IGNORES_DELAYS,
     EXPIRES_LOCKS_EARLY,
-    DROPS_DEAD_LETTERS
+    DROPS_DEAD_LETTERS,
+    REREAD_MISSES_RECORDS
   }
 
   private static final int LOCK_MS = 15_000;
@@ -47,7 +49,7 @@ final class ShareSimulation {
   /** The model of one offset. */
   private static final class Job {
     final DeliveryTerms terms;
-    final boolean isGap;
+    boolean isGap;
     @Nullable String owner;
     long lockEndMs;
     long notBeforeMs;
@@ -65,7 +67,7 @@ final class ShareSimulation {
   private final Random random;
   private final Bug bug;
   private final ShareGroupConfig config;
-  private final SharePartition.RangeLimits rangeLimits;
+  private final SharePartition.Limits limits;
   private final List<Job> log = new ArrayList<>();
   private final TreeMap<Long, StateRange> stored = new TreeMap<>();
   private long storedStart;
@@ -88,10 +90,11 @@ final class ShareSimulation {
     settings.put("share.delivery.count.limit", Integer.toString(2 + random.nextInt(5)));
     settings.put("share.retry.backoff.ms", Integer.toString(random.nextInt(2) * 500));
     this.config = EffectiveGroupConfig.of(settings).share();
-    this.rangeLimits =
+    int keyQueue = 1 + random.nextInt(8);
+    this.limits =
         random.nextBoolean()
-            ? SharePartition.RangeLimits.DEFAULT
-            : new SharePartition.RangeLimits(10, 15);
+            ? new SharePartition.Limits(40_000, 300_000, keyQueue)
+            : new SharePartition.Limits(10, 15, keyQueue);
     this.leader = load();
   }
 
@@ -154,6 +157,7 @@ final class ShareSimulation {
   private void fetch(String owner) {
     int requested = 1 + random.nextInt(8);
     leader.onLogStart(logStart);
+    reread();
     while (leader.needsRecords(requested) > 0 && leader.cursor() < log.size()) {
       int offset = (int) leader.cursor();
       Job job = log.get(offset);
@@ -166,12 +170,31 @@ final class ShareSimulation {
     if (bug == Bug.EXPIRES_LOCKS_EARLY) {
       leader.advance(new Moment(nowMs + LOCK_MS / 2, nowMs));
     }
-    AcquireLimits limits = AcquireLimits.of(requested, 10_000, random.nextBoolean());
-    for (AcquiredRange range : leader.acquire(new LockOwner(owner, ""), limits, now()).ranges()) {
+    AcquireLimits wanted = AcquireLimits.of(requested, 10_000, random.nextBoolean());
+    for (AcquiredRange range : leader.acquire(new LockOwner(owner, ""), wanted, now()).ranges()) {
       assertThat(range.deliveryCount()).isBetween(1, config.deliveryCountLimit());
       for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
         onDelivered((int) offset, owner);
       }
+    }
+  }
+
+  /** Rereads a few batches of three offsets, so that a pass can span other events. */
+  private void reread() {
+    for (int batches = random.nextInt(6); batches > 0; batches--) {
+      int from = (int) leader.nextReread(now());
+      if (from < 0) {
+        return;
+      }
+      int end = Math.min(log.size(), from - from % 3 + 3);
+      // Compaction sometimes removes a deferred record.
+      log.get(from).isGap |= random.nextInt(30) == 0;
+      for (int offset = from - from % 3; offset < end; offset++) {
+        if (!log.get(offset).isGap && !(bug == Bug.REREAD_MISSES_RECORDS && offset % 7 == 0)) {
+          leader.onReread(offset, 100, termsOf(log.get(offset)), now());
+        }
+      }
+      leader.rereadTo(end);
     }
   }
 
@@ -295,7 +318,7 @@ final class ShareSimulation {
 
   private SharePartition load() {
     ShareState state = new ShareState(0, storedStart, List.copyOf(stored.values()));
-    return new SharePartition(state, config, rangeLimits, now());
+    return new SharePartition(state, config, limits, now());
   }
 
   private Moment now() {

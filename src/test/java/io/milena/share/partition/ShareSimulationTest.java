@@ -29,6 +29,7 @@ class ShareSimulationTest {
     "IGNORES_KEYS, overtook",
     "IGNORES_DELAYS, delivered early",
     "EXPIRES_LOCKS_EARLY, two locks",
+    "REREAD_MISSES_RECORDS, was lost",
     "DROPS_DEAD_LETTERS, was lost"
   })
   void detectsPlantedBugs(Bug bug, String violation) {
