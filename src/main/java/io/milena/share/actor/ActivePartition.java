@@ -54,6 +54,7 @@ final class ActivePartition {
   private long readRetryAtMs;
 
   /**
+   * @param requestedAt the time at which the state was requested
    * @param actor runs a task in the actor
    */
   ActivePartition(
@@ -62,6 +63,7 @@ final class ActivePartition {
       Replica replica,
       ShareStateWriter writer,
       ShareState state,
+      Moment requestedAt,
       Executor actor) {
     this.environment = environment;
     this.key = key;
@@ -70,8 +72,7 @@ final class ActivePartition {
     this.actor = actor;
     this.stateEpoch = state.stateEpoch();
     this.config = environment.configs().of(key.groupId()).share();
-    this.partition =
-        new SharePartition(state, config, SharePartition.Limits.DEFAULT, environment.now());
+    this.partition = new SharePartition(state, config, SharePartition.Limits.DEFAULT, requestedAt);
     this.scanner =
         new LogScanner(partition, decoder, environment, key.groupId(), replica.partition().topic());
     this.deadLetters =
@@ -227,7 +228,7 @@ final class ActivePartition {
       return;
     }
     confirmations.onWriteStarted();
-    StateWrite write = partition.nextWrite();
+    StateWrite write = partition.nextWrite(now);
     if (write == null) {
       confirmations.onWritten(); // Renewals change nothing that is stored.
       return;

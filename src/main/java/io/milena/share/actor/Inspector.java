@@ -174,8 +174,7 @@ final class Inspector {
     Moment now = environment.now();
     ReplicaView view = replica.view();
     ShareGroupConfig config = inputs.config();
-    SharePartition copy =
-        new SharePartition(state, config, SharePartition.Limits.DEFAULT, now);
+    SharePartition copy = new SharePartition(state, config, SharePartition.Limits.DEFAULT, now);
     copy.onLogStart(view.log().logStartOffset());
     try {
       new LogScanner(

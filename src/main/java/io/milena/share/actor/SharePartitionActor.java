@@ -306,7 +306,7 @@ final class SharePartitionActor {
                   if (failure == null) {
                     active =
                         new ActivePartition(
-                            environment, key, replica, opening, state, this::execute);
+                            environment, key, replica, opening, state, now, this::execute);
                     epochCheckAtMs = environment.now().monotonicMs() + EPOCH_CHECK_MS;
                   } else {
                     // The coordinator has not created the state yet, or another node has become the

@@ -18,6 +18,7 @@ import io.milena.share.SharePartitionStatus;
 import io.milena.share.Unblock;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.ShareState;
+import io.milena.share.state.ShareStateWriter;
 import io.milena.share.state.SkipCounts;
 import io.milena.share.state.StateRange;
 import java.nio.ByteBuffer;
@@ -42,13 +43,6 @@ import org.jspecify.annotations.Nullable;
  * good, the caller discards this object.
  */
 public final class SharePartition {
-
-  /**
-   * How long after a successful write records are delivered without another one. A write proves
-   * that no other leader has taken over. A silent node is replaced after 1.2 s, so a leader that
-   * resumes after a pause does not deliver records that were acknowledged to its successor.
-   */
-  public static final long LEASE_MS = 1_000;
 
   /** The stored due time of a failed record whose dead letter is written. */
   private static final long HELD_DUE_AT_MS = Long.MAX_VALUE;
@@ -84,20 +78,31 @@ public final class SharePartition {
   /** The number of records that the write in flight completes, or -1 if there is no such write. */
   private int completingInFlight = -1;
 
+  /**
+   * The time until which records may be delivered; see {@link ShareStateWriter#LEASE_MS}. It counts
+   * from the start of a write, because this process may be paused before it sees the response.
+   */
   private long leaseEndMs;
+
+  private long writeStartMs;
   private boolean needsLease;
   private long logStartOffset;
   private long failureBytes;
   private boolean isMemoryExhausted;
 
-  /** Creates the state machine from the stored state, which has just been read. */
-  public SharePartition(ShareState state, ShareGroupConfig config, Limits bounds, Moment now) {
+  /**
+   * Creates the state machine from the stored state.
+   *
+   * @param requestedAt the time at which the state was requested
+   */
+  public SharePartition(
+      ShareState state, ShareGroupConfig config, Limits bounds, Moment requestedAt) {
     this.backlog = new Backlog(table, bounds.keyQueue());
     this.cursor = new Cursor(state);
     this.config = config;
     this.bounds = bounds;
     this.skippedBeforeLoad = state.skipped();
-    this.leaseEndMs = now.monotonicMs() + LEASE_MS;
+    this.leaseEndMs = requestedAt.monotonicMs() + ShareStateWriter.LEASE_MS;
   }
 
   /** Applies new settings. Existing locks and due times do not change. */
@@ -613,11 +618,12 @@ public final class SharePartition {
    * Returns all changes since the previous write, or null if there are none or that write is still
    * in flight. The acknowledgements that arrive during one write therefore share the next one.
    */
-  public @Nullable StateWrite nextWrite() {
+  public @Nullable StateWrite nextWrite(Moment now) {
     if (completingInFlight >= 0 || (changes.isEmpty() && !needsLease)) {
       return null;
     }
     completingInFlight = completing.size();
+    writeStartMs = now.monotonicMs();
     return changes.drain(startOffset());
   }
 
@@ -627,7 +633,7 @@ public final class SharePartition {
       backlog.remove(table.indexOf(completing.poll()), now.wallClockMs());
     }
     completingInFlight = -1;
-    leaseEndMs = now.monotonicMs() + LEASE_MS;
+    leaseEndMs = writeStartMs + ShareStateWriter.LEASE_MS;
     needsLease = false;
     table.trim();
   }

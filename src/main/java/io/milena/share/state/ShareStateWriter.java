@@ -14,8 +14,16 @@ import java.util.concurrent.CompletableFuture;
 public interface ShareStateWriter {
 
   /**
-   * Fences all earlier writers and reads the state. This must be the first call. It fails with
-   * {@code GroupIdNotFoundException} if the share-partition has no state.
+   * How long after the start of a successful call no later leader finishes opening the state. A
+   * leader that delivers only within this time therefore never delivers a record that was
+   * acknowledged to its successor.
+   */
+  long LEASE_MS = 1_000;
+
+  /**
+   * Fences all earlier writers, reads the state, and waits for the lease of an earlier leader to
+   * end. This must be the first call. It fails with {@code GroupIdNotFoundException} if the
+   * share-partition has no state.
    */
   CompletableFuture<ShareState> open();
 

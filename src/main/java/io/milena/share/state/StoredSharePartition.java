@@ -49,6 +49,8 @@ final class StoredSharePartition implements CoordinatorStateMachine {
 
   private record InFlight(List<? extends ShareStateRecord> records, @Nullable Waiting cause) {}
 
+  private record Opened(long requestId, ShareStateResponse response) {}
+
   private final SharePartitionKey partition;
   private final String key;
   private final DeletedTopics deletedTopics;
@@ -65,6 +67,15 @@ final class StoredSharePartition implements CoordinatorStateMachine {
   private long sequence;
   private long bytesSinceSnapshot;
   private int nextSlot;
+
+  /** The monotonic time until which the current leader may deliver without another write. */
+  private long leaseEndMs = Long.MIN_VALUE;
+
+  /** The monotonic time until which an earlier leader may deliver. */
+  private long earlierLeaseEndMs = Long.MIN_VALUE;
+
+  /** The writers that have opened the state, and whose responses wait for that time. */
+  private final List<Opened> opened = new ArrayList<>(0);
 
   /** The number of slots that may have a record in the log, from any snapshot epoch. */
   private int usedSlots;
@@ -137,10 +148,21 @@ final class StoredSharePartition implements CoordinatorStateMachine {
       rejectWaiting(failure, out);
       return out;
     }
-    if (cause != null) {
+    if (cause != null && cause.request() instanceof ShareStateRequest.Open open) {
+      opened.add(new Opened(cause.requestId(), success(open)));
+      respondToOpened(now, out);
+    } else if (cause != null) {
       out.reply(cause.requestId(), success(cause.request()));
     }
     return advance(now, out);
+  }
+
+  private Effects respondToOpened(Moment now, Effects out) {
+    if (now.monotonicMs() >= earlierLeaseEndMs) {
+      opened.forEach(each -> out.reply(each.requestId(), each.response()));
+      opened.clear();
+    }
+    return out;
   }
 
   private Effects advance(Moment now, Effects out) {
@@ -212,16 +234,23 @@ final class StoredSharePartition implements CoordinatorStateMachine {
       case ShareStateRequest.Replace replace -> append(replacement(replace, now), true, next, out);
       case ShareStateRequest.Open open -> {
         Header current = Objects.requireNonNull(header);
-        Header opened =
+        if (open.leaderEpoch() > current.leaderEpoch() && current.leaderEpoch() >= 0) {
+          earlierLeaseEndMs = leaseEndMs;
+        }
+        leaseEndMs = now.monotonicMs() + ShareStateWriter.LEASE_MS;
+        Header changed =
             new Header(
                 current.stateEpoch(),
                 open.leaderEpoch(),
                 current.writerEpoch() + 1,
                 current.metadataIndex(),
                 current.createdAtMs());
-        append(snapshot(opened, 0, ranges, skipped, now), false, next, out);
+        append(snapshot(changed, 0, ranges, skipped, now), false, next, out);
       }
-      case ShareStateRequest.Write write -> write(write, next, now, out);
+      case ShareStateRequest.Write write -> {
+        leaseEndMs = now.monotonicMs() + ShareStateWriter.LEASE_MS;
+        write(write, next, now, out);
+      }
     }
   }
 
@@ -364,23 +393,31 @@ final class StoredSharePartition implements CoordinatorStateMachine {
 
   @Override
   public Effects resume(Moment now) {
+    if (header != null && header.leaderEpoch() >= 0) {
+      // Leases are not stored, so the previous coordinator may have just granted one.
+      leaseEndMs = now.monotonicMs() + ShareStateWriter.LEASE_MS;
+      earlierLeaseEndMs = leaseEndMs;
+    }
     return new Effects();
   }
 
   @Override
   public long wakeAtMs() {
-    return Long.MAX_VALUE;
+    return opened.isEmpty() ? Long.MAX_VALUE : earlierLeaseEndMs;
   }
 
   @Override
   public Effects onTimer(Moment now) {
-    return new Effects();
+    return respondToOpened(now, new Effects());
   }
 
   @Override
   public Effects stop() {
     Effects out = new Effects();
-    rejectWaiting(ShareStateResponse.of(Errors.NOT_COORDINATOR), out);
+    ShareStateResponse rejection = ShareStateResponse.of(Errors.NOT_COORDINATOR);
+    rejectWaiting(rejection, out);
+    opened.forEach(each -> out.reply(each.requestId(), rejection));
+    opened.clear();
     return out;
   }
 
@@ -396,7 +433,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
 
   @Override
   public boolean isDormant() {
-    return inFlight == null;
+    return inFlight == null && opened.isEmpty();
   }
 
   @Override

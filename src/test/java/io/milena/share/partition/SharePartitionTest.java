@@ -16,6 +16,7 @@ import io.milena.share.PauseReason;
 import io.milena.share.Unblock;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.ShareState;
+import io.milena.share.state.ShareStateWriter;
 import io.milena.share.state.SkipCounts;
 import io.milena.share.state.StateRange;
 import java.nio.ByteBuffer;
@@ -97,7 +98,7 @@ class SharePartitionTest {
   @Test
   void deliversOnlyAfterAWriteOnceTheLeaseHasEnded() {
     read(1, DeliveryTerms.NONE);
-    now = new Moment(SharePartition.LEASE_MS, 0);
+    now = new Moment(ShareStateWriter.LEASE_MS, 0);
     assertThat(acquire(1)).isEmpty();
     write();
     assertThat(acquire(1)).hasSize(1);
@@ -233,7 +234,7 @@ class SharePartitionTest {
   }
 
   private StateWrite write() {
-    StateWrite write = Objects.requireNonNull(partition.nextWrite());
+    StateWrite write = Objects.requireNonNull(partition.nextWrite(now));
     partition.onWritten(now);
     return write;
   }

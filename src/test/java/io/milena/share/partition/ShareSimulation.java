@@ -15,6 +15,7 @@ import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
 import io.milena.share.RecordCounts;
 import io.milena.share.state.ShareState;
+import io.milena.share.state.ShareStateWriter;
 import io.milena.share.state.StateRange;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +42,8 @@ final class ShareSimulation {
     IGNORES_DELAYS,
     EXPIRES_LOCKS_EARLY,
     DROPS_DEAD_LETTERS,
-    REREAD_MISSES_RECORDS
+    REREAD_MISSES_RECORDS,
+    SUCCESSOR_IGNORES_LEASE
   }
 
   private static final int LOCK_MS = 15_000;
@@ -76,6 +78,14 @@ final class ShareSimulation {
   private SharePartition leader;
   private @Nullable StateWrite inFlight;
 
+  /** The previous leader, which does not know that it has been replaced. */
+  private @Nullable SharePartition replaced;
+
+  /** Whether the previous leader has yet to see the response to a write that was stored. */
+  private boolean isResponseLate;
+
+  private long lastCallMs;
+
   /** The confirmations that wait for the next write, and for the one in flight. */
   private final List<Runnable> unwritten = new ArrayList<>();
 
@@ -106,6 +116,7 @@ final class ShareSimulation {
         produce();
       } else if (action < 70) {
         fetch(owner);
+        fetchFromReplacedLeader();
       } else if (action < 120) {
         acknowledge(owner, Type.values()[Math.max(0, random.nextInt(8) - 4)]);
       } else if (action < 160) {
@@ -176,6 +187,22 @@ final class ShareSimulation {
       for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
         onDelivered((int) offset, owner);
       }
+    }
+  }
+
+  /** A replaced leader must deliver nothing, because its successor accepts acknowledgements. */
+  private void fetchFromReplacedLeader() {
+    if (replaced == null) {
+      return;
+    }
+    if (isResponseLate && random.nextBoolean()) {
+      isResponseLate = false;
+      replaced.onWritten(now());
+    }
+    AcquireLimits wanted = AcquireLimits.of(1, 10_000, true);
+    for (AcquiredRange range :
+        replaced.acquire(new LockOwner("stale", ""), wanted, now()).ranges()) {
+      check(false, "was delivered by two leaders", (int) range.firstOffset());
     }
   }
 
@@ -270,7 +297,7 @@ final class ShareSimulation {
   }
 
   private void beginWrite() {
-    StateWrite write = leader.nextWrite();
+    StateWrite write = leader.nextWrite(now());
     if (write != null) {
       inFlight = write;
       writing.addAll(unwritten);
@@ -291,6 +318,7 @@ final class ShareSimulation {
   private void apply(StateWrite write) {
     assertThat(write.startOffset()).isGreaterThanOrEqualTo(storedStart);
     storedStart = write.startOffset();
+    lastCallMs = nowMs;
     for (StateRange range : write.ranges()) {
       long dueAtMs = bug == Bug.STORE_DROPS_DUE_TIMES ? 0 : range.dueAtMs();
       for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
@@ -303,8 +331,13 @@ final class ShareSimulation {
 
   /** The write in flight may or may not have been stored, and is never confirmed. */
   private void failOver() {
-    if (inFlight != null && random.nextBoolean()) {
+    replaced = leader;
+    isResponseLate = inFlight != null && random.nextBoolean();
+    if (inFlight != null && isResponseLate) {
       apply(inFlight);
+    }
+    if (bug != Bug.SUCCESSOR_IGNORES_LEASE) {
+      nowMs = Math.max(nowMs, lastCallMs + ShareStateWriter.LEASE_MS);
     }
     if (bug == Bug.STORE_SKIPS_A_RECORD) {
       storedStart = Math.min(log.size(), storedStart + 1);
@@ -317,6 +350,7 @@ final class ShareSimulation {
   }
 
   private SharePartition load() {
+    lastCallMs = nowMs;
     ShareState state = new ShareState(0, storedStart, List.copyOf(stored.values()));
     return new SharePartition(state, config, limits, now());
   }

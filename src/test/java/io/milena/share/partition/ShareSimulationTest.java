@@ -30,6 +30,7 @@ class ShareSimulationTest {
     "IGNORES_DELAYS, delivered early",
     "EXPIRES_LOCKS_EARLY, two locks",
     "REREAD_MISSES_RECORDS, was lost",
+    "SUCCESSOR_IGNORES_LEASE, two leaders",
     "DROPS_DEAD_LETTERS, was lost"
   })
   void detectsPlantedBugs(Bug bug, String violation) {

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Test;
 class ShareStateSimulationTest {
 
   private static final SharePartitionKey KEY = new SharePartitionKey("a:b", new Uuid(1, 2), 3);
-  private static final Moment NOW = new Moment(0, 0);
 
   /** Defects that are planted around the state machine, each of which disables one safeguard. */
   private enum Bug {
@@ -71,7 +70,7 @@ class ShareStateSimulationTest {
     run.isTopicDeleted = true;
     run.isFaulty = false;
     run.move();
-    run.perform(run.machine.onEvent(new CoordinatorEvent.TopicsDeleted(Set.of("t")), NOW));
+    run.perform(run.machine.onEvent(new CoordinatorEvent.TopicsDeleted(Set.of("t")), run.now));
     run.compact(run.log.size());
 
     assertThat(run.log).allMatch(entry -> entry.value() == null);
@@ -91,6 +90,11 @@ class ShareStateSimulationTest {
     private boolean isTopicDeleted;
     private boolean isFaulty = true;
     private StoredSharePartition machine = new StoredSharePartition(KEY, (_, _) -> isTopicDeleted);
+    private Moment now = new Moment(0, 0);
+
+    /** The end of the latest lease of each leader epoch. */
+    private final TreeMap<Integer, Long> leases = new TreeMap<>();
+
     private long nextRequestId;
     private long startOffset;
     private int stateEpoch;
@@ -235,8 +239,24 @@ class ShareStateSimulationTest {
 
     private ShareStateResponse send(ShareStateRequest request) {
       long requestId = nextRequestId++;
-      perform(machine.handle(requestId, request, NOW));
-      return Objects.requireNonNull(responses.remove(requestId));
+      now = new Moment(now.monotonicMs() + random.nextInt(300), 0);
+      long leaseEndMs = now.monotonicMs() + ShareStateWriter.LEASE_MS;
+      perform(machine.handle(requestId, request, now));
+      if (!responses.containsKey(requestId)) {
+        now = new Moment(machine.wakeAtMs(), 0);
+        perform(machine.onTimer(now));
+      }
+      ShareStateResponse response = Objects.requireNonNull(responses.remove(requestId));
+      if (response.error() == Errors.NONE && request instanceof ShareStateRequest.Open open) {
+        assertThat(leases.headMap(open.leaderEpoch()).values())
+            .as("seed %d: the leases of earlier leaders", seed)
+            .allMatch(endMs -> endMs <= now.monotonicMs());
+        leases.put(open.leaderEpoch(), leaseEndMs);
+      } else if (response.error() == Errors.NONE
+          && request instanceof ShareStateRequest.Write write) {
+        leases.put(write.leaderEpoch(), leaseEndMs);
+      }
+      return response;
     }
 
     void perform(Effects effects) {
@@ -266,7 +286,7 @@ class ShareStateSimulationTest {
         if (error == Errors.NOT_ENOUGH_REPLICAS || (moves && random.nextBoolean())) {
           log.subList(sizeBefore, log.size()).clear();
         }
-        perform(machine.appended(append.appendId(), error, NOW));
+        perform(machine.appended(append.appendId(), error, now));
         if (moves) {
           move();
         }
@@ -293,6 +313,7 @@ class ShareStateSimulationTest {
               SharePartitionKey.parse(KEY.coordinatorKey()), (_, _) -> isTopicDeleted);
       log.forEach(
           entry -> machine.replay(ShareStateRecordCodec.decode(entry.key(), entry.value())));
+      machine.resume(now);
     }
   }
 }
