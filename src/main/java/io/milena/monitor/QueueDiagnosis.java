@@ -30,6 +30,7 @@ public final class QueueDiagnosis {
     diagnosis.unwrittenDeadLetters();
     diagnosis.blockedKeys();
     diagnosis.paused(PauseReason.LOCK_LIMIT, Severity.NOTE);
+    diagnosis.paused(PauseReason.ORDER_CHANGE, Severity.NOTE);
     if (members == 0) {
       diagnosis.noWorkers();
     }

@@ -11,7 +11,10 @@ public enum PauseReason {
           + " for share groups. Let them complete, or give the node more heap."),
   RANGE_LIMIT(
       "New records are not read, because too many incomplete records lie between completed ones."
-          + " Let them complete, add partitions, or use a separate topic for delayed records.");
+          + " Let them complete, add partitions, or use a separate topic for delayed records."),
+  ORDER_CHANGE(
+      "The group's settings have changed. To keep the order of keys, delivery resumes when the"
+          + " records that are locked have been acknowledged or their locks have expired.");
 
   private final String description;
 
@@ -22,5 +25,10 @@ public enum PauseReason {
   /** Returns an explanation with a remedy, or an empty string for {@link #NONE}. */
   public String description() {
     return description;
+  }
+
+  /** Returns whether the records that have already been read can still be acquired. */
+  public boolean allowsDelivery() {
+    return this != LOCK_LIMIT && this != ORDER_CHANGE;
   }
 }

@@ -83,8 +83,8 @@ final class QueueCollector implements MultiCollector {
     final Samples paused =
         new Samples(
             "milena_share_paused",
-            "1 while delivery is held up by the lock_limit, memory_limit, range_limit or"
-                + " dead_letter_topic");
+            "1 while delivery is held up by the lock_limit, memory_limit, range_limit, order_change"
+                + " or dead_letter_topic");
     final Samples skipped =
         new Samples(
             "milena_share_skipped_jobs",

@@ -7,7 +7,6 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import io.milena.share.AcquireLimits;
 import io.milena.share.Acquisition;
-import io.milena.share.PauseReason;
 import io.milena.share.SharePartitionStatus;
 import io.milena.share.Unblock;
 import io.milena.share.partition.SharePartition;
@@ -91,12 +90,12 @@ final class ActivePartition {
    */
   boolean refresh(ReplicaView view, Moment now) {
     ShareGroupConfig current = environment.configs().of(key.groupId()).share();
-    if (isFenced || !readsAlike(config, current)) {
-      return false;
-    }
     if (!current.equals(config)) {
       config = current;
       partition.configure(current);
+    }
+    if (isFenced || partition.needsReload()) {
+      return false;
     }
     if (now.monotonicMs() >= readRetryAtMs) {
       readError = Errors.NONE;
@@ -104,17 +103,6 @@ final class ActivePartition {
     partition.onLogStart(view.log().logStartOffset());
     partition.advance(now);
     return true;
-  }
-
-  /**
-   * Returns whether the records that the cursor has passed would be treated the same under both
-   * settings.
-   */
-  private static boolean readsAlike(ShareGroupConfig one, ShareGroupConfig other) {
-    return one.isolationLevel() == other.isolationLevel()
-        && one.isOrderedByKey() == other.isOrderedByKey()
-        && one.isDelayEnabled() == other.isDelayEnabled()
-        && one.isExpiryEnabled() == other.isExpiryEnabled();
   }
 
   /** Reads ahead for a request of this size, and returns whether there is more to read for it. */
@@ -129,7 +117,7 @@ final class ActivePartition {
 
   /** Returns whether a request could probably acquire a record. */
   boolean hasRecords() {
-    return partition.hasReadyRecords() && partition.pauseReason() != PauseReason.LOCK_LIMIT;
+    return partition.hasReadyRecords() && partition.pauseReason().allowsDelivery();
   }
 
   void acquire(ShareCommand.Acquire request, ReplicaView view, Moment now) {

@@ -70,7 +70,11 @@ public final class SharePartition {
   private final Cursor cursor;
   private final Limits bounds;
   private final SkipCounts skippedBeforeLoad;
+  private final ShareGroupConfig initialConfig;
   private ShareGroupConfig config;
+
+  /** Whether the current settings would treat the records behind the cursor differently. */
+  private boolean isOutdated;
 
   /** The COMPLETING records: first those of the write in flight, then those of the next one. */
   private final OffsetQueue completing = new OffsetQueue();
@@ -99,6 +103,7 @@ public final class SharePartition {
       ShareState state, ShareGroupConfig config, Limits bounds, Moment requestedAt) {
     this.backlog = new Backlog(table, bounds.keyQueue());
     this.cursor = new Cursor(state);
+    this.initialConfig = config;
     this.config = config;
     this.bounds = bounds;
     this.skippedBeforeLoad = state.skipped();
@@ -108,9 +113,23 @@ public final class SharePartition {
   /** Applies new settings. Existing locks and due times do not change. */
   public void configure(ShareGroupConfig config) {
     this.config = config;
+    isOutdated =
+        config.isolationLevel() != initialConfig.isolationLevel()
+            || config.isOrderedByKey() != initialConfig.isOrderedByKey()
+            || config.isDelayEnabled() != initialConfig.isDelayEnabled()
+            || config.isExpiryEnabled() != initialConfig.isExpiryEnabled();
     if (!config.blocksKeyOnFailure()) {
       unblockKeys();
     }
+  }
+
+  /**
+   * Returns whether the caller must discard this object and load the stored state again, so that
+   * new settings apply to all incomplete records. That drops all locks. If the group is ordered by
+   * key, it therefore waits for the locks to end, or a key could be processed twice at a time.
+   */
+  public boolean needsReload() {
+    return isOutdated && (!config.isOrderedByKey() || isSettled());
   }
 
   /** Sets whether the memory budget is used up, which stops the cursor if records are parked. */
@@ -209,6 +228,9 @@ public final class SharePartition {
    * order, without applying the filter, and reports how far it has read to {@link #rereadTo}.
    */
   public long nextReread(Moment now) {
+    if (isOutdated) {
+      return -1;
+    }
     return backlog
         .hotKeys()
         .nextReread(table.deferred(), offset -> backlog.release(offset, now.wallClockMs()));
@@ -308,7 +330,7 @@ public final class SharePartition {
   /** Locks ready records. It locks none while the lease has to be renewed by a write. */
   public Acquisition acquire(LockOwner owner, AcquireLimits limits, Moment now) {
     advance(now);
-    if (table.count(RecordState.READY) == 0) {
+    if (isOutdated || table.count(RecordState.READY) == 0) {
       return new Acquisition(List.of(), limits);
     }
     if (now.monotonicMs() >= leaseEndMs) {
@@ -660,6 +682,9 @@ public final class SharePartition {
 
   /** Returns which limit, if any, keeps the cursor from advancing. */
   public PauseReason pauseReason() {
+    if (isOutdated) {
+      return PauseReason.ORDER_CHANGE;
+    }
     if (freeLocks() <= 0) {
       return PauseReason.LOCK_LIMIT;
     }
@@ -694,10 +719,11 @@ public final class SharePartition {
 
   /** Returns whether discarding this object would lose no lock, change or dead letter. */
   public boolean isIdle() {
-    return locks.first() == null
-        && completingInFlight < 0
-        && changes.isEmpty()
-        && failures.isEmpty();
+    return isSettled() && failures.isEmpty();
+  }
+
+  private boolean isSettled() {
+    return locks.first() == null && completingInFlight < 0 && changes.isEmpty();
   }
 
   /** Counts the incomplete records below the exclusive end of the readable log. */

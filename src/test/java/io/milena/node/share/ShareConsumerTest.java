@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -211,6 +212,23 @@ class ShareConsumerTest {
       assertThat(accept(consumer, 2)).containsExactly("0", "cold");
       assertThat(accept(consumer, 149))
           .isEqualTo(hot.stream().skip(1).map(job -> job.value()).toList());
+    }
+  }
+
+  @Test
+  void runningJobsSurviveTheChangeToKeyOrder() throws Exception {
+    TestQueue queue = queue("reorder", Map.of("share.record.lock.duration.ms", "600000"));
+    queue.produce(queue.jobs(2));
+    try (var consumer = queue.consumer(Map.of())) {
+      List<ConsumerRecord<String, String>> running = take(consumer);
+      TestQueue.configure(
+          admin, ConfigResource.Type.GROUP, "reorder", Map.of("share.order", "key"));
+      queue.produce(List.of(queue.job("k", "2"), queue.job("k", "3")));
+      running.forEach(consumer::acknowledge);
+      assertThat(consumer.commitSync().values()).containsOnly(Optional.empty());
+
+      assertThat(accept(consumer, 1)).containsExactly("2");
+      assertThat(accept(consumer, 1)).containsExactly("3");
     }
   }
 

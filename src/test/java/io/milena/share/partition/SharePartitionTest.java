@@ -203,6 +203,21 @@ class SharePartitionTest {
     assertThat(rereads).isLessThan(1_100);
   }
 
+  @Test
+  void keyOrderTakesEffectWhenTheLockedRecordsAreAcknowledged() {
+    read(3, DeliveryTerms.NONE);
+    List<AcquiredRange> locked = acquire(2);
+    partition.configure(EffectiveGroupConfig.of(Map.of("share.order", "key")).share());
+    assertThat(partition.pauseReason()).isEqualTo(PauseReason.ORDER_CHANGE);
+    assertThat(acquire(1)).isEmpty();
+    assertThat(partition.needsReload()).isFalse();
+
+    finish(locked, Type.ACCEPT);
+    assertThat(partition.needsReload()).isFalse();
+    write();
+    assertThat(partition.needsReload()).isTrue();
+  }
+
   private SharePartition create(Map<String, String> settings) {
     return create(settings, new ShareState(0, 0, List.of()));
   }
