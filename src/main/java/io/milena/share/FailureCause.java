@@ -18,7 +18,7 @@ public enum FailureCause {
   INVALID_HEADER,
   /** Retention or DeleteRecords removed the record before it was processed. */
   DELETED,
-  /** The record failed under an earlier leader, and the stored state does not include causes. */
+  /** The record failed under a leader of a release that did not store causes. */
   UNKNOWN;
 
   /** Returns the value of the cause header in a dead letter, such as {@code timed-out}. */

@@ -44,9 +44,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharePartition {
 
-  /** The stored due time of a failed record whose dead letter is written. */
-  private static final long HELD_DUE_AT_MS = Long.MAX_VALUE;
-
   /**
    * Limits on the size of the state.
    *
@@ -206,19 +203,19 @@ public final class SharePartition {
     if (!terms.problem().isEmpty()) {
       fail(index, FailureCause.INVALID_HEADER, terms.problem(), "");
     } else if (stored != null && stored.state() == DeliveryState.ARCHIVING) {
-      restoreFailed(index, stored.dueAtMs() == HELD_DUE_AT_MS);
+      restoreFailed(index, stored.dueAtMs());
     } else {
       long dueAtMs = Math.max(terms.dueAtMs(), stored == null ? 0 : stored.dueAtMs());
       backlog.add(index, dueAtMs, now.wallClockMs());
     }
   }
 
-  private void restoreFailed(int index, boolean hasDeadLetter) {
+  private void restoreFailed(int index, long mark) {
     backlog.takeKey(index);
-    if (hasDeadLetter) {
+    if (mark == FailureMarks.HELD) {
       holdOrComplete(index);
     } else {
-      fail(index, FailureCause.UNKNOWN, "The record failed before the leader changed.", "");
+      fail(index, FailureMarks.causeOf(mark), "The details were lost when the leader changed.", "");
     }
   }
 
@@ -529,7 +526,7 @@ public final class SharePartition {
 
   private void fail(int index, FailureCause cause, String message, String clientId) {
     table.setState(index, RecordState.FAILED);
-    store(index, DeliveryState.ARCHIVING, 0);
+    store(index, DeliveryState.ARCHIVING, FailureMarks.of(cause));
     enqueue(
         new FailedRecord(
             table.offset(index), table.deliveryCount(index), cause, message, clientId));
@@ -562,7 +559,7 @@ public final class SharePartition {
         && table.key(index) != 0
         && table.offset(index) >= logStartOffset) {
       table.setState(index, RecordState.HELD);
-      store(index, DeliveryState.ARCHIVING, HELD_DUE_AT_MS);
+      store(index, DeliveryState.ARCHIVING, FailureMarks.HELD);
     } else {
       complete(index);
     }

@@ -5,7 +5,8 @@ package io.milena.share.state;
  *
  * @param lastOffset the last offset, inclusive
  * @param deliveryCount the number of delivery attempts, at most {@link Short#MAX_VALUE}
- * @param dueAtMs the wall-clock time before which the records are not delivered, or 0 for none
+ * @param dueAtMs the wall-clock time before which the records are not delivered, or 0 for none. In
+ *     the state ARCHIVING, it is a code for how they failed.
  */
 public record StateRange(
     long firstOffset, long lastOffset, DeliveryState state, int deliveryCount, long dueAtMs) {

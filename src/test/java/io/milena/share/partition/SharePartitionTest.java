@@ -10,6 +10,7 @@ import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
 import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
+import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
 import io.milena.share.PauseReason;
@@ -216,6 +217,25 @@ class SharePartitionTest {
     assertThat(partition.needsReload()).isFalse();
     write();
     assertThat(partition.needsReload()).isTrue();
+  }
+
+  @Test
+  void failedRecordKeepsItsCauseAcrossALeaderChange() {
+    partition = create(Map.of("share.delivery.count.limit", "2"));
+    read(2, DeliveryTerms.NONE);
+    finish(acquire(1), Type.REJECT);
+    List<StateRange> stored = new ArrayList<>(write().ranges());
+    finish(acquire(1), Type.RELEASE);
+    write();
+    acquire(1);
+    partition.releaseAll(WORKER.id(), FailureCause.DISCONNECTED, now);
+    stored.addAll(write().ranges());
+
+    partition = create(Map.of(), new ShareState(0, 0, stored));
+    read(2, DeliveryTerms.NONE);
+    assertThat(partition.deadLetters(2))
+        .extracting(FailedRecord::cause)
+        .containsExactly(FailureCause.REJECTED, FailureCause.DISCONNECTED);
   }
 
   private SharePartition create(Map<String, String> settings) {

@@ -288,6 +288,10 @@ final class ShareSimulation {
   private void writeDeadLetters() {
     List<FailedRecord> failures = leader.deadLetters(5);
     for (FailedRecord failure : failures) {
+      check(
+          failure.cause() != FailureCause.UNKNOWN || bug != Bug.NONE,
+          "lost its cause",
+          (int) failure.offset());
       log.get((int) failure.offset()).isDeadLettered |=
           failure.cause() != FailureCause.DELETED && bug != Bug.DROPS_DEAD_LETTERS;
     }
