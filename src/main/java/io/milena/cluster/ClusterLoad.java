@@ -2,6 +2,7 @@ package io.milena.cluster;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The most recently reported load of every replica set: the CPU time that its leader spends on
@@ -10,6 +11,7 @@ import java.util.Map;
 public final class ClusterLoad {
 
   private volatile Map<Integer, Long> bySet = Map.of();
+  private volatile Set<Integer> withLongJobs = Set.of();
 
   /** Returns the load by set ID. Idle sets are omitted. */
   public Map<Integer, Long> bySet() {
@@ -23,5 +25,17 @@ public final class ClusterLoad {
     Map<Integer, Long> sum = new HashMap<>();
     byNode.forEach(loads -> loads.forEach((set, load) -> sum.merge(set, load, Long::sum)));
     bySet = Map.copyOf(sum);
+  }
+
+  /**
+   * Returns whether a share group has recently run a long job in a set. Automatic balancing does
+   * not move such a set, because a leader change makes the jobs in progress run again.
+   */
+  public boolean hasLongJobs(int setId) {
+    return withLongJobs.contains(setId);
+  }
+
+  void setLongJobs(Set<Integer> setIds) {
+    withLongJobs = Set.copyOf(setIds);
   }
 }

@@ -18,6 +18,9 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,8 +50,13 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
 
   sealed interface Command {}
 
-  /** A node's report on the load of the sets that it leads. */
-  record LoadReport(int nodeId, long nodeEpoch, Map<Integer, Long> loadBySet)
+  /**
+   * A node's report on the load of the sets that it leads.
+   *
+   * @param withLongJobs see {@link ClusterLoad#hasLongJobs}; null if the node has an older release
+   */
+  record LoadReport(
+      int nodeId, long nodeEpoch, Map<Integer, Long> loadBySet, @Nullable Set<Integer> withLongJobs)
       implements Command, ClusterMessage {}
 
   private enum Internal implements Command {
@@ -62,7 +70,8 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
       implements Command {}
 
   /** A load report and the check at which it was received. */
-  private record ReceivedReport(Map<Integer, Long> loadBySet, int atCheck) {}
+  private record ReceivedReport(
+      Map<Integer, Long> loadBySet, Set<Integer> withLongJobs, int atCheck) {}
 
   private final int nodeId;
   private final MetadataService metadata;
@@ -128,35 +137,51 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
   private void onReport(LoadReport report) {
     NodeImage node = metadata.image().nodes().get(report.nodeId());
     if (node != null && node.nodeEpoch() == report.nodeEpoch()) {
-      reports.put(report.nodeId(), new ReceivedReport(report.loadBySet(), check));
+      reports.put(
+          report.nodeId(),
+          new ReceivedReport(
+              report.loadBySet(),
+              Objects.requireNonNullElse(report.withLongJobs(), Set.of()),
+              check));
+      publishLongJobs();
     }
+  }
+
+  private void publishLongJobs() {
+    load.setLongJobs(
+        reports.values().stream()
+            .flatMap(report -> report.withLongJobs().stream())
+            .collect(Collectors.toSet()));
   }
 
   private void check() {
     check++;
     MetadataImage image = metadata.image();
     Map<Integer, Long> own = window.sample(image, replicas.all(), System.nanoTime());
-    reports.put(nodeId, new ReceivedReport(own, check));
+    Set<Integer> withLongJobs = window.withLongJobs();
+    reports.put(nodeId, new ReceivedReport(own, withLongJobs, check));
     reports.values().removeIf(each -> check - each.atCheck() > REPORT_EXPIRY_CHECKS);
     load.update(reports.values().stream().map(ReceivedReport::loadBySet).toList());
-    broadcast(image, own);
+    publishLongJobs();
+    broadcast(image, own, withLongJobs);
     if (!isPlanner(image)) {
       planner = null;
       return;
     }
     if (planner == null) {
-      planner = new LoadBalance(settings.enabled());
+      planner = new LoadBalance(settings.enabled(), load::hasLongJobs);
     }
     planner.check(image, load.bySet()).ifPresent(this::submit);
   }
 
-  private void broadcast(MetadataImage image, Map<Integer, Long> own) {
+  private void broadcast(MetadataImage image, Map<Integer, Long> own, Set<Integer> withLongJobs) {
     NodeImage self = image.nodes().get(nodeId);
-    if (self == null || (own.isEmpty() && !hasReportedLoad)) {
+    boolean isIdle = own.isEmpty() && withLongJobs.isEmpty();
+    if (self == null || (isIdle && !hasReportedLoad)) {
       return;
     }
-    hasReportedLoad = !own.isEmpty();
-    LoadReport report = new LoadReport(nodeId, self.nodeEpoch(), own);
+    hasReportedLoad = !isIdle;
+    LoadReport report = new LoadReport(nodeId, self.nodeEpoch(), own, withLongJobs);
     for (NodeImage node : image.nodes().values()) {
       if (node.id() != nodeId && !node.fenced()) {
         resolver

@@ -7,7 +7,9 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The moving average of the load of the replica sets that a node leads. */
@@ -24,7 +26,8 @@ final class LoadWindow {
    */
   static final int SETS_MAX = 2_000;
 
-  private record Sample(long elapsedNanos, Map<Integer, Long> nanosBySet) {}
+  private record Sample(
+      long elapsedNanos, Map<Integer, Long> nanosBySet, Set<Integer> withLongJobs) {}
 
   private final ArrayDeque<Sample> samples = new ArrayDeque<>();
   private long sampledNanos;
@@ -41,20 +44,35 @@ final class LoadWindow {
   Map<Integer, Long> sample(
       MetadataImage image, Collection<? extends Replica> replicas, long nowNanos) {
     Map<Integer, Long> nanosBySet = new HashMap<>();
+    Set<Integer> withLongJobs = new HashSet<>();
     for (Replica replica : replicas) {
       long nanos = replica.served().takeNanos();
-      TopicImage topic = nanos == 0 ? null : image.topic(replica.topicId());
+      boolean hasLongJob = replica.served().takeLongJob();
+      TopicImage topic = nanos == 0 && !hasLongJob ? null : image.topic(replica.topicId());
       int partition = replica.partition().partition();
       if (topic != null && partition < topic.partitions().size()) {
-        nanosBySet.merge(topic.partitions().get(partition).replicaSetId(), nanos, Long::sum);
+        int setId = topic.partitions().get(partition).replicaSetId();
+        nanosBySet.merge(setId, nanos, Long::sum);
+        if (hasLongJob) {
+          withLongJobs.add(setId);
+        }
       }
     }
-    samples.addLast(new Sample(Math.max(1, nowNanos - sampledNanos), nanosBySet));
+    samples.addLast(new Sample(Math.max(1, nowNanos - sampledNanos), nanosBySet, withLongJobs));
     sampledNanos = nowNanos;
     if (samples.size() > SAMPLES_MAX) {
       samples.removeFirst();
     }
     return rates();
+  }
+
+  /** Returns the sets in which a share group has run a long job during the window. */
+  Set<Integer> withLongJobs() {
+    return samples.stream()
+        .flatMap(sample -> sample.withLongJobs().stream())
+        .distinct()
+        .limit(SETS_MAX)
+        .collect(Collectors.toSet());
   }
 
   private Map<Integer, Long> rates() {

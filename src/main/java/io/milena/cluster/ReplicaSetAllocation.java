@@ -45,18 +45,18 @@ final class ReplicaSetAllocation extends ShardCoordinator.AbstractShardAllocatio
    *
    * @param nowhere an actor that is not a shard region. The coordinator silently ignores an
    *     allocation to it, and retries when a region requests the shard again.
-   * @param settings determines when leadership returns to preferred replicas
+   * @param balance determines when leadership returns to preferred replicas
    */
   ReplicaSetAllocation(
       Cluster cluster,
       Supplier<MetadataImage> image,
       ActorRef nowhere,
-      LeaderBalance.Settings settings,
+      LeaderBalance balance,
       Clock clock) {
     this.cluster = cluster;
     this.image = image;
     this.nowhere = nowhere;
-    this.balance = new LeaderBalance(settings);
+    this.balance = balance;
     this.clock = clock;
   }
 

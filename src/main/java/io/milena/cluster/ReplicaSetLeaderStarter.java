@@ -95,10 +95,7 @@ final class ReplicaSetLeaderStarter
   private final List<ActorRef<HandedOver>> waitForHandOver = new ArrayList<>();
 
   static Behavior<Command> create(
-      int nodeId,
-      LongSupplier nodeEpoch,
-      MetadataService metadata,
-      LeaderBalance.Settings balance) {
+      int nodeId, LongSupplier nodeEpoch, MetadataService metadata, LeaderBalance balance) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers ->
             new ReplicaSetLeaderStarter(context, timers, nodeId, nodeEpoch, metadata, balance)));
@@ -110,7 +107,7 @@ final class ReplicaSetLeaderStarter
       int nodeId,
       LongSupplier nodeEpoch,
       MetadataService metadata,
-      LeaderBalance.Settings balance) {
+      LeaderBalance balance) {
     super(context);
     this.nodeId = nodeId;
     this.metadata = metadata;
@@ -132,9 +129,7 @@ final class ReplicaSetLeaderStarter
   }
 
   private static ActorRef<ShardingEnvelope<ReplicaSetLeader.Command>> startSharding(
-      ActorContext<Command> context,
-      ReplicaSetLeader.Environment node,
-      LeaderBalance.Settings balance) {
+      ActorContext<Command> context, ReplicaSetLeader.Environment node, LeaderBalance balance) {
     return ClusterSharding.get(context.getSystem())
         .init(
             Entity.of(

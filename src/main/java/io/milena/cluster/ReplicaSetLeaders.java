@@ -35,7 +35,7 @@ public final class ReplicaSetLeaders {
       int nodeId,
       LongSupplier nodeEpoch,
       MetadataService metadata,
-      LeaderBalance.Settings balance) {
+      LeaderBalance balance) {
     return new ReplicaSetLeaders(
         system,
         system.systemActorOf(

@@ -47,6 +47,7 @@ import io.milena.metadata.config.group.GroupConfigCache;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.membership.PeerActivityTracker;
+import io.milena.metadata.placement.LeaderBalance;
 import io.milena.monitor.Sample;
 import io.milena.monitor.report.NodeReporter;
 import io.milena.monitor.report.QueueReader;
@@ -537,7 +538,7 @@ final class NodeStarter {
             nodeId,
             services.registration()::nodeEpoch,
             metadata,
-            LeadershipSettings.preferred(config));
+            new LeaderBalance(LeadershipSettings.preferred(config), clusterLoad::hasLongJobs));
     LoadBalancer.start(
         system,
         nodeId,

@@ -1,5 +1,6 @@
 package io.milena.replication;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -28,6 +29,7 @@ public final class ServedLoad {
   static final long READ_BYTE_NANOS = 1;
 
   private final LongAdder nanos = new LongAdder();
+  private final AtomicBoolean hasLongJob = new AtomicBoolean();
   private long taken;
 
   /** Records an append by a client. */
@@ -52,5 +54,15 @@ public final class ServedLoad {
     long before = taken;
     taken = nanos.sum();
     return taken - before;
+  }
+
+  /** Records that a share group runs a long job, which would run again after a leader change. */
+  public void longJob() {
+    hasLongJob.set(true);
+  }
+
+  /** Returns whether a long job was recorded since the previous call. */
+  public boolean takeLongJob() {
+    return hasLongJob.getAndSet(false);
   }
 }

@@ -18,6 +18,7 @@ import io.milena.raft.Message;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -92,8 +93,8 @@ class ClusterMessageFormatTest {
 
   @Test
   void loadReportRoundTrips() {
-    verify(new LoadBalancer.LoadReport(3, 1L << 40, Map.of(7, 1L << 33, 8, 100L)));
-    verify(new LoadBalancer.LoadReport(3, 9, Map.of()));
+    verify(new LoadBalancer.LoadReport(3, 1L << 40, Map.of(7, 1L << 33, 8, 100L), Set.of(7)));
+    verify(new LoadBalancer.LoadReport(3, 9, Map.of(), null));
   }
 
   /** A node of a newer release may send more fields, and a node of an older release fewer. */

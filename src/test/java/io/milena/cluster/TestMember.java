@@ -78,7 +78,11 @@ final class TestMember implements AutoCloseable {
     ClusterMetadata.get(system).provide(metadata);
     leaders =
         ReplicaSetLeaders.start(
-            system, identity.nodeId(), nodeEpoch, metadata, LeaderBalance.Settings.AT_ONCE);
+            system,
+            identity.nodeId(),
+            nodeEpoch,
+            metadata,
+            new LeaderBalance(LeaderBalance.Settings.AT_ONCE, _ -> false));
     return this;
   }
 

@@ -34,11 +34,18 @@ public final class LeaderBalance {
   }
 
   private final Settings settings;
+  private final IntPredicate isPinned;
 
   /** The uptime of the nodes that can lead. */
   private final NodeUptimeTracker uptimes = new NodeUptimeTracker();
 
-  public LeaderBalance(Settings settings) {
+  /**
+   * Creates the rule.
+   *
+   * @param isPinned tests whether the set with an ID should keep its leader for now
+   */
+  public LeaderBalance(Settings settings, IntPredicate isPinned) {
+    this.isPinned = isPinned;
     this.settings = settings;
   }
 
@@ -56,6 +63,7 @@ public final class LeaderBalance {
     return setId -> {
       ReplicaSetImage set = image.replicaSets().get(setId);
       return set != null
+          && !isPinned.test(setId)
           && settled.contains(set.wantedLeader())
           && (set.isPlaced() || outOfBalance.contains(setId));
     };

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,6 +80,7 @@ public final class LoadBalance {
   private record Candidate(ReplicaSetImage set, int to, long load, long hotterAfter) {}
 
   private final boolean enabled;
+  private final IntPredicate isPinned;
   private final Map<Integer, LeaderTenure> tenures = new HashMap<>();
   private final Map<Integer, Integer> readyChecks = new HashMap<>();
   private int check;
@@ -90,8 +92,10 @@ public final class LoadBalance {
    * has just moved.
    *
    * @param enabled false to undo all existing placements
+   * @param isPinned tests whether the set with an ID should keep its leader for now
    */
-  public LoadBalance(boolean enabled) {
+  public LoadBalance(boolean enabled, IntPredicate isPinned) {
+    this.isPinned = isPinned;
     this.enabled = enabled;
   }
 
@@ -274,12 +278,13 @@ public final class LoadBalance {
   }
 
   /**
-   * Returns whether a node is both the current and the chosen leader of a set, and has led it for
-   * long enough.
+   * Returns whether a node is both the current and the chosen leader of a set, has led it for long
+   * enough, and may give it up.
    */
   private boolean isSettled(MetadataImage image, ReplicaSetImage set, int node) {
     LeaderTenure tenure = tenures.get(set.id());
     return set.leader() == node
+        && !isPinned.test(set.id())
         && tenure != null
         && check - tenure.sinceCheck() >= COOLDOWN_CHECKS
         && LeaderPlacement.choose(image, set.id()).equals(OptionalInt.of(node));

@@ -39,6 +39,9 @@ final class SharePartitionActor {
   /** A timer continues a long scan, because a message to itself would keep a network loop busy. */
   private static final Duration SCAN_PAUSE = Duration.ofMillis(1);
 
+  /** The age of a lock from which automatic balancing leaves the partition's leader alone. */
+  private static final long LONG_JOB_MS = 3_000;
+
   private final SharePartitions owner;
   private final ShareEnvironment environment;
   private final SharePartitionKey key;
@@ -232,6 +235,9 @@ final class SharePartitionActor {
       close();
     } else if (active != null) {
       active.dropCache();
+      if (active.rules().hasLockFromBefore(now.monotonicMs() - LONG_JOB_MS)) {
+        replica.served().longJob();
+      }
       if (idleMs < EPOCH_CHECK_MS && now.monotonicMs() >= epochCheckAtMs) {
         epochCheckAtMs = now.monotonicMs() + EPOCH_CHECK_MS;
         active.checkStateEpoch();

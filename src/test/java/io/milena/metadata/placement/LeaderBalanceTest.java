@@ -50,7 +50,7 @@ class LeaderBalanceTest {
 
   private static LeaderBalance balance(boolean enabled, int seconds, int percent) {
     return new LeaderBalance(
-        new LeaderBalance.Settings(enabled, Duration.ofSeconds(seconds), percent));
+        new LeaderBalance.Settings(enabled, Duration.ofSeconds(seconds), percent), _ -> false);
   }
 
   private static void assertReturning(
@@ -65,7 +65,7 @@ class LeaderBalanceTest {
   @Test
   void everySetReturnsToPreferredLeaderImmediatelyByDefault() {
     MetadataFixture group = outOfBalance();
-    LeaderBalance balance = new LeaderBalance(LeaderBalance.Settings.AT_ONCE);
+    LeaderBalance balance = new LeaderBalance(LeaderBalance.Settings.AT_ONCE, _ -> false);
     assertReturning(group, balance.check(group.image(), 0), "t", "u");
   }
 

@@ -82,7 +82,7 @@ class LoadBalanceSimulationTest {
     private final Map<Integer, Integer> changedAt = new HashMap<>();
     private final Map<Integer, List<Integer>> known = new HashMap<>();
     private final Queue<Late> late = new ArrayDeque<>();
-    private LoadBalance planner = new LoadBalance(true);
+    private LoadBalance planner = new LoadBalance(true, _ -> false);
     private int round;
     private int plannerSince;
     private int decided;
@@ -124,7 +124,7 @@ class LoadBalanceSimulationTest {
           case 2 -> reassign();
           case 3 -> group.submit(new MetadataCommand.ElectLeaders(false, Optional.empty()));
           case 4 -> {
-            planner = new LoadBalance(true);
+            planner = new LoadBalance(true, _ -> false);
             plannerSince = round;
           }
           case 5 -> reportOffline();

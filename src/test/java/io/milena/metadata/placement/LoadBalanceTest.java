@@ -19,7 +19,7 @@ class LoadBalanceTest {
 
   private final MetadataFixture group = MetadataFixture.withNodes(3);
   private final Map<Integer, Long> loads = new HashMap<>();
-  private LoadBalance planner = new LoadBalance(true);
+  private LoadBalance planner = new LoadBalance(true, _ -> false);
 
   /** Node 0 leads a and b, node 1 leads c; node 2 leads nothing. */
   LoadBalanceTest() {
@@ -74,6 +74,14 @@ class LoadBalanceTest {
             "node 0 has a load of 0.30 cores and the mean is 0.10: moving replica set 1 (load 0.10)"
                 + " to node 2 (load 0.00)");
     assertThat(check(200)).isEmpty();
+  }
+
+  @Test
+  void pinnedSetStaysAndAnotherOneMoves() {
+    planner = new LoadBalance(true, set -> set == group.setOf("b", 0).id());
+    load("a", MUCH);
+    load("b", MUCH / 2);
+    assertThat(check(200).orElseThrow().setId()).isEqualTo(group.setOf("a", 0).id());
   }
 
   @Test
@@ -136,7 +144,7 @@ class LoadBalanceTest {
   @Test
   void disablingBalancingRevertsPlacements() {
     placeB();
-    planner = new LoadBalance(false);
+    planner = new LoadBalance(false, _ -> false);
     LoadBalance.Move back = check(1).orElseThrow();
     group.submit(back.command());
     assertThat(group.setOf("b", 0).isPlaced()).isFalse();
@@ -185,7 +193,7 @@ class LoadBalanceTest {
     group.catchUp(group.setOf("b", 0), 2);
     ReplicaSetImage set = group.setOf("b", 0);
     assertThat(LeaderPlacement.choose(group.image(), set.id())).hasValue(2);
-    LeaderBalance balance = new LeaderBalance(LeaderBalance.Settings.AT_ONCE);
+    LeaderBalance balance = new LeaderBalance(LeaderBalance.Settings.AT_ONCE, _ -> false);
     assertThat(
             LeaderPlacement.misplaced(
                 group.image(),
