@@ -77,6 +77,8 @@ class ShareFetchTest {
     String id = Uuid.randomUuid().toString();
     int version = 2;
     int epoch;
+    int minBytes;
+    int maxBytes = Integer.MAX_VALUE;
 
     Member(SharePartitionKey key) throws Exception {
       this(node, key);
@@ -98,6 +100,8 @@ class ShareFetchTest {
               .setShareSessionEpoch(epoch++)
               .setMaxRecords(maxRecords)
               .setMaxWaitMs(maxWaitMs)
+              .setMinBytes(minBytes)
+              .setMaxBytes(maxBytes)
               .setShareAcquireMode((byte) (version - 1));
       request.topics().add(topic);
 
@@ -340,6 +344,28 @@ class ShareFetchTest {
       admin.deleteTopics(List.of("waits")).all().get();
       assertThat(Errors.forCode(deleted.get().errorCode()))
           .isIn(Errors.UNKNOWN_TOPIC_ID, Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+  }
+
+  @Test
+  void fetchLocksNothingUntilMinBytesOrItsDeadline() throws Exception {
+    SharePartitionKey key = queue("min-bytes");
+    try (Member patient = new Member(key);
+        Member eager = new Member(key);
+        var producer = node.producer(Map.of());
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      patient.minBytes = 20_000;
+      Future<PartitionData> waiting = threads.submit(() -> patient.fetch(100));
+      assertThat(acquired(eager.fetch(4))).containsExactly("0-3 x1");
+      producer.send(new ProducerRecord<>("min-bytes", "x".repeat(30_000))).get();
+      assertThat(acquired(waiting.get())).containsExactly("4-10 x1");
+
+      produceBatch("min-bytes");
+      Await.until(
+          () ->
+              patient.send(100, 50).responses().stream()
+                  .anyMatch(topic -> !acquired(topic.partitions().getFirst()).isEmpty()),
+          "fewer bytes after the deadline");
     }
   }
 }

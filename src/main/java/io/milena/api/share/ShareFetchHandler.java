@@ -103,7 +103,7 @@ final class ShareFetchHandler implements ApiHandler {
             request.isRenewAck() ? 0 : request.maxRecords(),
             Math.min(Math.min(request.maxBytes(), maxBytes), context.fetchBytesMax()),
             request.shareAcquireMode() == RECORD_LIMIT_MODE);
-    return new SharePoll(access, context, session, fetched, limits)
+    return new SharePoll(access, context, session, fetched, limits, request.minBytes())
         .start(request.maxWaitMs())
         .thenCombine(
             CompletableFuture.allOf(acknowledged.values().toArray(CompletableFuture[]::new)),

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.requests.ApiError;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ final class SharePoll implements Waiter {
   /** The unvisited partitions that have woken this request instead of another. */
   private final Set<SharePartitionKey> woken = new HashSet<>();
 
+  private final MinBytes minBytes;
   private AcquireLimits limits;
   private ConnectionContext.@Nullable TimerTask timer;
   private boolean isVisiting;
@@ -50,7 +52,9 @@ final class SharePoll implements Waiter {
       RequestContext context,
       ShareSession session,
       List<SharePartitionKey> partitions,
-      AcquireLimits limits) {
+      AcquireLimits limits,
+      int minBytes) {
+    this.minBytes = new MinBytes(Math.min(minBytes, limits.maxBytes()));
     this.access = access;
     this.context = context;
     this.session = session;
@@ -63,6 +67,8 @@ final class SharePoll implements Waiter {
     if (mayWait) {
       timer = context.schedule(maxWaitMs, this::stopWaiting);
       context.onClose(this::stopWaiting);
+    } else {
+      minBytes.waive();
     }
     proceed();
     return done;
@@ -71,6 +77,11 @@ final class SharePoll implements Waiter {
   @Override
   public boolean isWaiting() {
     return !done.isDone();
+  }
+
+  @Override
+  public boolean accepts(SharePartitionKey key, LongSupplier availableBytes) {
+    return minBytes.offer(key, availableBytes);
   }
 
   @Override
@@ -88,10 +99,12 @@ final class SharePoll implements Waiter {
 
   private void stopWaiting() {
     mayWait = false;
+    minBytes.waive();
     proceed();
   }
 
   private void proceed() {
+    unvisited.addAll(minBytes.takeDeclined());
     while (!isVisiting && !done.isDone() && !unvisited.isEmpty() && !limits.isExhausted()) {
       SharePartitionKey key = unvisited.removeFirst();
       if (!result.deliveries().containsKey(key) && !result.errors().containsKey(key)) {

@@ -120,6 +120,14 @@ final class ActivePartition {
     return partition.hasReadyRecords() && partition.pauseReason().allowsDelivery();
   }
 
+  /** Estimates the size of the records that are ready or have not been read. */
+  long availableBytes(ReplicaView view) {
+    long endOffset = LogScanner.endOffset(view, config);
+    long cursor = Math.max(partition.cursor(), view.log().logStartOffset());
+    return partition.readyBytes()
+        + (cursor < endOffset ? view.log().availableBytes(cursor, endOffset) : 0);
+  }
+
   void acquire(ShareCommand.Acquire request, ReplicaView view, Moment now) {
     AcquireLimits limits = request.limits();
     boolean isScanning =

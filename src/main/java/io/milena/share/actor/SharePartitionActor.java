@@ -14,6 +14,7 @@ import io.milena.share.actor.ShareCommand.Signal;
 import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareStateWriter;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
@@ -213,7 +214,7 @@ final class SharePartitionActor {
   private boolean acquire(ShareCommand.Acquire request, ReplicaView view, Moment now) {
     lastRequestMs = now.monotonicMs();
     waiters.remove(request.owner().id());
-    if (active == null) {
+    if (active == null || !accepts(request.waiter())) {
       request.result().complete(Delivery.none(request.limits(), true));
     } else {
       active.acquire(request, view, now);
@@ -275,14 +276,23 @@ final class SharePartitionActor {
     schedule(partition.rules().delayUntilNextEventMs(now), now);
   }
 
+  /** Wakes the oldest request for which there are enough records. */
   private void wakeOne() {
-    while (!waiters.isEmpty()) {
-      Waiter waiter = waiters.pollFirstEntry().getValue();
-      if (waiter.isWaiting()) {
+    for (Iterator<Waiter> each = waiters.values().iterator(); each.hasNext(); ) {
+      Waiter waiter = each.next();
+      if (!waiter.isWaiting()) {
+        each.remove();
+      } else if (isClosed || accepts(waiter)) {
+        each.remove();
         waiter.wake(key);
         return;
       }
     }
+  }
+
+  private boolean accepts(Waiter waiter) {
+    ActivePartition partition = active;
+    return partition == null || waiter.accepts(key, () -> partition.availableBytes(replica.view()));
   }
 
   /** Sets the timer for an event before the next tick. Later events need no timer yet. */

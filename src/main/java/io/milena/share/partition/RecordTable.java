@@ -46,6 +46,7 @@ final class RecordTable {
   private int runs;
 
   private int stored;
+  private long readyBytes;
 
   /**
    * Adds a record after all others, and returns its index.
@@ -210,6 +211,8 @@ final class RecordTable {
   }
 
   void setState(int index, RecordState state) {
+    readyBytes += state == RecordState.READY ? sizes[index] : 0;
+    readyBytes -= state(index) == RecordState.READY ? sizes[index] : 0;
     countByState[flags[index] & STATE_MASK]--;
     countByState[state.ordinal()]++;
     flags[index] = (byte) ((flags[index] & ~STATE_MASK) | state.ordinal());
@@ -264,6 +267,11 @@ final class RecordTable {
 
   int count(RecordState state) {
     return countByState[state.ordinal()];
+  }
+
+  /** Returns the total size of the records in the state READY. */
+  long readyBytes() {
+    return readyBytes;
   }
 
   /** Returns an upper bound for the number of ranges that these records cause in the state. */

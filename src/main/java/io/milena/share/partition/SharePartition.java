@@ -699,6 +699,11 @@ public final class SharePartition {
     return table.count(RecordState.READY) > 0;
   }
 
+  /** Returns the size of the records that are waiting for a consumer. */
+  public long readyBytes() {
+    return table.readyBytes();
+  }
+
   /** Returns whether a record is locked that was acquired before a monotonic time. */
   public boolean hasLockFromBefore(long monotonicMs) {
     return locks.hasAcquiredBefore(monotonicMs);
