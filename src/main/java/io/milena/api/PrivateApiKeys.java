@@ -62,6 +62,9 @@ public final class PrivateApiKeys {
   /** Reads or changes the state of share-partitions; see the package {@code api.share.state}. */
   public static final short SHARE_STATE = 0x4D20;
 
+  /** Ends the share sessions of members whose group sessions have expired. */
+  public static final short SHARE_MEMBERS_EXPIRED = 0x4D21;
+
   /** Takes and acknowledges jobs for HTTP workers; see the package {@code api.share.jobs}. */
   public static final short JOBS = 0x4D22;
 

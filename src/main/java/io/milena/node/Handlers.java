@@ -91,6 +91,7 @@ final class Handlers {
     apis.add(new ReplicaStallsApi(nodeId, services.replicas()));
     apis.add(services.transactions().report());
     apis.add(new ShareStateApi(services.shareState().coordinator()));
+    apis.add(services.expiredMembers());
     apis.add(new HttpAddressApi(httpAddress));
     apis.add(new BacklogApi(services.replicas()));
     apis.add(quotaUses);

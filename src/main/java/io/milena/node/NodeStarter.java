@@ -14,6 +14,7 @@ import io.milena.api.Policies;
 import io.milena.api.nodes.QuarantinedLogsApi;
 import io.milena.api.nodes.QuotaUtilizationApi;
 import io.milena.api.peer.PeerCalls;
+import io.milena.api.share.ExpiredMembers;
 import io.milena.api.share.group.LeaderOffsets;
 import io.milena.api.share.group.StateTaskRunner;
 import io.milena.api.share.jobs.JobApi;
@@ -36,6 +37,7 @@ import io.milena.cluster.fencing.SelfFencingDetector;
 import io.milena.common.Clock;
 import io.milena.coordinator.actor.Coordinator;
 import io.milena.group.actor.GroupCoordinator;
+import io.milena.group.share.ReleaseLocks;
 import io.milena.group.share.StateTask;
 import io.milena.http.HttpNode;
 import io.milena.http.transport.HttpQuotas;
@@ -400,6 +402,7 @@ final class NodeStarter {
         new ShareStateClient(nodeId, shareStateCoordinator(replicas, metadata), metadata, peers);
     StateTaskRunner shareTasks =
         new StateTaskRunner(shareState, new LeaderOffsets(nodeId, metadata, lookup, peers), clock);
+    ExpiredMembers expiredMembers = new ExpiredMembers(nodeId, metadata, peers);
     GroupCoordinator groups =
         new GroupCoordinator(
             nodeId,
@@ -408,7 +411,10 @@ final class NodeStarter {
             replicas,
             metadata,
             clock,
-            task -> shareTasks.run((StateTask) task));
+            task ->
+                task instanceof ReleaseLocks expiry
+                    ? expiredMembers.announce(expiry)
+                    : shareTasks.run((StateTask) task));
     Transactions transactions =
         Transactions.of(
             nodeId,
@@ -431,6 +437,7 @@ final class NodeStarter {
         producerIds,
         transactions,
         shareState,
+        expiredMembers,
         new SchemaRegistry(nodeId, metadata, replicas, nodes, clock),
         new NodeReporter(nodeId, metadata, replicas, used, groups, lookup, clock),
         nodes);

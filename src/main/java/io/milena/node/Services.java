@@ -1,6 +1,7 @@
 package io.milena.node;
 
 import io.milena.api.LeaderLookup;
+import io.milena.api.share.ExpiredMembers;
 import io.milena.api.share.state.ShareStateClient;
 import io.milena.cluster.MetadataMember;
 import io.milena.group.actor.GroupCoordinator;
@@ -29,6 +30,7 @@ record Services(
     ProducerIds producerIds,
     Transactions transactions,
     ShareStateClient shareState,
+    ExpiredMembers expiredMembers,
     SchemaRegistry schemas,
     NodeReporter reporter,
     PrivateClient nodes) {

@@ -71,6 +71,7 @@ final class ShareDelivery {
     return ShareHandlers.all(
         services.lookup(),
         partitions,
+        services.expiredMembers(),
         new GroupConfigCache(metadata::image, identity.staticConfig()),
         Integer.parseInt(identity.config(metadata.image(), "group.share.max.share.sessions")),
         fetchBytesMax,

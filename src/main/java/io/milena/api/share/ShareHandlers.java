@@ -21,13 +21,14 @@ public final class ShareHandlers {
   public static List<ApiHandler> all(
       LeaderLookup lookup,
       SharePartitions partitions,
+      ExpiredMembers expiredMembers,
       GroupConfigLookup configs,
       int sessionsMax,
       int fetchBytesMax,
       Clock clock) {
-    ShareAccess access =
-        new ShareAccess(
-            lookup, partitions, new ShareSessions(partitions, sessionsMax, clock), configs);
+    ShareSessions sessions = new ShareSessions(partitions, sessionsMax, clock);
+    expiredMembers.onExpiry(sessions::expire);
+    ShareAccess access = new ShareAccess(lookup, partitions, sessions, configs);
     return List.of(
         new ShareFetchHandler(access, fetchBytesMax), new ShareAcknowledgeHandler(access));
   }

@@ -1,6 +1,7 @@
 package io.milena.api.share;
 
 import io.milena.common.Clock;
+import io.milena.group.share.ReleaseLocks;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.RequestContext;
 import io.milena.share.FailureCause;
@@ -16,8 +17,9 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The share sessions of a node. A session ends when its member closes or replaces it, or when the
- * connection that opened it closes. Sessions are never evicted. This class is thread-safe.
+ * The share sessions of a node. A session ends when its member closes or replaces it, when the
+ * connection that opened it closes, or when the member's heartbeats stop. Sessions are never
+ * evicted. This class is thread-safe.
  */
 final class ShareSessions {
 
@@ -96,6 +98,16 @@ final class ShareSessions {
       entry.connection().opened.remove(session);
       session.close(cause);
     }
+  }
+
+  /** Ends the sessions of members that the group coordinator has removed as unresponsive. */
+  void expire(ReleaseLocks expiry) {
+    Set<String> memberIds = Set.copyOf(expiry.memberIds());
+    sessions.forEach((id, entry) -> {
+      if (id.groupId().equals(expiry.groupId()) && memberIds.contains(id.memberId())) {
+        close(entry.session(), FailureCause.TIMED_OUT);
+      }
+    });
   }
 
   /**

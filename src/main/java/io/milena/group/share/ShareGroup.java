@@ -501,13 +501,32 @@ public final class ShareGroup implements GroupProtocol {
       return;
     }
     String cause = null;
+    List<String> expired = new ArrayList<>();
     for (String memberId : List.copyOf(sessions.keySet())) {
       if (sessions.getOrDefault(memberId, 0L) <= now.monotonicMs()) {
         cause = nameOf(Objects.requireNonNull(roster.members().get(memberId))) + " timed out";
         remove(memberId);
+        expired.add(memberId);
       }
     }
     update(cause, now);
+    if (!expired.isEmpty()) {
+      releaseLocks(expired);
+    }
+  }
+
+  /**
+   * Takes the locks from unresponsive members. A member that leaves keeps them, because its job may
+   * just have outlasted {@code max.poll.interval.ms}. The removal is replicated first, since a
+   * coordinator that was replaced during a pause finds that all sessions have expired.
+   */
+  private void releaseLocks(List<String> memberIds) {
+    context.afterWrites((error, _, out) -> {
+      List<String> absent = memberIds.stream().filter(id -> !sessions.containsKey(id)).toList();
+      if (error == Errors.NONE && !absent.isEmpty()) {
+        out.startTask(new ReleaseLocks(context.groupId(), absent));
+      }
+    });
   }
 
   @Override

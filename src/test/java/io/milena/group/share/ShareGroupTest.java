@@ -112,6 +112,19 @@ class ShareGroupTest {
   }
 
   @Test
+  void memberLosesItsLocksIfItsSessionExpiresButNotIfItLeaves() {
+    cluster.setTopic("jobs", 1);
+    heartbeat("silent", 0, JOBS);
+    heartbeat("busy", 0, JOBS);
+    heartbeat("busy", -1, null);
+    cluster.runFor(40_000);
+    assertThat(cluster.released).isEmpty();
+
+    cluster.runFor(60_000);
+    assertThat(cluster.released).containsExactly("silent");
+  }
+
+  @Test
   void joinCannotInterruptDeletion() {
     cluster.setTopic("jobs", 2);
     heartbeat("a", 0, JOBS);

@@ -65,6 +65,9 @@ final class SimulatedCoordinator {
 
   boolean hasFaults;
 
+  /** The members whose locks the group has released. */
+  final List<String> released = new ArrayList<>();
+
   private final Random random;
   private final Bug bug;
   private final GroupKind kind;
@@ -207,7 +210,13 @@ final class SimulatedCoordinator {
   private void run(Effects effects) {
     group.checkInvariants();
     effects.appends().forEach(this::append);
-    effects.tasks().forEach(task -> start((StateTask) task));
+    for (var task : effects.tasks()) {
+      if (task instanceof ReleaseLocks expiry) {
+        released.addAll(expiry.memberIds());
+      } else {
+        start((StateTask) task);
+      }
+    }
     for (Effects.Reply reply : effects.replies()) {
       Consumer<@Nullable Object> client = pending.remove(reply.requestId());
       if (client == null) {
