@@ -7,6 +7,7 @@ import io.milena.cli.Commands;
 import io.milena.cli.ExitCode;
 import io.milena.network.WireClient;
 import io.milena.share.state.DeliveryState;
+import io.milena.share.state.LogHistory;
 import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
@@ -212,7 +213,7 @@ class ShareGroupMembershipTest {
     join("a", 2);
     produce(0, 10, Duration.ZERO);
     ShareStateWriter writer = node.node().shareState().writer(key(0), 0);
-    writer.open().get();
+    writer.open(LogHistory.UNKNOWN).get();
     writer
         .write(2, List.of(new StateRange(4, 6, DeliveryState.ACKNOWLEDGED, 1, 0)), SkipCounts.NONE)
         .get();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.share.state.DeliveryState;
+import io.milena.share.state.LogHistory;
 import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateStore;
@@ -67,14 +68,15 @@ class ShareStateTest {
     one.initialize(key, 1, 5).get();
     other.initialize(key, 2, 99).get();
     ShareStateWriter old = one.writer(key, 0);
-    assertThat(old.open().get()).isEqualTo(new ShareState(1, 5, List.of()));
+    assertThat(old.open(LogHistory.UNKNOWN).get()).isEqualTo(new ShareState(1, 5, List.of()));
     assertThat(other.read(key).get()).isEqualTo(new ShareState(1, 5, List.of()));
     old.write(6, RANGES, SKIPPED).get(); // The read has not fenced the writer.
     assertThat(other.read(key).get()).isEqualTo(new ShareState(1, 6, RANGES, SKIPPED));
     assertThat(other.summary(key).get()).isEqualTo(new ShareStateSummary(1, 0, 6, 2, SKIPPED));
 
     ShareStateWriter current = other.writer(key, 1);
-    assertThat(current.open().get()).isEqualTo(new ShareState(1, 6, RANGES, SKIPPED));
+    assertThat(current.open(LogHistory.UNKNOWN).get())
+        .isEqualTo(new ShareState(1, 6, RANGES, SKIPPED));
     assertThatThrownBy(() -> old.write(10, List.of(), SKIPPED).get())
         .hasCauseInstanceOf(FencedLeaderEpochException.class);
 
@@ -86,7 +88,7 @@ class ShareStateTest {
     one.delete(key, 4).get();
     assertThatThrownBy(() -> other.initialize(key, 1, 5).get())
         .hasCauseInstanceOf(FencedStateEpochException.class);
-    assertThatThrownBy(() -> other.writer(key, 1).open().get())
+    assertThatThrownBy(() -> other.writer(key, 1).open(LogHistory.UNKNOWN).get())
         .hasCauseInstanceOf(GroupIdNotFoundException.class);
   }
 }

@@ -256,7 +256,7 @@ final class SharePartitionActor {
       return;
     }
     if (partition == null) {
-      openIfNeeded(now);
+      openIfNeeded(view, now);
       return;
     }
     if (!waiters.isEmpty()) {
@@ -303,7 +303,7 @@ final class SharePartitionActor {
     }
   }
 
-  private void openIfNeeded(Moment now) {
+  private void openIfNeeded(ReplicaView view, Moment now) {
     if (writer != null || (waiters.isEmpty() && !isLoadRequested)) {
       return;
     }
@@ -316,7 +316,7 @@ final class SharePartitionActor {
     isLoadRequested = false;
     var _ =
         opening
-            .open()
+            .open(LogHistories.of(view))
             .whenComplete((state, failure) ->
                 execute(() -> {
                   if (failure == null) {

@@ -28,9 +28,16 @@ sealed interface ShareStateRecord extends CoordinatorRecord {
    * @param writerEpoch increases with each writer that opens the state
    * @param metadataIndex an index of the metadata log at which the topic had been created
    * @param createdAtMs the wall-clock time at which the state epoch began
+   * @param isInLog whether all stored offsets were in the log of the leader in {@code leaderEpoch}.
+   *     After a reset, the start offset may come from a later leader or lie in the future.
    */
   record Header(
-      int stateEpoch, int leaderEpoch, int writerEpoch, long metadataIndex, long createdAtMs) {}
+      int stateEpoch,
+      int leaderEpoch,
+      int writerEpoch,
+      long metadataIndex,
+      long createdAtMs,
+      boolean isInLog) {}
 
   /**
    * Kafka's ShareSnapshot, which holds the complete state.

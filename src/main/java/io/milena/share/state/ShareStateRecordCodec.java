@@ -7,7 +7,9 @@ import io.milena.share.state.ShareStateRecord.Tombstone;
 import io.milena.share.state.ShareStateRecord.Update;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,9 @@ final class ShareStateRecordCodec {
 
   /** Kafka numbers its own tagged fields from 0, so this tag does not collide with them. */
   private static final int TAG = 10_000;
+
+  /** An empty field of a snapshot that is present if {@link Header#isInLog} is true. */
+  private static final int IN_LOG_TAG = 10_001;
 
   private static final int SNAPSHOT_TAG_BYTES = Long.BYTES + Integer.BYTES + Long.BYTES;
 
@@ -49,9 +54,11 @@ final class ShareStateRecordCodec {
         out.int32(snapshot.snapshotEpoch()).int32(header.stateEpoch()).int32(header.leaderEpoch());
         out.int64(snapshot.startOffset()).int64(header.createdAtMs()).int64(snapshot.writtenAtMs());
         writeRanges(out, snapshot.ranges());
-        beginTag(out, SNAPSHOT_TAG_BYTES + sizeOf(snapshot.skipped())).int64(snapshot.sequence());
+        out.varint(header.isInLog() ? 2 : 1).varint(TAG);
+        out.varint(SNAPSHOT_TAG_BYTES + sizeOf(snapshot.skipped())).int64(snapshot.sequence());
         out.int32(header.writerEpoch()).int64(header.metadataIndex());
-        yield write(out, snapshot.skipped()).toBuffer();
+        write(out, snapshot.skipped());
+        yield (header.isInLog() ? out.varint(IN_LOG_TAG).varint(0) : out).toBuffer();
       }
       case Update update -> {
         out.int32(update.snapshotEpoch()).int32(update.leaderEpoch()).int64(update.startOffset());
@@ -135,9 +142,17 @@ final class ShareStateRecordCodec {
     long createdAtMs = in.readLong();
     long writtenAtMs = in.readLong();
     List<StateRange> ranges = readRanges(in);
-    ByteBuffer tag = readTag(in, SNAPSHOT_TAG_BYTES);
+    Map<Integer, byte[]> tags = readTags(in);
+    ByteBuffer tag = ownTag(tags, SNAPSHOT_TAG_BYTES);
     long sequence = tag.getLong();
-    Header header = new Header(stateEpoch, leaderEpoch, tag.getInt(), tag.getLong(), createdAtMs);
+    Header header =
+        new Header(
+            stateEpoch,
+            leaderEpoch,
+            tag.getInt(),
+            tag.getLong(),
+            createdAtMs,
+            tags.containsKey(IN_LOG_TAG));
     return new Snapshot(
         key, snapshotEpoch, header, sequence, writtenAtMs, startOffset, ranges, readSkipped(tag));
   }
@@ -147,7 +162,7 @@ final class ShareStateRecordCodec {
     int leaderEpoch = in.readInt();
     long startOffset = in.readLong();
     List<StateRange> ranges = readRanges(in);
-    ByteBuffer tag = readTag(in, Long.BYTES);
+    ByteBuffer tag = ownTag(readTags(in), Long.BYTES);
     return new Update(
         key,
         slot,
@@ -168,21 +183,21 @@ final class ShareStateRecordCodec {
               in.readLong(),
               DeliveryState.forId(in.readByte()),
               in.readShort(),
-              readTag(in, Long.BYTES).getLong()));
+              ownTag(readTags(in), Long.BYTES).getLong()));
     }
     return ranges;
   }
 
-  /** Reads all tagged fields and returns Milena's, or that many zero bytes if it is missing. */
-  private static ByteBuffer readTag(ByteBufferAccessor in, int bytes) {
-    byte[] found = new byte[bytes];
+  private static Map<Integer, byte[]> readTags(ByteBufferAccessor in) {
+    Map<Integer, byte[]> tags = new HashMap<>();
     for (int left = in.readUnsignedVarint(); left > 0; left--) {
-      int tag = in.readUnsignedVarint();
-      byte[] field = in.readArray(in.readUnsignedVarint());
-      if (tag == TAG) {
-        found = field;
-      }
+      tags.put(in.readUnsignedVarint(), in.readArray(in.readUnsignedVarint()));
     }
-    return ByteBuffer.wrap(found);
+    return tags;
+  }
+
+  /** Returns Milena's tagged field, or that many zero bytes if it is missing. */
+  private static ByteBuffer ownTag(Map<Integer, byte[]> tags, int bytes) {
+    return ByteBuffer.wrap(tags.getOrDefault(TAG, new byte[bytes]));
   }
 }

@@ -34,8 +34,9 @@ public sealed interface ShareStateRequest extends CoordinatorRequest<ShareStateR
       long metadataIndex)
       implements ShareStateRequest {}
 
-  /** Fences earlier writers and reads the state. */
-  record Open(SharePartitionKey partition, int leaderEpoch) implements ShareStateRequest {}
+  /** Fences earlier writers, drops the state of truncated records, and reads the rest. */
+  record Open(SharePartitionKey partition, int leaderEpoch, LogHistory log)
+      implements ShareStateRequest {}
 
   /**
    * Changes the state.

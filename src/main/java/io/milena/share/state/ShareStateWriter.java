@@ -24,8 +24,10 @@ public interface ShareStateWriter {
    * Fences all earlier writers, reads the state, and waits for the lease of an earlier leader to
    * end. This must be the first call. It fails with {@code GroupIdNotFoundException} if the
    * share-partition has no state.
+   *
+   * @param log reveals which offsets were truncated. Their state is dropped.
    */
-  CompletableFuture<ShareState> open();
+  CompletableFuture<ShareState> open(LogHistory log);
 
   /**
    * Overwrites the given offsets, with later ranges taking precedence, and discards everything

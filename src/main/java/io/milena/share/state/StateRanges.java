@@ -19,6 +19,14 @@ final class StateRanges {
     return copy;
   }
 
+  /** Returns a copy in which no offset from the given one on has been delivered. */
+  StateRanges below(long endOffset) {
+    StateRanges copy = copy();
+    copy.startOffset = Math.min(startOffset, endOffset);
+    copy.ranges.subList(copy.splitAt(endOffset), copy.ranges.size()).clear();
+    return copy;
+  }
+
   long startOffset() {
     return startOffset;
   }

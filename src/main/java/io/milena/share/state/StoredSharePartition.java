@@ -232,26 +232,32 @@ final class StoredSharePartition implements CoordinatorStateMachine {
         }
       }
       case ShareStateRequest.Replace replace -> append(replacement(replace, now), true, next, out);
-      case ShareStateRequest.Open open -> {
-        Header current = Objects.requireNonNull(header);
-        if (open.leaderEpoch() > current.leaderEpoch() && current.leaderEpoch() >= 0) {
-          earlierLeaseEndMs = leaseEndMs;
-        }
-        leaseEndMs = now.monotonicMs() + ShareStateWriter.LEASE_MS;
-        Header changed =
-            new Header(
-                current.stateEpoch(),
-                open.leaderEpoch(),
-                current.writerEpoch() + 1,
-                current.metadataIndex(),
-                current.createdAtMs());
-        append(snapshot(changed, 0, ranges, skipped, now), false, next, out);
-      }
+      case ShareStateRequest.Open open -> open(open, next, now, out);
       case ShareStateRequest.Write write -> {
         leaseEndMs = now.monotonicMs() + ShareStateWriter.LEASE_MS;
         write(write, next, now, out);
       }
     }
+  }
+
+  private void open(ShareStateRequest.Open open, Waiting cause, Moment now, Effects out) {
+    Header current = Objects.requireNonNull(header);
+    if (open.leaderEpoch() > current.leaderEpoch() && current.leaderEpoch() >= 0) {
+      earlierLeaseEndMs = leaseEndMs;
+    }
+    leaseEndMs = now.monotonicMs() + ShareStateWriter.LEASE_MS;
+    // The previous leader cannot have delivered records that were written after its epoch.
+    StateRanges valid =
+        current.isInLog() ? ranges.below(open.log().endOf(current.leaderEpoch())) : ranges;
+    Header changed =
+        new Header(
+            current.stateEpoch(),
+            open.leaderEpoch(),
+            current.writerEpoch() + 1,
+            current.metadataIndex(),
+            current.createdAtMs(),
+            current.isInLog() || valid.startOffset() <= open.log().highWatermark());
+    append(snapshot(changed, 0, valid, skipped, now), false, cause, out);
   }
 
   private Snapshot replacement(ShareStateRequest.Replace replace, Moment now) {
@@ -267,7 +273,8 @@ final class StoredSharePartition implements CoordinatorStateMachine {
             current == null ? -1 : current.leaderEpoch(),
             current == null ? 0 : current.writerEpoch(),
             replace.metadataIndex(),
-            now.wallClockMs());
+            now.wallClockMs(),
+            false);
     return snapshot(next, 0, new StateRanges(replace.startOffset()), SkipCounts.NONE, now);
   }
 

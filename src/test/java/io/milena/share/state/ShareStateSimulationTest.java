@@ -25,11 +25,13 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs one stored share-partition with lost, duplicated and late requests, failed appends,
- * coordinator moves and compaction, and compares what each new writer reads with a model.
+ * coordinator moves, compaction and unclean elections, and compares what each new writer reads with
+ * a model.
  */
 class ShareStateSimulationTest {
 
   private static final SharePartitionKey KEY = new SharePartitionKey("a:b", new Uuid(1, 2), 3);
+  private static final long LOG_END = 1_000;
 
   /** Defects that are planted around the state machine, each of which disables one safeguard. */
   private enum Bug {
@@ -95,6 +97,7 @@ class ShareStateSimulationTest {
     /** The end of the latest lease of each leader epoch. */
     private final TreeMap<Integer, Long> leases = new TreeMap<>();
 
+    private LogHistory history = LogHistory.UNKNOWN;
     private long nextRequestId;
     private long startOffset;
     private int stateEpoch;
@@ -121,6 +124,7 @@ class ShareStateSimulationTest {
           compact(random.nextInt(log.size() + 1));
           move();
         } else if (choice < 99) {
+          elect();
           openAndCompare();
         } else {
           reset();
@@ -138,6 +142,9 @@ class ShareStateSimulationTest {
       model.clear();
       skipped = SkipCounts.NONE;
       call(new ShareStateRequest.Replace(KEY, ++stateEpoch, startOffset, deletesFirst, 0));
+      // The reset may have chosen an offset that a later leader has written.
+      leaderEpoch++;
+      history = historyFrom(random.nextInt(10));
       openAndCompare();
     }
 
@@ -173,9 +180,23 @@ class ShareStateSimulationTest {
               false));
     }
 
+    /** Keeps the leader, elects one with all records, or elects one whose log is shorter. */
+    private void elect() {
+      if (random.nextBoolean()) {
+        long logEnd = random.nextBoolean() ? LOG_END : random.nextLong(startOffset + 200);
+        leaderEpoch++;
+        history = historyFrom(logEnd);
+        startOffset = Math.min(startOffset, logEnd);
+        model.tailMap(logEnd).clear();
+      }
+    }
+
+    private LogHistory historyFrom(long epochStart) {
+      return new LogHistory(List.of(new LogHistory.EpochStart(leaderEpoch, epochStart)), LOG_END);
+    }
+
     private void openAndCompare() {
-      leaderEpoch += random.nextInt(2);
-      ShareStateResponse opened = call(new ShareStateRequest.Open(KEY, leaderEpoch));
+      ShareStateResponse opened = call(new ShareStateRequest.Open(KEY, leaderEpoch, history));
       writerEpoch = opened.writerEpoch();
       sequence = 0;
       TreeMap<Long, StateRange> actual = new TreeMap<>();

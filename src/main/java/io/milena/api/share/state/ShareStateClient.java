@@ -11,6 +11,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.share.state.LogHistory;
 import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateRequest;
@@ -268,8 +269,8 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
     }
 
     @Override
-    public synchronized CompletableFuture<ShareState> open() {
-      return start(new ShareStateRequest.Open(key, leaderEpoch))
+    public synchronized CompletableFuture<ShareState> open(LogHistory log) {
+      return start(new ShareStateRequest.Open(key, leaderEpoch, log))
           .thenApply(response -> {
             opened =
                 new ShareStateResponse(

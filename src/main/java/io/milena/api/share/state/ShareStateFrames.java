@@ -3,6 +3,7 @@ package io.milena.api.share.state;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.share.state.DeliveryState;
+import io.milena.share.state.LogHistory;
 import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareStateRequest;
 import io.milena.share.state.ShareStateResponse;
@@ -18,7 +19,8 @@ import org.apache.kafka.common.protocol.Errors;
  * is a list of items, each with a type, a share-partition and the fields of its {@link
  * ShareStateRequest}. The response has one {@link ShareStateResponse} for each item, in order.
  *
- * <p>Version 1 adds the type READ, and the {@link SkipCounts} in writes and responses.
+ * <p>Version 1 adds the type READ, the {@link LogHistory} in OPEN, and the {@link SkipCounts} in
+ * writes and responses.
  */
 final class ShareStateFrames {
 
@@ -54,6 +56,7 @@ final class ShareStateFrames {
       case ShareStateRequest.Open open -> {
         out.u8(OPEN);
         out.number(open.leaderEpoch());
+        writeHistory(out, open.log(), version);
       }
       case ShareStateRequest.Write write -> {
         out.u8(WRITE);
@@ -82,7 +85,7 @@ final class ShareStateFrames {
     return switch (type) {
       case REPLACE ->
           new ShareStateRequest.Replace(key, in.int32(), in.number(), in.bool(), in.number());
-      case OPEN -> new ShareStateRequest.Open(key, in.int32());
+      case OPEN -> new ShareStateRequest.Open(key, in.int32(), readHistory(in, version));
       case WRITE ->
           new ShareStateRequest.Write(
               key,
@@ -127,6 +130,25 @@ final class ShareStateFrames {
                     in.int32(), in.int32(), in.number(), in.number(), readSkipped(in, version)),
                 in.int32(),
                 readRanges(in))));
+  }
+
+  private static void writeHistory(BytesWriter out, LogHistory log, short version) {
+    if (version >= 1) {
+      out.list(
+          log.epochs(),
+          epoch -> {
+            out.number(epoch.leaderEpoch());
+            out.number(epoch.offset());
+          });
+      out.number(log.highWatermark());
+    }
+  }
+
+  private static LogHistory readHistory(BytesReader in, short version) {
+    return version >= 1
+        ? new LogHistory(
+            in.list(() -> new LogHistory.EpochStart(in.int32(), in.number())), in.number())
+        : LogHistory.UNKNOWN;
   }
 
   private static void writeSkipped(BytesWriter out, SkipCounts skipped, short version) {
