@@ -6,6 +6,7 @@ import io.milena.network.WireClient;
 import io.milena.share.state.SharePartitionKey;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,15 +26,26 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData.AcknowledgementBatch;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -77,6 +89,7 @@ class ShareFetchTest {
     String id = Uuid.randomUuid().toString();
     int version = 2;
     int epoch;
+    int partitions = 1;
     int minBytes;
     int maxBytes = Integer.MAX_VALUE;
 
@@ -93,6 +106,9 @@ class ShareFetchTest {
         throws Exception {
       FetchTopic topic = new FetchTopic().setTopicId(key.topicId());
       topic.partitions().add(new FetchPartition().setAcknowledgementBatches(List.of(batches)));
+      for (int index = 1; index < partitions; index++) {
+        topic.partitions().add(new FetchPartition().setPartitionIndex(index));
+      }
       ShareFetchRequestData request =
           new ShareFetchRequestData()
               .setGroupId(key.groupId())
@@ -106,6 +122,22 @@ class ShareFetchTest {
       request.topics().add(topic);
 
       return client.call(ApiKeys.SHARE_FETCH, version, request, new ShareFetchResponseData());
+    }
+
+    /** Authenticates with a password that equals the user name. */
+    void authenticate(String user) throws Exception {
+      client.call(
+          ApiKeys.SASL_HANDSHAKE,
+          1,
+          new SaslHandshakeRequestData().setMechanism("PLAIN"),
+          new SaslHandshakeResponseData());
+      byte[] token = ("\0" + user + "\0" + user).getBytes(StandardCharsets.UTF_8);
+      var request = new SaslAuthenticateRequestData().setAuthBytes(token);
+      assertThat(
+              client
+                  .call(ApiKeys.SASL_AUTHENTICATE, 2, request, new SaslAuthenticateResponseData())
+                  .errorCode())
+          .isZero();
     }
 
     PartitionData fetch(int maxRecords, AcknowledgementBatch... batches) throws Exception {
@@ -366,6 +398,117 @@ class ShareFetchTest {
               patient.send(100, 50).responses().stream()
                   .anyMatch(topic -> !acquired(topic.partitions().getFirst()).isEmpty()),
           "fewer bytes after the deadline");
+    }
+  }
+
+  @Test
+  void largeBatchIsNotSentWholeBeyondMaxBytes() throws Exception {
+    try (Member member = new Member(queue("oversized"))) {
+      member.fetch(10);
+      try (var producer = node.producer(Map.of("linger.ms", "60000", "batch.size", "200000"))) {
+        IntStream.range(0, 10)
+            .forEach(_ -> producer.send(new ProducerRecord<>("oversized", "x".repeat(10_000))));
+      }
+      member.maxBytes = 65_000;
+
+      PartitionData data = member.fetch(10);
+      assertThat(acquired(data)).containsExactly("10-15 x1");
+      assertThat(data.records().sizeInBytes()).isLessThanOrEqualTo(member.maxBytes);
+    }
+  }
+
+  @Test
+  void partitionsOfAllSessionsShareAMemoryBudget() throws Exception {
+    SharePartitionKey key = new SharePartitionKey("g".repeat(30_000), Uuid.randomUuid(), 0);
+    // Each session is charged two thirds of the budget, which is a sixteenth of the heap.
+    int partitions = (int) (Runtime.getRuntime().maxMemory() / 24 / (2 * key.groupId().length()));
+    try (Member second = new Member(key)) {
+      second.partitions = partitions;
+      try (Member first = new Member(key)) {
+        first.partitions = partitions;
+        assertThat(first.send(1, 0).errorCode()).isZero();
+        assertThat(Errors.forCode(second.send(1, 0).errorCode()))
+            .isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED);
+      }
+      Await.until(
+          () -> {
+            second.epoch = 0;
+            return second.send(1, 0).errorCode() == 0;
+          },
+          "the closed session to return its memory");
+    }
+  }
+
+  @Test
+  void locksBelongToThePrincipalThatAcquiredThem(@TempDir Path directory) throws Exception {
+    String login = PlainLoginModule.class.getName() + " required ";
+    Map<String, String> settings =
+        Map.of(
+            "share.coordinator.state.topic.num.partitions", "1",
+            "listeners", "CLIENT://127.0.0.1:0,INTERNAL://127.0.0.1:0",
+            "listener.security.protocol.map", "CLIENT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT",
+            "inter.broker.listener.name", "INTERNAL",
+            "sasl.enabled.mechanisms", "PLAIN",
+            "group.share.record.lock.duration.ms", "60000",
+            "listener.name.client.plain.sasl.jaas.config", login + "user_ann=ann user_bob=bob;");
+    Map<String, String> asAnn =
+        Map.of(
+            "security.protocol", "SASL_PLAINTEXT",
+            "sasl.mechanism", "PLAIN",
+            "sasl.jaas.config", login + "username=ann password=ann;");
+    try (TestNode secured = TestNode.start(directory, settings);
+        var producer = secured.producer(asAnn)) {
+      producer.send(new ProducerRecord<>("owned", "job")).get();
+      Uuid topicId = secured.node().metadata().service().image().topic("owned").id();
+      SharePartitionKey key = new SharePartitionKey("owned", topicId, 0);
+      secured.node().shareState().initialize(key, 1, 0).get();
+      try (Member ann = new Member(secured, key);
+          Member bob = new Member(secured, key)) {
+        ann.authenticate("ann");
+        bob.authenticate("bob");
+        bob.id = ann.id;
+        ann.fetch(1);
+
+        bob.fetch(0);
+        assertThat(Errors.forCode(bob.fetch(0, acknowledge(0, 0, ACCEPT)).acknowledgeErrorCode()))
+            .isEqualTo(Errors.INVALID_RECORD_STATE);
+        bob.epoch = -1;
+        bob.send(0, 0);
+        assertThat(ann.fetch(0, acknowledge(0, 0, ACCEPT)).acknowledgeErrorCode()).isZero();
+      }
+    }
+  }
+
+  @Test
+  void repeatedGroupIdIsDescribedOnce() throws Exception {
+    List<String> ids = List.of("a", "b", "a", "a");
+    try (WireClient client = new WireClient(URI.create("kafka://" + node.bootstrap()).getPort())) {
+      var share = new ShareGroupDescribeRequestData().setGroupIds(ids);
+      assertThat(
+              client
+                  .call(
+                      ApiKeys.SHARE_GROUP_DESCRIBE, 1, share, new ShareGroupDescribeResponseData())
+                  .groups())
+          .extracting(group -> group.groupId())
+          .containsExactly("a", "b");
+      var consumer = new ConsumerGroupDescribeRequestData().setGroupIds(ids);
+      assertThat(
+              client
+                  .call(
+                      ApiKeys.CONSUMER_GROUP_DESCRIBE,
+                      1,
+                      consumer,
+                      new ConsumerGroupDescribeResponseData())
+                  .groups())
+          .extracting(group -> group.groupId())
+          .containsExactly("a", "b");
+      var classic = new DescribeGroupsRequestData().setGroups(ids);
+      assertThat(
+              client
+                  .call(ApiKeys.DESCRIBE_GROUPS, 5, classic, new DescribeGroupsResponseData())
+                  .groups())
+          .extracting(group -> group.groupId())
+          .containsExactly("a", "b");
     }
   }
 }
