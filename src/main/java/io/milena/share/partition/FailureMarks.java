@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * The values that a failed record has in the due time field of its stored range. A failed record is
- * never due, so the field tells the next leader how the record failed.
+ * never due, so the field records for the next leader how the record failed.
  */
 final class FailureMarks {
 

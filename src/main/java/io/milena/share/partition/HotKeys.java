@@ -26,7 +26,7 @@ final class HotKeys {
   private static final class HotKey {
     final long hash;
 
-    /** The offsets between which all deferred records of this key lie, both inclusive. */
+    /** The inclusive bounds of the offsets of all deferred records of this key. */
     long firstOffset;
 
     long lastOffset;

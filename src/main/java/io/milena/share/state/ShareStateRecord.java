@@ -29,7 +29,7 @@ sealed interface ShareStateRecord extends CoordinatorRecord {
    * @param metadataIndex an index of the metadata log at which the topic had been created
    * @param createdAtMs the wall-clock time at which the state epoch began
    * @param isInLog whether all stored offsets were in the log of the leader in {@code leaderEpoch}.
-   *     After a reset, the start offset may come from a later leader or lie in the future.
+   *     After a reset, the start offset may come from a later leader or exceed the log end.
    */
   record Header(
       int stateEpoch,
