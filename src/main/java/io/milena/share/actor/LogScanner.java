@@ -80,7 +80,7 @@ final class LogScanner {
       if (batch == null) {
         break;
       }
-      scannedBytes += batch.sizeBytes();
+      scannedBytes += batch.sizeBytes() + RECORD_COST_BYTES * batch.recordCount();
       long retentionMs = retentionMs(config);
       decoder.forEach(
           batch,

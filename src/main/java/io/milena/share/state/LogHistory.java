@@ -3,8 +3,8 @@ package io.milena.share.state;
 import java.util.List;
 
 /**
- * Shows which offsets of a new leader's log may no longer hold the records that the
- * stored state describes, because an unclean election has truncated the log (see KIP-320).
+ * Shows which offsets of a new leader's log may no longer hold the records that the stored state
+ * describes, because an unclean election has truncated the log (see KIP-320).
  *
  * @param epochs the first offsets of the latest leader epochs, including the leader's own, which
  *     starts at the log end offset at the latest
