@@ -59,6 +59,14 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
     return this;
   }
 
+  /**
+   * Returns the codec whose JSON has the field names of the schema. Protobuf's mapping converts
+   * them to camel case by default.
+   */
+  default Codec withDeclaredNames() {
+    return this;
+  }
+
   /** Validates a payload against the schema, and throws if it does not match. */
   void validate(byte[] payload);
 

@@ -2,6 +2,7 @@ package io.milena.schema.payload;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
@@ -10,23 +11,22 @@ import com.google.protobuf.TypeRegistry;
 import com.google.protobuf.UninitializedMessageException;
 import com.google.protobuf.util.JsonFormat;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
  * The codec for a Protobuf message type.
  *
  * @param types the types that an {@code Any} can hold: the messages of the file and of its imports
  * @param isReadable whether the JSON is that of {@link ReadableProtobuf}
+ * @param hasDeclaredNames whether the JSON has the names of the fields instead of their JSON names
  */
-record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) implements Codec {
-
-  private static final int VARINT_BYTES_MAX = 5;
+record ProtobufCodec(
+    Descriptor type, TypeRegistry types, boolean isReadable, boolean hasDeclaredNames)
+    implements Codec {
 
   static ProtobufCodec of(FileDescriptor file) {
     if (file.getMessageTypes().isEmpty()) {
@@ -35,6 +35,7 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
     return new ProtobufCodec(
         file.getMessageTypes().getFirst(),
         TypeRegistry.newBuilder().add(file.getMessageTypes()).build(),
+        false,
         false);
   }
 
@@ -50,7 +51,7 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
         .map(types::find)
         .filter(each -> each != null && each.getFile().equals(file))
         .findFirst()
-        .map(each -> new ProtobufCodec(each, types, isReadable))
+        .map(each -> new ProtobufCodec(each, types, isReadable, hasDeclaredNames))
         .orElseThrow(() ->
             new InvalidPayloadException(
                 "the schema has no message %s; its messages are %s"
@@ -66,12 +67,14 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
     try {
       List<Descriptor> choices = type.getFile().getMessageTypes();
       Descriptor chosen = choices.getFirst();
-      for (int left = in.hasRemaining() ? ByteUtils.readVarint(in) : 0; left != 0; left--) {
-        chosen = choices.get(ByteUtils.readVarint(in));
+      CodedInputStream indexes = CodedInputStream.newInstance(in.slice());
+      for (int left = in.hasRemaining() ? indexes.readSInt32() : 0; left != 0; left--) {
+        chosen = choices.get(indexes.readSInt32());
         choices = chosen.getNestedTypes();
       }
-      return new ProtobufCodec(chosen, types, isReadable);
-    } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException _) {
+      in.position(in.position() + indexes.getTotalBytesRead());
+      return new ProtobufCodec(chosen, types, isReadable, hasDeclaredNames);
+    } catch (IOException | IndexOutOfBoundsException _) {
       throw new InvalidPayloadException(
           "the message indexes do not match any message of the schema");
     }
@@ -86,14 +89,27 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
     if (!path.equals(List.of(0))) {
       path.addFirst(path.size());
     }
-    ByteBuffer out = ByteBuffer.allocate(path.size() * VARINT_BYTES_MAX);
-    path.forEach(each -> ByteUtils.writeVarint(each, out));
-    return Utils.toArray(out.flip());
+    byte[] bytes =
+        new byte[path.stream().mapToInt(CodedOutputStream::computeSInt32SizeNoTag).sum()];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    try {
+      for (int each : path) {
+        out.writeSInt32NoTag(each);
+      }
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
+    }
+    return bytes;
   }
 
   @Override
   public Codec readable() {
-    return new ProtobufCodec(type, types, ReadableProtobuf.appliesTo(types));
+    return new ProtobufCodec(type, types, ReadableProtobuf.appliesTo(types), hasDeclaredNames);
+  }
+
+  @Override
+  public Codec withDeclaredNames() {
+    return new ProtobufCodec(type, types, isReadable, true);
   }
 
   @Override
@@ -103,8 +119,10 @@ record ProtobufCodec(Descriptor type, TypeRegistry types, boolean isReadable) im
 
   private String print(byte[] payload) {
     validate(payload);
+    JsonFormat.Printer printer =
+        hasDeclaredNames ? JsonFormat.printer().preservingProtoFieldNames() : JsonFormat.printer();
     try {
-      return JsonFormat.printer()
+      return printer
           .usingTypeRegistry(types)
           .alwaysPrintFieldsWithNoPresence()
           .omittingInsignificantWhitespace()

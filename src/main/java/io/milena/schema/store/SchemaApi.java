@@ -10,6 +10,7 @@ import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;
+import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.Schemas;
 import io.milena.schema.type.ReferencedSchema;
@@ -48,6 +49,7 @@ public final class SchemaApi extends SingleVersionApi {
    *
    * @param version the subject version, or -1 if the schema was requested by GUID
    * @param errorMessage the error message, or null on success
+   * @param errorCode the code of a {@link RegistryException}, or 0 for success and other errors
    */
   public record SchemaResponse(
       int id,
@@ -55,7 +57,8 @@ public final class SchemaApi extends SingleVersionApi {
       String type,
       String text,
       List<ReferencedSchema> referred,
-      @Nullable String errorMessage) {}
+      @Nullable String errorMessage,
+      int errorCode) {}
 
   /** Holds the mapper, so that it is created on first use rather than at startup. */
   private static final class Json {
@@ -101,7 +104,10 @@ public final class SchemaApi extends SingleVersionApi {
                 "",
                 "",
                 List.of(),
-                String.valueOf(Errors.maybeUnwrapException(failure).getMessage())))
+                String.valueOf(Errors.maybeUnwrapException(failure).getMessage()),
+                Errors.maybeUnwrapException(failure) instanceof RegistryException rejected
+                    ? rejected.code()
+                    : 0))
         .thenApply(response ->
             PrivateResponse.of(Utils.utf8(Json.MAPPER.valueToTree(response).toString())));
   }
@@ -133,6 +139,7 @@ public final class SchemaApi extends SingleVersionApi {
         content.type(),
         content.text(),
         new Schemas(store.get().known()).referred(content),
-        null);
+        null,
+        0);
   }
 }
