@@ -21,6 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerSaslClient;
 import org.apache.kafka.common.security.scram.ScramExtensionsCallback;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ public final class PeerAuthenticator {
   private final @Nullable String password;
   private final String setting;
   private final @Nullable OAuthLogin oauth;
+  private final boolean isToken;
 
   /**
    * Creates an authenticator that uses a password.
@@ -51,15 +53,21 @@ public final class PeerAuthenticator {
    * @param mechanism PLAIN or a SCRAM mechanism
    * @param user the user name, or null if none is configured, in which case authentication fails
    *     with instructions
+   * @param isToken whether the user and the password are the ID and the HMAC of a delegation token
    * @param setting the name of the setting that holds the credentials
    */
   PeerAuthenticator(
-      String mechanism, @Nullable String user, @Nullable String password, String setting) {
+      String mechanism,
+      @Nullable String user,
+      @Nullable String password,
+      boolean isToken,
+      String setting) {
     this.mechanism = mechanism;
     this.user = user;
     this.password = password;
     this.setting = setting;
     this.oauth = null;
+    this.isToken = isToken;
   }
 
   /** Creates an authenticator that uses OAUTHBEARER. */
@@ -69,6 +77,7 @@ public final class PeerAuthenticator {
     this.password = "";
     this.setting = SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS;
     this.oauth = oauth;
+    this.isToken = false;
   }
 
   /**
@@ -149,7 +158,9 @@ public final class PeerAuthenticator {
           case NameCallback name -> name.setName(user);
           case PasswordCallback secret ->
               secret.setPassword(String.valueOf(password).toCharArray());
-          case ScramExtensionsCallback _ -> {}
+          case ScramExtensionsCallback extensions ->
+              extensions.extensions(
+                  isToken ? Map.of(ScramLoginModule.TOKEN_AUTH_CONFIG, "true") : Map.of());
           default -> throw new UnsupportedCallbackException(callback);
         }
       }

@@ -31,6 +31,7 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallback
 import org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -196,7 +197,7 @@ public final class SaslConfig {
     String mechanism = settings.getOrDefault(SaslConfigs.SASL_MECHANISM, "");
     String jaas = settings.get(SaslConfigs.SASL_JAAS_CONFIG);
     if (jaas == null || !isByPassword(mechanism)) {
-      return new PeerAuthenticator(mechanism, null, null, SaslConfigs.SASL_JAAS_CONFIG);
+      return new PeerAuthenticator(mechanism, null, null, false, SaslConfigs.SASL_JAAS_CONFIG);
     }
     try {
       return peerAuthenticator(
@@ -213,14 +214,18 @@ public final class SaslConfig {
       String mechanism, List<AppConfigurationEntry> jaas, String setting) {
     String user = null;
     String password = null;
+    boolean isToken = false;
     for (AppConfigurationEntry entry : jaas) {
       if (entry.getOptions().get("username") instanceof String name
           && entry.getOptions().get("password") instanceof String secret) {
         user = name;
         password = secret;
+        isToken =
+            Boolean.parseBoolean(
+                String.valueOf(entry.getOptions().get(ScramLoginModule.TOKEN_AUTH_CONFIG)));
       }
     }
-    return new PeerAuthenticator(mechanism, user, password, setting);
+    return new PeerAuthenticator(mechanism, user, password, isToken, setting);
   }
 
   private static boolean isByPassword(String mechanism) {
