@@ -48,13 +48,27 @@ class ArchitectureTest {
   /** The parser and the translator of ksqlDB's dialect, which do not depend on Flink. */
   private static final String SQL_DIALECT = "io.milena.sql.[model|syntax|function|translate]";
 
+  /** The code that runs only in the SQL server. */
+  private static final String SQL_SERVER =
+      "io.milena.sql.[bridge|catalog|engine|flink|kafka|server]";
+
   /** The code that runs only in a Connect worker, or in a process with its class path. */
   private static final String WORKER =
       "io.milena.connect.[converters|dryrun|install|search|transforms|worker]";
 
   /** The packages whose subpackages must not form dependency cycles. */
   private static final List<String> DIVIDED =
-      List.of("log", "raft", "cluster", "metadata", "group", "network", "api", "node", "connect");
+      List.of(
+          "log",
+          "raft",
+          "cluster",
+          "metadata",
+          "group",
+          "network",
+          "api",
+          "node",
+          "connect",
+          "sql");
 
   private static final Pattern IMPORT =
       Pattern.compile("(?m)^import (?:static )?(io\\.milena[a-z.]*)\\.[A-Z]");
@@ -119,7 +133,7 @@ class ArchitectureTest {
           .layer("dialect")
           .definedBy(SQL_DIALECT)
           .layer("sql")
-          .definedBy("io.milena.sql.bridge")
+          .definedBy(SQL_SERVER, "io.milena.sql.[client|format]")
           .layer("pipeline")
           .definedBy("io.milena.connect.pipeline..")
           .layer("connect")
@@ -147,11 +161,12 @@ class ArchitectureTest {
           .mayNotAccessAnyLayer()
           .whereLayer("files")
           .mayOnlyBeAccessedByLayers(
-              "log", "journal", "actors", "cluster", "connect", "network", "edges", "node", "cli")
+              "log", "journal", "actors", "cluster", "connect", "sql", "network", "edges", "node",
+              "cli")
           .whereLayer("network")
           .mayOnlyAccessLayers("common", "files", "security")
           .whereLayer("network")
-          .mayOnlyBeAccessedByLayers("edges", "node", "cli")
+          .mayOnlyBeAccessedByLayers("sql", "edges", "node", "cli")
           .whereLayer("pipeline")
           .mayOnlyAccessLayers("common")
           .whereLayer("pipeline")
@@ -164,14 +179,16 @@ class ArchitectureTest {
           .mayNotBeAccessedByAnyLayer()
           .whereLayer("node")
           .mayOnlyBeAccessedByLayers("cli")
+          .whereLayer("sql")
+          .mayOnlyBeAccessedByLayers("cli")
           .whereLayer("edges")
-          .mayOnlyBeAccessedByLayers("node", "cli")
+          .mayOnlyBeAccessedByLayers("sql", "node", "cli")
           .whereLayer("notation")
-          .mayOnlyBeAccessedByLayers("actors", "edges", "node", "cli")
+          .mayOnlyBeAccessedByLayers("sql", "actors", "edges", "node", "cli")
           .whereLayer("security")
-          .mayOnlyBeAccessedByLayers("network", "edges", "node", "cli")
+          .mayOnlyBeAccessedByLayers("sql", "network", "edges", "node", "cli")
           .whereLayer("schema")
-          .mayOnlyBeAccessedByLayers("connect", "edges", "cli")
+          .mayOnlyBeAccessedByLayers("sql", "connect", "edges", "cli")
           .whereLayer("cluster")
           .mayOnlyBeAccessedByLayers("edges", "node", "cli")
           .whereLayer("actors")
@@ -282,6 +299,16 @@ class ArchitectureTest {
               "org.eclipse.jetty..",
               "org.glassfish..",
               "io.github.classgraph..");
+
+  /** Flink is on the compile class path, but only on the SQL server's class path at run time. */
+  @ArchTest
+  static final ArchRule onlyTheSqlServerUsesFlink =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(SQL_SERVER)
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("org.apache.flink..", SQL_SERVER);
 
   /** Any sender of replica commands could assign a role that contradicts the metadata. */
   @ArchTest

@@ -36,7 +36,10 @@ public record Column(String name, SqlType type, Role role, @Nullable String head
     HEADERS,
     /** The value of the last header with a given key, as BYTES. */
     HEADER,
-    /** One of the constants of {@link Column}. A definition does not declare these columns. */
+    /**
+     * One of the constants of {@link Column}. A statement cannot declare these columns, but an
+     * undeclared topic has one for its headers.
+     */
     SYSTEM
   }
 

@@ -1,0 +1,180 @@
+package io.milena.sql.format;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.model.SqlType.Primitive;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads JSON as values of one type. Field names are matched exactly if possible, and otherwise
+ * regardless of case. Unknown fields are ignored, and missing fields are null. A STRING accepts any
+ * JSON, and yields the text of an object or array.
+ */
+final class JsonReader {
+
+  private static final JsonFactory JSON = new JsonFactory();
+
+  private interface ValueReader {
+    /** Reads the value that begins with the parser's current token, which is not null. */
+    Object read(JsonParser in) throws IOException;
+  }
+
+  private final JsonStyle style;
+  private final ValueReader root;
+
+  JsonReader(SqlType type, JsonStyle style) {
+    this.style = style;
+    this.root = reader(type);
+  }
+
+  /**
+   * Reads the only JSON value in UTF-8 text.
+   *
+   * @throws InvalidPayloadException if the text is malformed or does not have the reader's type
+   */
+  @Nullable Object read(byte[] json, int offset) {
+    try (JsonParser in = JSON.createParser(json, offset, json.length - offset)) {
+      if (in.nextToken() == null) {
+        throw new InvalidPayloadException("it is empty");
+      }
+      Object value = nullable(root, in);
+      if (in.nextToken() != null) {
+        throw new InvalidPayloadException("more text follows the JSON value");
+      }
+      return value;
+    } catch (JsonProcessingException malformed) {
+      throw new InvalidPayloadException(
+          "it cannot be read as JSON: " + malformed.getOriginalMessage());
+    } catch (IOException malformed) {
+      throw new InvalidPayloadException("it cannot be read as JSON: " + malformed.getMessage());
+    }
+  }
+
+  private static @Nullable Object nullable(ValueReader reader, JsonParser in) throws IOException {
+    return in.hasToken(JsonToken.VALUE_NULL) ? null : reader.read(in);
+  }
+
+  private ValueReader reader(SqlType type) {
+    return switch (type) {
+      case SqlType.Struct struct -> struct(struct);
+      case SqlType.ArrayOf array -> array(array);
+      case SqlType.MapOf map -> map(map);
+      case Primitive.STRING -> JsonReader::string;
+      case Primitive.BIGINT -> in -> isInt(in) || isLong(in) ? in.getLongValue() : scalar(in, type);
+      case Primitive.INTEGER -> in -> isInt(in) ? in.getIntValue() : scalar(in, type);
+      default -> in -> scalar(in, type);
+    };
+  }
+
+  private static boolean isInt(JsonParser in) throws IOException {
+    return in.isExpectedNumberIntToken() && in.getNumberType() == JsonParser.NumberType.INT;
+  }
+
+  private static boolean isLong(JsonParser in) throws IOException {
+    return in.isExpectedNumberIntToken() && in.getNumberType() == JsonParser.NumberType.LONG;
+  }
+
+  private Object scalar(JsonParser in, SqlType type) throws IOException {
+    if (!in.currentToken().isScalarValue()) {
+      throw Scalars.mismatch(string(in), type);
+    }
+    return Scalars.parse(in.getText(), type, style);
+  }
+
+  private static String string(JsonParser in) throws IOException {
+    if (in.currentToken().isScalarValue()) {
+      return in.getText();
+    }
+    StringWriter text = new StringWriter();
+    try (JsonGenerator out = JSON.createGenerator(text)) {
+      out.copyCurrentEventExact(in);
+      while (!out.getOutputContext().inRoot()) {
+        in.nextToken();
+        out.copyCurrentEventExact(in);
+      }
+    }
+    return text.toString();
+  }
+
+  private ValueReader struct(SqlType.Struct type) {
+    List<ValueReader> readers = type.components().stream().map(this::reader).toList();
+    Map<String, Integer> exact = new HashMap<>();
+    Map<String, Integer> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    for (int i = 0; i < readers.size(); i++) {
+      exact.put(type.fields().get(i).name(), i);
+      ignoringCase.putIfAbsent(type.fields().get(i).name(), i);
+    }
+    return in -> {
+      require(in, JsonToken.START_OBJECT, type);
+      @Nullable Object[] values = new Object[readers.size()];
+      for (String name; (name = in.nextFieldName()) != null; ) {
+        in.nextToken();
+        Integer index = exact.get(name);
+        if (index == null) {
+          Integer similar = ignoringCase.get(name);
+          index = similar != null && values[similar] == null ? similar : null;
+        }
+        if (index == null) {
+          in.skipChildren();
+        } else {
+          values[index] = field(name, readers.get(index), in);
+        }
+      }
+      return Arrays.asList(values);
+    };
+  }
+
+  private static @Nullable Object field(String name, ValueReader reader, JsonParser in)
+      throws IOException {
+    try {
+      return nullable(reader, in);
+    } catch (InvalidPayloadException mismatch) {
+      throw new InvalidPayloadException(name + ": " + mismatch.getMessage());
+    }
+  }
+
+  private ValueReader array(SqlType.ArrayOf type) {
+    ValueReader elements = reader(type.element());
+    return in -> {
+      require(in, JsonToken.START_ARRAY, type);
+      List<@Nullable Object> values = new ArrayList<>();
+      while (in.nextToken() != JsonToken.END_ARRAY) {
+        values.add(nullable(elements, in));
+      }
+      return values;
+    };
+  }
+
+  private ValueReader map(SqlType.MapOf type) {
+    ValueReader values = reader(type.value());
+    return in -> {
+      require(in, JsonToken.START_OBJECT, type);
+      Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
+      for (String name; (name = in.nextFieldName()) != null; ) {
+        in.nextToken();
+        entries.put(Scalars.parse(name, type.key(), style), field(name, values, in));
+      }
+      return entries;
+    };
+  }
+
+  private static void require(JsonParser in, JsonToken token, SqlType type) throws IOException {
+    if (!in.hasToken(token)) {
+      throw Scalars.mismatch(string(in), type);
+    }
+  }
+}

@@ -1,0 +1,227 @@
+package io.milena.sql.format;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.TimestampColumn;
+import io.milena.sql.model.Window;
+import java.nio.ByteBuffer;
+import java.time.DateTimeException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts between the records of a topic and the rows of a stream or table. Malformed input causes
+ * an {@link InvalidPayloadException}. This class is not thread-safe.
+ */
+public final class RowCodec {
+
+  /**
+   * The content of a record.
+   *
+   * @param row a value for each of {@link Definition#scannedColumns}
+   * @param isTombstone whether the record has no value, in which case the value columns are null
+   */
+  public record Decoded(List<@Nullable Object> row, boolean isTombstone) {}
+
+  private final Definition definition;
+  private final @Nullable FieldsCodec keys;
+  private final FieldsCodec values;
+  private final int[] keyIndexes;
+  private final int[] valueIndexes;
+  private final int columnCount;
+  private final int rowtimeIndex;
+  private final int timestampIndex;
+
+  /**
+   * Creates a codec without contacting the schema registry.
+   *
+   * @throws InvalidPayloadException if a format cannot hold its columns
+   */
+  public RowCodec(Definition definition, SchemaLookup schemas) {
+    this.definition = definition;
+    this.keys = Layout.of(definition, true).codec(schemas);
+    this.values = requireNonNull(Layout.of(definition, false).codec(schemas));
+    this.keyIndexes = indexes(definition, Column.Role.KEY);
+    this.valueIndexes = indexes(definition, Column.Role.VALUE);
+    this.columnCount = definition.columns().size();
+    this.rowtimeIndex = definition.writtenColumns().size() - 1;
+    TimestampColumn timestamp = definition.timestamp();
+    this.timestampIndex =
+        timestamp == null
+            ? -1
+            : definition.scannedColumns().stream()
+                .map(Column::name)
+                .toList()
+                .indexOf(timestamp.name());
+  }
+
+  /** Returns the positions of the columns with a role. */
+  public static int[] indexes(Definition definition, Column.Role role) {
+    return IntStream.range(0, definition.columns().size())
+        .filter(i -> definition.columns().get(i).role() == role)
+        .toArray();
+  }
+
+  /** Returns whether rows can be written. Data inside an envelope, such as Debezium's, cannot. */
+  public static boolean isWritable(Definition definition) {
+    return Layout.of(definition, false).path().isEmpty()
+        && Layout.of(definition, true).path().isEmpty();
+  }
+
+  /** Returns the positions of the columns that identify a row: the key columns and the window. */
+  public static int[] identityIndexes(Definition definition) {
+    int count = definition.columns().size();
+    return IntStream.range(0, definition.writtenColumns().size() - 1)
+        .filter(i -> i >= count || definition.columns().get(i).role() == Column.Role.KEY)
+        .toArray();
+  }
+
+  /** Registers the schemas for writing, unless the latest schemas have all columns. */
+  public void registerSchemas() {
+    if (keys != null) {
+      keys.registerSchema();
+    }
+    values.registerSchema();
+  }
+
+  /** Decodes a record. */
+  public Decoded decode(ConsumerRecord<byte[], byte[]> record) {
+    Header[] headers = record.headers().toArray();
+    @Nullable Object[] row = new Object[rowtimeIndex + 3];
+    boolean hasKey = record.key() != null && decodeKey(record.key(), headers, row);
+    if (!hasKey && (definition.kind() == Definition.Kind.TABLE || definition.window() != null)) {
+      throw new InvalidPayloadException(
+          "the record has no key, which a table or a window requires");
+    }
+    requireCompleteKey(Arrays.asList(row));
+    boolean hasValue =
+        record.value() != null
+            && decode(values, "value", record.value(), headers, valueIndexes, row);
+    decodeHeaders(record.headers(), row);
+    row[rowtimeIndex] = record.timestamp();
+    row[rowtimeIndex + 1] = record.partition();
+    row[rowtimeIndex + 2] = record.offset();
+    TimestampColumn timestamp = definition.timestamp();
+    if (hasValue && timestamp != null) {
+      try {
+        row[rowtimeIndex] = timestamp.rowtime(row[timestampIndex]);
+      } catch (DateTimeException invalid) {
+        throw new InvalidPayloadException(String.valueOf(invalid.getMessage()));
+      }
+    }
+    return new Decoded(Arrays.asList(row), !hasValue);
+  }
+
+  private void requireCompleteKey(List<?> row) {
+    if (definition.kind() == Definition.Kind.TABLE && select(row, keyIndexes).contains(null)) {
+      throw new InvalidPayloadException("a column of the table's primary key is NULL");
+    }
+  }
+
+  private boolean decodeKey(byte[] key, Header[] headers, @Nullable Object[] row) {
+    Window window = definition.window();
+    byte[] data = window == null ? key : removeWindow(key, window, row);
+    return keys == null || decode(keys, "key", data, headers, keyIndexes, row);
+  }
+
+  /** Kafka Streams appends the start of a window to a key, and for a session, its end first. */
+  private byte[] removeWindow(byte[] key, Window window, @Nullable Object[] row) {
+    boolean isSession = window.type() == Window.Type.SESSION;
+    int length = key.length - (isSession ? 2 : 1) * Long.BYTES;
+    if (length < 0) {
+      throw new InvalidPayloadException("the key is too short to contain a window");
+    }
+    long start = ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
+    row[columnCount] = start;
+    row[columnCount + 1] =
+        isSession ? ByteBuffer.wrap(key).getLong(length) : start + window.sizeMs();
+    return Arrays.copyOf(key, length);
+  }
+
+  private static boolean decode(
+      FieldsCodec codec,
+      String part,
+      byte[] data,
+      Header[] headers,
+      int[] indexes,
+      @Nullable Object[] row) {
+    List<?> fields;
+    try {
+      fields = codec.decode(data, headers);
+    } catch (InvalidPayloadException invalid) {
+      throw new InvalidPayloadException("invalid " + part + ": " + invalid.getMessage());
+    }
+    for (int i = 0; fields != null && i < indexes.length; i++) {
+      row[indexes[i]] = fields.get(i);
+    }
+    return fields != null;
+  }
+
+  private void decodeHeaders(Headers headers, @Nullable Object[] row) {
+    for (int i = 0; i < columnCount; i++) {
+      Column column = definition.columns().get(i);
+      if (column.role() == Column.Role.HEADERS || column.role() == Column.Role.SYSTEM) {
+        row[i] =
+            Arrays.stream(headers.toArray())
+                .map(header -> Arrays.asList(header.key(), Utils.wrapNullable(header.value())))
+                .toList();
+      } else if (column.role() == Column.Role.HEADER) {
+        Header header = headers.lastHeader(column.header());
+        row[i] = header == null ? null : Utils.wrapNullable(header.value());
+      }
+    }
+  }
+
+  /**
+   * Encodes a row.
+   *
+   * @param row a value for each of {@link Definition#writtenColumns}. If ROWTIME is null, the
+   *     producer assigns the current time
+   * @param isTombstone whether to omit the value
+   */
+  public ProducerRecord<byte[], byte[]> encode(List<?> row, boolean isTombstone) {
+    requireCompleteKey(row);
+    byte[] key = keys == null ? null : keys.encode(select(row, keyIndexes));
+    Window window = definition.window();
+    Long timestamp = (Long) row.get(rowtimeIndex);
+    if (timestamp != null && timestamp < 0) {
+      throw new InvalidPayloadException("the timestamp " + timestamp + " is negative");
+    }
+    return new ProducerRecord<>(
+        definition.topic(),
+        null,
+        timestamp,
+        window == null ? key : appendWindow(key == null ? new byte[0] : key, window, row),
+        isTombstone ? null : values.encode(select(row, valueIndexes)));
+  }
+
+  private byte[] appendWindow(byte[] key, Window window, List<?> row) {
+    boolean isSession = window.type() == Window.Type.SESSION;
+    ByteBuffer out = ByteBuffer.allocate(key.length + (isSession ? 2 : 1) * Long.BYTES).put(key);
+    if (!(row.get(columnCount) instanceof Long start
+        && row.get(columnCount + 1) instanceof Long end)) {
+      throw new InvalidPayloadException("the row has no window");
+    }
+    return (isSession ? out.putLong(end) : out).putLong(start).array();
+  }
+
+  /** Returns the values at the given positions of a row. */
+  public static List<@Nullable Object> select(List<?> row, int[] indexes) {
+    List<@Nullable Object> values = new ArrayList<>(indexes.length);
+    for (int index : indexes) {
+      values.add(row.get(index));
+    }
+    return values;
+  }
+}

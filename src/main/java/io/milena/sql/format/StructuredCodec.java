@@ -1,0 +1,145 @@
+package io.milena.sql.format;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.milena.schema.payload.Envelope;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.model.Format;
+import io.milena.sql.model.SqlType;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+
+/** The formats JSON, JSON_SR, AVRO and PROTOBUF. */
+final class StructuredCodec implements FieldsCodec {
+
+  /** The magic byte and schema ID before a JSON_SR payload, which the format JSON skips. */
+  private static final int SCHEMA_ID_PREFIX_BYTES = 5;
+
+  /** The schema for writing, and the type of the data with the field names of that schema. */
+  private record Target(SchemaLookup.Entry schema, SqlType type) {}
+
+  private final Layout layout;
+  private final SchemaLookup schemas;
+  private final JsonReader reader;
+  private @Nullable Target target;
+
+  StructuredCodec(Layout layout, SchemaLookup schemas) {
+    this.layout = layout;
+    this.schemas = schemas;
+    SqlType type = layout.type();
+    for (String name : layout.path().reversed()) {
+      type = new SqlType.Struct(List.of(new SqlType.Field(name, type)));
+    }
+    this.reader = new JsonReader(type, JsonStyle.of(layout.format()));
+  }
+
+  @Override
+  public @Nullable List<?> decode(byte[] data, Header[] headers) {
+    Object value =
+        layout.format().hasSchema()
+            ? reader.read(toJson(data, headers), 0)
+            : reader.read(
+                data,
+                data.length > SCHEMA_ID_PREFIX_BYTES && data[0] == 0 ? SCHEMA_ID_PREFIX_BYTES : 0);
+    for (int i = 0; i < layout.path().size() && value != null; i++) {
+      value = ((List<?>) value).getFirst();
+    }
+    return value == null || layout.isWrapped() ? (List<?>) value : List.of(value);
+  }
+
+  private byte[] toJson(byte[] data, Header[] headers) {
+    Envelope envelope =
+        Envelope.of(ByteBuffer.wrap(data), headers, layout.isKey())
+            .orElseThrow(() ->
+                new InvalidPayloadException(
+                    "it has no schema ID, which the format " + layout.format() + " requires"));
+    SchemaLookup.Entry schema = schemas.of(layout.topic(), envelope);
+    if (schema.format() != layout.format()) {
+      throw new InvalidPayloadException(
+          "schema %s has the format %s instead of %s"
+              .formatted(envelope.schema(), schema.format(), layout.format()));
+    }
+    return envelope.open(schema.codec()).json().getBytes(UTF_8);
+  }
+
+  @Override
+  public byte @Nullable [] encode(List<?> values) {
+    Object value = layout.isWrapped() ? values : values.getFirst();
+    if (value == null) {
+      return null;
+    }
+    if (!layout.format().hasSchema()) {
+      return toText(value, layout.type()).getBytes(UTF_8);
+    }
+    Target to = target();
+    return Envelope.write(to.schema().id(), to.schema().codec(), toText(value, to.type()));
+  }
+
+  private String toText(Object value, SqlType type) {
+    return JsonValues.toText(JsonValues.toJson(value, type, JsonStyle.of(layout.format())));
+  }
+
+  @Override
+  public void registerSchema() {
+    if (layout.format().hasSchema()) {
+      var _ = target();
+    }
+  }
+
+  /** Prefers the latest schema, because the topic's other producers and its consumers use it. */
+  private Target target() {
+    if (target == null) {
+      target =
+          schemas
+              .latest(layout.topic(), layout.isKey())
+              .filter(latest -> latest.format() == layout.format())
+              .flatMap(latest ->
+                  withNamesOf(SchemaTypes.of(latest.schema()), layout.type())
+                      .map(type -> new Target(latest, type)))
+              .orElseGet(() -> new Target(register(), layout.type()));
+    }
+    return target;
+  }
+
+  private SchemaLookup.Entry register() {
+    return schemas.register(
+        layout.topic(),
+        layout.isKey(),
+        layout.format() == Format.JSON_SR ? "JSON" : layout.format().name(),
+        SchemaGenerator.text(layout.format(), layout.type(), layout.schemaName()));
+  }
+
+  /** Returns a type with the field names of a schema, or empty if the schema cannot hold it. */
+  private static Optional<SqlType> withNamesOf(SqlType schema, SqlType type) {
+    return switch (type) {
+      case SqlType.Struct struct when schema instanceof SqlType.Struct other ->
+          withNamesOf(other, struct);
+      case SqlType.ArrayOf array when schema instanceof SqlType.ArrayOf other ->
+          withNamesOf(other.element(), array.element()).map(SqlType.ArrayOf::new);
+      case SqlType.MapOf map when schema instanceof SqlType.MapOf other ->
+          withNamesOf(other.value(), map.value()).map(value -> new SqlType.MapOf(map.key(), value));
+      default -> Optional.of(type).filter(schema::equals);
+    };
+  }
+
+  private static Optional<SqlType> withNamesOf(SqlType.Struct schema, SqlType.Struct type) {
+    List<SqlType.Field> fields = new ArrayList<>();
+    for (SqlType.Field field : type.fields()) {
+      schema.fields().stream()
+          .filter(other -> other.name().equalsIgnoreCase(field.name()))
+          .max(Comparator.comparing(other -> other.name().equals(field.name())))
+          .flatMap(other ->
+              withNamesOf(other.type(), field.type())
+                  .map(renamed -> new SqlType.Field(other.name(), renamed)))
+          .ifPresent(fields::add);
+    }
+    return fields.size() == type.fields().size()
+        ? Optional.of(new SqlType.Struct(fields))
+        : Optional.empty();
+  }
+}

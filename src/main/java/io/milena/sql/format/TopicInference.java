@@ -1,0 +1,249 @@
+package io.milena.sql.format;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.milena.notation.DataFormat;
+import io.milena.notation.Utf8;
+import io.milena.schema.payload.Envelope;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.type.ExactJson;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.Format;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.model.SqlType.Primitive;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives a definition for a topic that nobody has declared, from its registered schemas and a
+ * sample of its records.
+ */
+public final class TopicInference {
+
+  private static final String KEY_COLUMN = "ROWKEY";
+  private static final String VALUE_COLUMN = "ROWVALUE";
+
+  /** All headers of a record. As a system column, it is not part of {@code SELECT *}. */
+  static final Column HEADERS_COLUMN =
+      new Column(
+          "ROWHEADERS",
+          new SqlType.ArrayOf(
+              new SqlType.Struct(
+                  List.of(
+                      new SqlType.Field("KEY", Primitive.STRING),
+                      new SqlType.Field("VALUE", Primitive.BYTES)))),
+          Column.Role.SYSTEM,
+          null);
+
+  /** The format and the type of a topic's keys or values, and the fields that enclose them. */
+  private record Shape(Format format, SqlType type, List<String> path) {
+
+    List<SqlType.Field> fields() {
+      return type instanceof SqlType.Struct struct ? struct.fields() : List.of();
+    }
+
+    boolean has(String... names) {
+      return fields().stream().map(SqlType.Field::name).toList().containsAll(List.of(names));
+    }
+
+    Shape inside(String name) {
+      SqlType inner =
+          fields().stream()
+              .filter(field -> field.name().equals(name))
+              .findFirst()
+              .orElseThrow()
+              .type();
+      return new Shape(format, inner, Stream.concat(path.stream(), Stream.of(name)).toList());
+    }
+  }
+
+  private final String topic;
+  private final List<ConsumerRecord<byte[], byte[]>> sample;
+  private final SchemaLookup schemas;
+  private final List<Column> columns = new ArrayList<>();
+  private final Map<String, String> options = new HashMap<>();
+
+  private TopicInference(
+      String topic, List<ConsumerRecord<byte[], byte[]>> sample, SchemaLookup schemas) {
+    this.topic = topic;
+    this.sample = sample;
+    this.schemas = schemas;
+  }
+
+  /**
+   * Returns a table for a compacted topic or for Debezium's change events, and otherwise a stream.
+   *
+   * @throws InvalidPayloadException if a registered schema cannot be used
+   */
+  public static Definition infer(
+      String topic,
+      boolean isCompacted,
+      List<ConsumerRecord<byte[], byte[]>> sample,
+      SchemaLookup schemas) {
+    return new TopicInference(topic, sample, schemas).definition(isCompacted);
+  }
+
+  private Definition definition(boolean isCompacted) {
+    Shape key = shape(true);
+    Shape value =
+        Objects.requireNonNullElse(
+            shape(false), new Shape(Format.KAFKA, Primitive.STRING, List.of()));
+    boolean isDebezium =
+        key != null
+            && value.has("before", "after", "source", "op")
+            && !value.inside("after").fields().isEmpty();
+    if (key != null) {
+      key = isDebezium ? asJson(key) : key;
+      addKey(key, isDebezium);
+    }
+    addValue(isDebezium ? value.inside("after") : value);
+    add(HEADERS_COLUMN);
+    return new Definition(
+        topic,
+        key != null && (isCompacted || isDebezium) ? Definition.Kind.TABLE : Definition.Kind.STREAM,
+        topic,
+        columns,
+        key == null ? Format.NONE : key.format(),
+        value.format(),
+        options,
+        null,
+        null);
+  }
+
+  /** The fields of a Debezium key are the primary key, so they replace those of the value. */
+  private void addKey(Shape key, boolean isDebezium) {
+    if (isDebezium && !key.fields().isEmpty()) {
+      key.fields().forEach(field -> add(Column.key(field.name(), field.type())));
+      options.put(Layout.wrapOption(true), "true");
+    } else {
+      add(Column.key(KEY_COLUMN, key.type()));
+      options.put(Layout.wrapOption(true), "false");
+    }
+    addPath(key, true);
+  }
+
+  private void addValue(Shape value) {
+    value.fields().forEach(field -> add(Column.value(field.name(), field.type())));
+    if (value.fields().isEmpty()) {
+      add(Column.value(VALUE_COLUMN, value.type()));
+      options.put(Layout.wrapOption(false), "false");
+    }
+    addPath(value, false);
+  }
+
+  private void addPath(Shape shape, boolean isKey) {
+    if (!shape.path().isEmpty()) {
+      options.put(Layout.pathOption(isKey), String.join("/", shape.path()));
+    }
+  }
+
+  /** Adds a column unless its name is taken by another column or by a system column. */
+  private void add(Column column) {
+    if (Stream.concat(
+            columns.stream(), Stream.of(Column.ROWTIME, Column.ROWPARTITION, Column.ROWOFFSET))
+        .noneMatch(other -> other.name().equals(column.name()))) {
+      columns.add(column);
+    }
+  }
+
+  private List<byte[]> data(boolean isKey) {
+    return sample.stream()
+        .map(record -> isKey ? record.key() : record.value())
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /** Returns null if there is neither data nor a schema. Keys are text, even if they are JSON. */
+  private @Nullable Shape shape(boolean isKey) {
+    List<byte[]> data = data(isKey);
+    Optional<SchemaLookup.Entry> schema = schema(isKey, data.size());
+    if (schema.isPresent()) {
+      return new Shape(schema.get().format(), SchemaTypes.of(schema.get().schema()), List.of());
+    }
+    if (data.isEmpty()) {
+      return null;
+    }
+    Shape primitive = new Shape(Format.KAFKA, primitiveType(data), List.of());
+    return isKey ? primitive : json(data).orElse(primitive);
+  }
+
+  private Shape asJson(Shape key) {
+    return key.format() == Format.KAFKA ? json(data(true)).orElse(key) : key;
+  }
+
+  /**
+   * Returns the subject's latest schema, or else that of the last record, if most records have one.
+   */
+  private Optional<SchemaLookup.Entry> schema(boolean isKey, int count) {
+    List<Envelope> envelopes =
+        sample.stream()
+            .flatMap(record ->
+                Stream.ofNullable(isKey ? record.key() : record.value())
+                    .flatMap(bytes ->
+                        Envelope.of(ByteBuffer.wrap(bytes), record.headers().toArray(), isKey)
+                            .stream()))
+            // A binary BIGINT usually begins with zeros, like an envelope with the ID 0.
+            .filter(envelope -> envelope.guid() != null || envelope.id() > 0)
+            .toList();
+    if (envelopes.size() * 2 < count) {
+      return Optional.empty();
+    }
+    return schemas
+        .latest(topic, isKey)
+        .or(() -> {
+          try {
+            return envelopes.reversed().stream()
+                .findFirst()
+                .map(envelope -> schemas.of(topic, envelope));
+          } catch (InvalidPayloadException _) {
+            return Optional.empty();
+          }
+        });
+  }
+
+  /** Returns the shape of JSON objects, if at least half of the data consists of them. */
+  private static Optional<Shape> json(List<byte[]> data) {
+    List<JsonNode> objects =
+        data.stream().map(TopicInference::parse).filter(JsonNode::isObject).toList();
+    if (objects.size() * 2 < data.size()) {
+      return Optional.empty();
+    }
+    Shape shape = new Shape(Format.JSON, JsonInference.typeOf(objects), List.of());
+    // Connect's JsonConverter puts the data next to its schema.
+    return Optional.of(
+        shape.has("schema", "payload") && shape.fields().size() == 2
+            ? shape.inside("payload")
+            : shape);
+  }
+
+  private static JsonNode parse(byte[] data) {
+    try {
+      return ExactJson.read(new String(data, UTF_8));
+    } catch (JsonProcessingException _) {
+      return MissingNode.getInstance();
+    }
+  }
+
+  private static SqlType primitiveType(List<byte[]> data) {
+    List<ByteBuffer> buffers = data.stream().map(ByteBuffer::wrap).toList();
+    boolean hasOneSize = data.stream().allMatch(bytes -> bytes.length == data.getFirst().length);
+    if (hasOneSize && buffers.stream().anyMatch(bytes -> DataFormat.guess(bytes) != null)) {
+      return data.getFirst().length == Integer.BYTES ? Primitive.INTEGER : Primitive.BIGINT;
+    }
+    return buffers.stream().allMatch(bytes -> Utf8.decode(bytes) != null)
+        ? Primitive.STRING
+        : Primitive.BYTES;
+  }
+}
