@@ -35,6 +35,7 @@
     <!-- The SQL server runs with the libraries in src/main/resources/io/milena/cli/sql/libraries.txt, which must have these versions. -->
     <flink.version>2.3.0</flink.version>
     <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
+    <flink.guava.version>33.5.0-jre-21.0</flink.guava.version>
     <jline.version>3.30.6</jline.version>
     <jose4j.version>0.9.6</jose4j.version>
     <conscrypt.version>2.9.0</conscrypt.version>
@@ -67,8 +68,8 @@
     <skipUnitTests>${skipTests}</skipUnitTests>
     <skipNodeTests>${skipUnitTests}</skipNodeTests>
     <skipITs>${skipTests}</skipITs>
-    <!-- Tests with these tags run only in a profile: extended in -Pextended, whole-list in -Pfaults or -Pconsole, connect in -Pconnect. -->
-    <excludedTags>extended,whole-list,connect</excludedTags>
+    <!-- Tests with these tags run only in a profile: extended in -Pextended, whole-list in -Pfaults or -Pconsole, connect in -Pconnect, sql in -Psql. -->
+    <excludedTags>extended,whole-list,connect,sql</excludedTags>
     <integrationTests>**/*IT.java</integrationTests>
     <unitTestPhase>test</unitTestPhase>
     <testReports>${project.build.directory}</testReports>
@@ -482,6 +483,20 @@
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-table-planner_2.12</artifactId>
+      <version>${flink.version}</version>
+      <scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.flink</groupId>
+      <artifactId>flink-shaded-guava</artifactId>
+      <version>${flink.guava.version}</version>
+      <scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.flink</groupId>
+      <artifactId>flink-connector-base</artifactId>
       <version>${flink.version}</version>
       <scope>provided</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
@@ -984,7 +999,7 @@
       <id>extended</id>
       <properties>
         <groups>extended</groups>
-        <excludedTags>whole-list,connect</excludedTags>
+        <excludedTags>whole-list,connect,sql</excludedTags>
         <testReports>${project.build.directory}/extended</testReports>
       </properties>
     </profile>
@@ -995,7 +1010,7 @@
       <properties>
         <unitTestPhase/>
         <skipNodeTests>true</skipNodeTests>
-        <excludedTags>whole-list,connect</excludedTags>
+        <excludedTags>whole-list,connect,sql</excludedTags>
       </properties>
     </profile>
     <profile>
@@ -1070,6 +1085,15 @@
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>io/milena/connect/*IT.java,**/PipelinesConsoleIT.java</integrationTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Psql: runs only the tests with a SQL server, all of them. -->
+      <id>sql</id>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+        <excludedTags/>
+        <integrationTests>io/milena/sql/*IT.java</integrationTests>
       </properties>
     </profile>
     <profile>

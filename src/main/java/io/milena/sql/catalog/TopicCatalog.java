@@ -1,0 +1,144 @@
+package io.milena.sql.catalog;
+
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.format.TopicInference;
+import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.Topic;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.syntax.Identifier;
+import io.milena.sql.translate.Catalog;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.TopicConfig;
+
+/**
+ * Resolves the names in one statement: first to the streams and tables that users have created, and
+ * then to topics, whose definitions are inferred. A user sees only the definitions of the topics
+ * that they may describe. This class is not thread-safe.
+ */
+public final class TopicCatalog implements Catalog {
+
+  private final Cluster cluster;
+  private final Metastore.Snapshot stored;
+  private final Predicate<String> isOwner;
+  private final Map<String, Definition> resolved = new LinkedHashMap<>();
+
+  /**
+   * Creates the catalog of a user.
+   *
+   * @param isOwner whether the user may act as the given owner
+   */
+  public TopicCatalog(Cluster cluster, Metastore.Snapshot stored, Predicate<String> isOwner) {
+    this.isOwner = isOwner;
+    this.cluster = cluster;
+    this.stored = stored;
+  }
+
+  /** Returns a catalog that has only the given definitions. */
+  public static Catalog of(List<Definition> definitions) {
+    return new Catalog() {
+      @Override
+      public Optional<Definition> find(Identifier name) {
+        return name.select(definitions, Definition::name).stream().findFirst();
+      }
+
+      @Override
+      public Collection<String> names() {
+        return definitions.stream().map(Definition::name).toList();
+      }
+    };
+  }
+
+  @Override
+  public Optional<Definition> find(Identifier name) {
+    Optional<Definition> found =
+        findStored(name)
+            .map(StoredSource::definition)
+            .or(() ->
+                findTopic(name)
+                    .map(
+                        topic -> resolved.containsKey(topic) ? resolved.get(topic) : infer(topic)));
+    found.ifPresent(definition -> resolved.put(definition.name(), definition));
+    return found;
+  }
+
+  /** Finds a stream or table that a statement has created. */
+  public Optional<StoredSource> findStored(Identifier name) {
+    Optional<StoredSource> found = only(name, stored.sources().keySet()).map(stored.sources()::get);
+    // This fails if the user may not describe the topic.
+    found
+        .filter(source -> !isOwner.test(source.owner()))
+        .ifPresent(source -> cluster.find(source.definition().topic()));
+    return found;
+  }
+
+  /** Finds the exact name of a topic. */
+  public Optional<String> findTopic(Identifier name) {
+    Set<String> topics = cluster.topicNames();
+    return topics.contains(name.text()) ? Optional.of(name.text()) : only(name, topics);
+  }
+
+  private static Optional<String> only(Identifier name, Collection<String> candidates) {
+    List<String> matches = name.select(List.copyOf(candidates), each -> each);
+    if (matches.size() > 1) {
+      throw new SqlException(
+          name.position(),
+          "The name %s matches %s.".formatted(name.text(), String.join(" and ", matches)),
+          "Put the exact name in backticks.");
+    }
+    return matches.stream().findFirst();
+  }
+
+  private Definition infer(String name) {
+    Topic topic = cluster.require(name, AclOperation.READ);
+    boolean isCompacted =
+        cluster
+            .config(topic)
+            .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
+            .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+    try {
+      return TopicInference.infer(name, isCompacted, cluster.sample(topic), cluster.schemas());
+    } catch (InvalidPayloadException unusable) {
+      throw new StatementException(
+          "Cannot derive the columns of topic '%s': %s. Declare them with CREATE STREAM."
+              .formatted(name, unusable.getMessage()));
+    }
+  }
+
+  /** Returns the definitions that {@link #find} has returned. */
+  public List<Definition> resolved() {
+    return List.copyOf(resolved.values());
+  }
+
+  @Override
+  public Collection<String> names() {
+    return Stream.concat(
+            visibleSources().stream().map(Definition::name),
+            cluster.topicNames().stream().filter(topic -> !isHidden(topic)))
+        .toList();
+  }
+
+  /** Returns the streams and tables that the user has created or whose topics they can see. */
+  public List<Definition> visibleSources() {
+    Set<String> topics = cluster.topicNames();
+    return stored.sources().values().stream()
+        .filter(
+            source -> isOwner.test(source.owner()) || topics.contains(source.definition().topic()))
+        .map(StoredSource::definition)
+        .toList();
+  }
+
+  /** Returns whether a topic is internal to Kafka or to a tool, and therefore not listed. */
+  public static boolean isHidden(String topic) {
+    return topic.startsWith("_");
+  }
+}

@@ -1,0 +1,5 @@
+/** Finds a SQL server and sends statements to it. This package does not depend on Flink. */
+@NullMarked
+package io.milena.sql.client;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,282 @@
+package io.milena.sql.engine;
+
+import io.milena.sql.flink.EmbeddedFlink;
+import io.milena.sql.flink.JobContext;
+import io.milena.sql.flink.JobPlanner;
+import io.milena.sql.flink.Offsets;
+import io.milena.sql.flink.RunningJob;
+import io.milena.sql.format.RecordText;
+import io.milena.sql.format.RowCodec;
+import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.MaterializedTable;
+import io.milena.sql.kafka.SchemaCache;
+import io.milena.sql.kafka.SkippedRecords;
+import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.TableCache;
+import io.milena.sql.kafka.Topic;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.syntax.Statement;
+import io.milena.sql.translate.DirectQuery;
+import io.milena.sql.translate.Mode;
+import io.milena.sql.translate.Scan;
+import io.milena.sql.translate.Translation;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the queries whose rows go to a client, each on the thread of its request. */
+final class ClientQueries {
+
+  /** The number of queries that can run at the same time, not counting pull queries. */
+  static final int QUERIES_MAX = 24;
+
+  /** The interval at which an idle query checks whether it was closed or its client has left. */
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(250);
+
+  private static final List<Column> PRINTED =
+      List.of(
+          Column.value("ROWTIME", Primitive.TIMESTAMP),
+          Column.value("PARTITION", Primitive.INTEGER),
+          Column.value("OFFSET", Primitive.BIGINT),
+          Column.value("KEY", Primitive.STRING),
+          Column.value("VALUE", Primitive.STRING));
+
+  private final EmbeddedFlink flink;
+  private final TableCache tables;
+  private final PersistentQueries persistent;
+  private final Semaphore capacity = new Semaphore(QUERIES_MAX);
+
+  /** The users of the running queries, by query ID. A query stops when its entry is removed. */
+  private final Map<String, User> running = new ConcurrentHashMap<>();
+
+  ClientQueries(EmbeddedFlink flink, TableCache tables, PersistentQueries persistent) {
+    this.flink = flink;
+    this.tables = tables;
+    this.persistent = persistent;
+  }
+
+  boolean close(User user, String queryId) {
+    User owner = running.get(queryId);
+    return owner != null && user.owns(owner.name()) && running.remove(queryId) != null;
+  }
+
+  void select(Request request, Translation translation, RowSink sink)
+      throws IOException, InterruptedException {
+    List<String> late = new ArrayList<>();
+    for (Scan scan : translation.scans()) {
+      if (translation.mode() == Mode.ONE_SHOT || scan.kind() == Scan.Kind.LOOKUP) {
+        late.addAll(persistent.awaitWriters(scan.definition().topic()));
+      }
+    }
+    if (translation.direct() == null) {
+      runJob(request, translation, sink);
+    } else {
+      pull(request, translation, translation.direct(), sink);
+    }
+    if (!late.isEmpty()) {
+      sink.warning(
+          "The result may be incomplete, because %s had not caught up. See SHOW QUERIES."
+              .formatted(String.join(", ", late)));
+    }
+  }
+
+  private void pull(Request request, Translation translation, DirectQuery query, RowSink sink)
+      throws IOException {
+    Definition definition = translation.scans().getFirst().definition();
+    List<List<@Nullable Object>> rows;
+    Optional<String> warning;
+    try (TableCache.Lease lease = tables.lease(request.cluster(), definition)) {
+      MaterializedTable table = lease.table();
+      table.refresh();
+      List<?> key = query.key();
+      rows =
+          key == null
+              ? table.rows()
+              : table.lookUp(RowCodec.indexes(definition, Column.Role.KEY), key);
+      warning = table.skipped().warning();
+    }
+    Translation.Output output = translation.output();
+    sink.header("pull_" + UUID.randomUUID(), output.columns().subList(0, output.visible()), false);
+    long remaining = Objects.requireNonNullElse(output.limit(), Long.MAX_VALUE);
+    for (Iterator<List<@Nullable Object>> each = rows.iterator();
+        remaining > 0 && each.hasNext(); ) {
+      List<?> row = query.apply(each.next());
+      if (row != null) {
+        sink.row(row.subList(0, output.visible()), false);
+        remaining--;
+      }
+    }
+    if (warning.isPresent()) {
+      sink.warning(warning.get());
+    }
+  }
+
+  private void runJob(Request request, Translation translation, RowSink sink)
+      throws IOException, InterruptedException {
+    String id = admit(request.user());
+    RunningJob job = null;
+    try {
+      JobContext context =
+          new JobContext(
+              request.cluster(),
+              tables,
+              new SkippedRecords(request.cluster().deadLetters(), false));
+      job = flink.submit(JobPlanner.forClient(translation, context, offsets(request, translation)));
+      Translation.Output output = translation.output();
+      sink.header(
+          id, output.columns().subList(0, output.visible()), translation.mode() == Mode.PUSH);
+      deliver(id, job, output, sink);
+    } finally {
+      running.remove(id);
+      if (job == null) {
+        capacity.release();
+      } else {
+        job.cancel();
+        job.end().thenRun(capacity::release);
+      }
+    }
+  }
+
+  private String admit(User user) {
+    if (!capacity.tryAcquire()) {
+      throw new StatementException(
+          "The server is already running the maximum of %d queries. Try again later."
+              .formatted(QUERIES_MAX));
+    }
+    String id = "transient_" + UUID.randomUUID();
+    running.put(id, user);
+    return id;
+  }
+
+  private boolean isOpen(String id) {
+    User user = running.get(id);
+    if (user != null) {
+      user.requireExistence();
+    }
+    return user != null;
+  }
+
+  private static Offsets offsets(Request request, Translation translation) {
+    List<TopicPartition> partitions =
+        translation.scans().stream()
+            .flatMap(scan ->
+                request
+                    .cluster()
+                    .require(scan.definition().topic(), AclOperation.READ)
+                    .partitions()
+                    .stream())
+            .toList();
+    if (translation.mode() == Mode.ONE_SHOT) {
+      return new Offsets(Map.of(), request.cluster().endOffsets(partitions));
+    }
+    boolean isLatest = Setting.OFFSET_RESET.in(request.session().settings()).equals("latest");
+    return new Offsets(isLatest ? request.cluster().endOffsets(partitions) : Map.of(), Map.of());
+  }
+
+  private void deliver(String id, RunningJob job, Translation.Output output, RowSink sink)
+      throws IOException, InterruptedException {
+    BlockingQueue<JobContext.Change> results = job.context().results();
+    job.end().thenRun(() -> results.offer(JobContext.Change.NONE));
+    Set<String> warnings = new HashSet<>();
+    long remaining = Objects.requireNonNullElse(output.limit(), Long.MAX_VALUE);
+    while (remaining > 0 && isOpen(id) && !(job.end().isDone() && results.isEmpty())) {
+      JobContext.Change change = results.poll();
+      if (change == null) {
+        if (warnings.isEmpty()) {
+          warn(job.context(), warnings, sink);
+        }
+        sink.flush();
+        change = results.poll(POLL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      }
+      if (change != null && !change.row().isEmpty()) {
+        sink.row(visible(change, output), change.isDeletion());
+        remaining--;
+      }
+    }
+    warn(job.context(), warnings, sink);
+    Optional<Throwable> failure = job.end().getNow(Optional.empty());
+    if (failure.isPresent() && remaining > 0) {
+      throw new StatementException(
+          "The query failed: " + StatementException.describe(failure.get()), failure.get());
+    }
+  }
+
+  private static List<?> visible(JobContext.Change change, Translation.Output output) {
+    return change.isDeletion()
+        ? IntStream.range(0, output.visible())
+            .mapToObj(i -> output.key().contains(i) ? change.row().get(i) : null)
+            .toList()
+        : change.row().subList(0, output.visible());
+  }
+
+  private static void warn(JobContext job, Set<String> sent, RowSink sink) throws IOException {
+    for (SkippedRecords skipped : job.allSkipped()) {
+      Optional<String> warning = skipped.warning();
+      if (warning.isPresent() && sent.add(warning.get())) {
+        sink.warning(warning.get());
+      }
+    }
+  }
+
+  void print(Request request, Statement.Print print, RowSink sink) throws IOException {
+    Cluster cluster = request.cluster();
+    Topic topic =
+        cluster.require(
+            request.catalog().findTopic(print.topic()).orElse(print.topic().text()),
+            AclOperation.READ);
+    Map<TopicPartition, Long> starts =
+        print.fromBeginning() ? Map.of() : cluster.endOffsets(topic.partitions());
+    RecordText text = new RecordText(topic.name(), new SchemaCache(cluster.schemas()));
+    KafkaConsumer<byte[], byte[]> consumer = cluster.consumer(topic.partitions());
+    String id = null;
+    try {
+      id = admit(request.user());
+      starts.forEach(consumer::seek);
+      sink.header(id, PRINTED, true);
+      long remaining = Objects.requireNonNullElse(print.limit(), Long.MAX_VALUE);
+      for (long seen = 0; remaining > 0 && isOpen(id); ) {
+        sink.flush();
+        for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
+          if (seen++ % print.interval() == 0 && remaining-- > 0) {
+            sink.row(
+                Arrays.asList(
+                    Instant.ofEpochMilli(record.timestamp()),
+                    record.partition(),
+                    record.offset(),
+                    text.of(record, true),
+                    text.of(record, false)),
+                false);
+          }
+        }
+      }
+    } finally {
+      Cluster.close(consumer);
+      if (id != null) {
+        running.remove(id);
+        capacity.release();
+      }
+    }
+  }
+}

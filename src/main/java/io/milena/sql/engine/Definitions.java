@@ -1,0 +1,514 @@
+package io.milena.sql.engine;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.catalog.Metastore;
+import io.milena.sql.catalog.StoredQuery;
+import io.milena.sql.catalog.StoredSource;
+import io.milena.sql.catalog.StoredType;
+import io.milena.sql.format.RowCodec;
+import io.milena.sql.format.SchemaTypes;
+import io.milena.sql.kafka.Topic;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.Format;
+import io.milena.sql.model.Position;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.syntax.Identifier;
+import io.milena.sql.syntax.Statement;
+import io.milena.sql.translate.Declarations;
+import io.milena.sql.translate.Scan;
+import io.milena.sql.translate.Translation;
+import io.milena.sql.translate.Translator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.TopicConfig;
+import org.jspecify.annotations.Nullable;
+
+/** Executes the statements that change what is stored, one at a time. */
+final class Definitions {
+
+  private final Metastore metastore;
+  private final PersistentQueries persistent;
+
+  Definitions(Metastore metastore, PersistentQueries persistent) {
+    this.metastore = metastore;
+    this.persistent = persistent;
+  }
+
+  synchronized ObjectNode change(Session session, String text, Statement statement) {
+    // The definitions are read again, because another statement may have held the lock.
+    Request request = new Request(session, text, session.stored(metastore));
+    try {
+      return switch (statement) {
+        case Statement.Create create -> create(request, create);
+        case Statement.CreateAs create -> createAs(request, create);
+        case Statement.InsertSelect insert -> insertInto(request, insert);
+        case Statement.Drop drop -> drop(request, drop);
+        case Statement.CreateType create -> createType(request, create);
+        case Statement.DropType drop -> dropType(request, drop);
+        case Statement.ControlQuery control -> control(request, control);
+        default -> throw new IllegalArgumentException(statement + " changes nothing");
+      };
+    } catch (InvalidPayloadException invalid) {
+      throw new SqlException(
+          statement.position(),
+          "The columns do not suit the format: " + invalid.getMessage() + ".",
+          "Change the columns, or choose another format or topic.");
+    }
+  }
+
+  private ObjectNode create(Request request, Statement.Create create) {
+    StoredSource existing = request.stored().sources().get(create.name().name());
+    if (existing != null
+        && isKept(request, existing, create.ifExists(), create.kind(), create.name())) {
+      return Entities.status(request, label(existing.definition()) + " already exists.", null);
+    }
+    Translation.Sink sink =
+        Declarations.declare(
+            create, (topic, format, isKey) -> registeredColumns(request, topic, format, isKey));
+    Definition definition = sink.definition();
+    if (existing != null && !writers(request, existing.definition()).isEmpty()) {
+      throw new SqlException(
+          create.position(), "A query writes to " + create.name() + ".", "TERMINATE it first.");
+    }
+    if (sink.partitions() == null
+        && request.cluster().find(definition.topic()).isEmpty()
+        && !isDrafted(request, definition.topic())) {
+      throw new SqlException(
+          create.position(),
+          "Topic '%s' does not exist.".formatted(definition.topic()),
+          "To create it, add PARTITIONS = 1 to the WITH clause.");
+    }
+    var _ = new RowCodec(definition, request.cluster().schemas());
+    if (prepareTopic(request, sink, 1, create.position())) {
+      registerSchemas(request, definition);
+    }
+    store(
+        request,
+        new StoredSource(definition, request.text(), create.readOnly(), request.user().name()));
+    return created(request, label(definition), null);
+  }
+
+  /** Returns whether an earlier statement of a dry run would have created a topic. */
+  private static boolean isDrafted(Request request, String topic) {
+    return request.session().isDryRun()
+        && request.stored().sources().values().stream()
+            .anyMatch(source -> source.definition().topic().equals(topic));
+  }
+
+  /** Returns whether an existing source stays as it is, and throws if it cannot be replaced. */
+  private static boolean isKept(
+      Request request,
+      StoredSource existing,
+      Statement.IfExists ifExists,
+      Definition.Kind kind,
+      Identifier name) {
+    if (ifExists == Statement.IfExists.IGNORE || isApplied(request, existing.statement())) {
+      return true;
+    }
+    if (ifExists == Statement.IfExists.FAIL || existing.definition().kind() != kind) {
+      throw new SqlException(
+          name.position(),
+          label(existing.definition()) + " already exists.",
+          "DROP it first, or choose another name.");
+    }
+    request.user().requireOwnership(existing.owner(), label(existing.definition()));
+    return false;
+  }
+
+  private static boolean isApplied(Request request, String statement) {
+    return request.session().purpose() != Session.Purpose.EXECUTE
+        && statement.equals(request.text());
+  }
+
+  private static List<Column> registeredColumns(
+      Request request, String topic, Format format, boolean isKey) {
+    return request
+        .cluster()
+        .schemas()
+        .latest(topic, isKey)
+        .filter(schema -> schema.format() == format)
+        .map(schema -> SchemaTypes.columns(schema, isKey))
+        .orElse(List.of());
+  }
+
+  private ObjectNode createAs(Request request, Statement.CreateAs create) {
+    StoredSource existing = request.stored().sources().get(create.name().name());
+    if (existing != null
+        && isKept(request, existing, create.ifExists(), create.kind(), create.name())) {
+      return Entities.status(request, label(existing.definition()) + " already exists.", null);
+    }
+    Translation translation = Translator.createAs(create, request.catalog());
+    Translation.Sink sink = requireNonNull(translation.sink());
+    Definition definition = sink.definition();
+    String prefix =
+        (create.kind() == Definition.Kind.STREAM ? "CSAS_" : "CTAS_") + definition.name();
+    StoredQuery query = newQuery(request, nextId(request, prefix), translation, create.position());
+    if (existing != null) {
+      query = replacing(request, existing.definition(), query, translation, create.position());
+    }
+    var _ = new RowCodec(definition, request.cluster().schemas());
+    PersistentQueries.Prepared job = persistent.prepare(request.user(), query, translation);
+    int partitions =
+        request
+            .cluster()
+            .find(query.sources().getFirst().topic())
+            .map(Topic::partitionCount)
+            .orElse(1);
+    var _ = prepareTopic(request, sink, partitions, create.position());
+    registerSchemas(request, definition);
+    store(request, new StoredSource(definition, request.text(), false, request.user().name()));
+    start(request, job);
+    return created(request, label(definition) + " with query " + query.id(), query.id());
+  }
+
+  /** Lets a query continue at the offsets of the one that it replaces, which is all it can keep. */
+  private static StoredQuery replacing(
+      Request request,
+      Definition old,
+      StoredQuery query,
+      Translation translation,
+      Position position) {
+    List<StoredQuery> writers = writers(request, old);
+    if (writers.isEmpty()) {
+      return query;
+    }
+    StoredQuery previous = writers.getFirst();
+    request.user().requireOwnership(previous.owner(), "Query " + previous.id());
+    if (writers.size() > 1
+        || translation.stateful()
+        || QueryRun.translate(previous).stateful()
+        || !previous.serverId().equals(query.serverId())
+        || !previous.sink().topic().equals(query.sink().topic())
+        || !previous.topicIds().equals(query.topicIds())) {
+      throw new SqlException(
+          position,
+          "Query %s cannot be replaced. Only a query without state can be, by one that reads and writes the same topics."
+              .formatted(previous.id()),
+          "DROP %s and create it again.".formatted(old.name()));
+    }
+    return query.replacing(previous);
+  }
+
+  private ObjectNode insertInto(Request request, Statement.InsertSelect insert) {
+    Optional<StoredQuery> applied =
+        request.queries().stream()
+            .filter(query -> isApplied(request, query.statement()))
+            .findFirst();
+    if (applied.isPresent()) {
+      return Entities.status(
+          request, "Query " + applied.get().id() + " already exists.", applied.get().id());
+    }
+    Translation translation = Translator.insertInto(insert, request.catalog());
+    Definition target = requireNonNull(translation.sink()).definition();
+    requireWritable(request, target, insert.position());
+    String id =
+        insert.queryId() == null
+            ? nextId(request, "INSERTQUERY")
+            : insert.queryId().toUpperCase(Locale.ROOT);
+    if (request.stored().queries().containsKey(id)) {
+      throw new SqlException(
+          insert.position(), "Query " + id + " already exists.", "Choose another QUERY_ID.");
+    }
+    PersistentQueries.Prepared job =
+        persistent.prepare(
+            request.user(), newQuery(request, id, translation, insert.position()), translation);
+    registerSchemas(request, target);
+    start(request, job);
+    return created(request, "Query " + id, id);
+  }
+
+  static void requireWritable(Request request, Definition target, Position position) {
+    StoredSource stored = request.stored().sources().get(target.name());
+    if ((stored != null && stored.isReadOnly()) || !RowCodec.isWritable(target)) {
+      throw new SqlException(
+          position,
+          label(target) + " is read-only.",
+          "Write to a stream or table that was created without SOURCE.");
+    }
+  }
+
+  private static String nextId(Request request, String prefix) {
+    return IntStream.iterate(request.stored().queries().size() + 1, number -> number + 1)
+        .mapToObj(number -> prefix + "_" + number)
+        .filter(id -> !request.stored().queries().containsKey(id))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private StoredQuery newQuery(
+      Request request, String id, Translation translation, Position position) {
+    Definition sink = requireNonNull(translation.sink()).definition();
+    List<Definition> sources = translation.scans().stream().map(Scan::definition).toList();
+    Map<String, String> topicIds = new TreeMap<>();
+    Map<String, List<Long>> startOffsets = new TreeMap<>();
+    for (Definition source : sources) {
+      if (source.topic().equals(sink.topic())) {
+        throw new SqlException(
+            position,
+            "The query would write to topic '%s', which it also reads.".formatted(sink.topic()),
+            "Choose another KAFKA_TOPIC or another name.");
+      }
+      if (request.session().isDryRun() && request.cluster().find(source.topic()).isEmpty()) {
+        continue; // An earlier statement would create the topic.
+      }
+      Topic topic = request.cluster().require(source.topic(), AclOperation.READ);
+      topicIds.put(topic.name(), topic.id().toString());
+      if (Setting.OFFSET_RESET.in(request.session().settings()).equals("latest")) {
+        Map<TopicPartition, Long> ends = request.cluster().endOffsets(topic.partitions());
+        startOffsets.put(
+            topic.name(),
+            topic.partitions().stream()
+                .map(partition -> ends.getOrDefault(partition, 0L))
+                .toList());
+      }
+    }
+    request.cluster().find(sink.topic()).ifPresent(topic -> topic.require(AclOperation.WRITE));
+    return new StoredQuery(
+        id,
+        UUID.randomUUID().toString(),
+        persistent.serverId(),
+        request.user().name(),
+        request.text(),
+        request.catalog().resolved(),
+        request.stored().customTypes(),
+        sink,
+        sources,
+        topicIds,
+        Map.copyOf(request.session().settings()),
+        startOffsets,
+        false);
+  }
+
+  /** Creates the topic if it is missing, and returns whether it was. */
+  private static boolean prepareTopic(
+      Request request, Translation.Sink sink, int defaultPartitions, Position position) {
+    Definition definition = sink.definition();
+    Topic existing = request.cluster().find(definition.topic()).orElse(null);
+    if (existing == null) {
+      if (!request.session().isDryRun()) {
+        var _ =
+            request
+                .cluster()
+                .ensure(
+                    new NewTopic(
+                            definition.topic(),
+                            Optional.of(
+                                Objects.requireNonNullElse(sink.partitions(), defaultPartitions)),
+                            Optional.ofNullable(sink.replicas()))
+                        .configs(topicConfig(sink)));
+      }
+      return true;
+    }
+    if ((sink.partitions() != null && sink.partitions() != existing.partitionCount())
+        || (sink.replicas() != null && sink.replicas() != existing.replicas())) {
+      throw new SqlException(
+          position,
+          "Topic '%s' exists with %d partitions and %d replicas."
+              .formatted(existing.name(), existing.partitionCount(), existing.replicas()),
+          "Remove PARTITIONS and REPLICAS, or choose another KAFKA_TOPIC.");
+    }
+    if (sink.retentionMs() != null
+        && !sink.retentionMs()
+            .toString()
+            .equals(request.cluster().config(existing).get(TopicConfig.RETENTION_MS_CONFIG))) {
+      throw new SqlException(
+          position,
+          "Topic '%s' exists with another retention.".formatted(existing.name()),
+          "Change it with 'bin/milena topics alter', or remove the retention.");
+    }
+    return false;
+  }
+
+  private static Map<String, String> topicConfig(Translation.Sink sink) {
+    Map<String, String> config = new HashMap<>();
+    if (sink.definition().kind() == Definition.Kind.TABLE) {
+      // Old windows expire, whereas the rows of other tables remain until they are deleted.
+      config.put(
+          TopicConfig.CLEANUP_POLICY_CONFIG,
+          sink.definition().window() == null ? "compact" : "compact,delete");
+    }
+    if (sink.retentionMs() != null) {
+      config.put(TopicConfig.RETENTION_MS_CONFIG, sink.retentionMs().toString());
+    }
+    return config;
+  }
+
+  private static void registerSchemas(Request request, Definition definition) {
+    if (!request.session().isDryRun()) {
+      new RowCodec(definition, request.cluster().schemas()).registerSchemas();
+    }
+  }
+
+  private void store(Request request, StoredSource source) {
+    if (request.session().isDryRun()) {
+      request.stored().sources().put(source.definition().name(), source);
+    } else {
+      metastore.putSource(source.definition().name(), source);
+    }
+  }
+
+  private void start(Request request, PersistentQueries.Prepared job) {
+    if (request.session().isDryRun()) {
+      request.stored().queries().put(job.query().id(), job.query());
+    } else {
+      persistent.start(job);
+    }
+  }
+
+  private static ObjectNode created(Request request, String what, @Nullable String queryId) {
+    return Entities.status(
+        request,
+        what + (request.session().isDryRun() ? " would be created." : " created."),
+        queryId);
+  }
+
+  private ObjectNode drop(Request request, Statement.Drop drop) {
+    StoredSource source = request.catalog().findStored(drop.name()).orElse(null);
+    if (source == null && drop.ifExists()) {
+      return Entities.status(request, drop.name() + " does not exist.", null);
+    }
+    if (source == null || source.definition().kind() != drop.kind()) {
+      throw new SqlException(
+          drop.name().position(),
+          "There is no %s %s.".formatted(drop.kind(), drop.name()),
+          "SHOW %sS lists them.".formatted(drop.kind()));
+    }
+    Definition definition = source.definition();
+    request.user().requireOwnership(source.owner(), label(definition));
+    List<StoredQuery> own =
+        writers(request, definition).stream()
+            .filter(query -> query.statement().equals(source.statement()))
+            .toList();
+    List<String> others =
+        request.stored().queries().values().stream()
+            .filter(query -> !own.contains(query))
+            .filter(query ->
+                Stream.concat(Stream.of(query.sink()), query.sources().stream())
+                    .anyMatch(used ->
+                        used.name().equals(definition.name())
+                            || (drop.deleteTopic() && used.topic().equals(definition.topic()))))
+            .map(StoredQuery::id)
+            .toList();
+    if (!others.isEmpty()) {
+      throw new SqlException(
+          drop.position(),
+          "%s is used by %s.".formatted(label(definition), String.join(", ", others)),
+          "TERMINATE these queries first.");
+    }
+    boolean deletesTopic = drop.deleteTopic() && checkDeletion(request, source, drop.position());
+    own.forEach(persistent::terminate);
+    if (deletesTopic) {
+      request.cluster().delete(definition.topic());
+    }
+    metastore.putSource(definition.name(), null);
+    return Entities.status(
+        request,
+        "%s dropped. Topic '%s' %s."
+            .formatted(
+                label(definition),
+                definition.topic(),
+                drop.deleteTopic() ? "was deleted" : "remains"),
+        null);
+  }
+
+  /** Checks that a source's topic may be deleted, and returns whether it exists. */
+  private static boolean checkDeletion(Request request, StoredSource source, Position position) {
+    String topic = source.definition().topic();
+    if (source.isReadOnly()
+        || request.stored().sources().values().stream()
+            .anyMatch(other -> !other.equals(source) && other.definition().topic().equals(topic))) {
+      throw new SqlException(
+          position,
+          "Topic '%s' is read-only, or another stream or table uses it.".formatted(topic),
+          "Remove DELETE TOPIC.");
+    }
+    return request
+        .cluster()
+        .find(topic)
+        .map(found -> found.require(AclOperation.DELETE))
+        .isPresent();
+  }
+
+  private static List<StoredQuery> writers(Request request, Definition definition) {
+    return request.stored().queries().values().stream()
+        .filter(query -> query.sink().name().equals(definition.name()))
+        .toList();
+  }
+
+  private ObjectNode createType(Request request, Statement.CreateType create) {
+    String name = create.name().name();
+    StoredType existing = request.stored().types().get(name);
+    if (existing != null) {
+      boolean isApplied =
+          request.session().purpose() != Session.Purpose.EXECUTE
+              && existing.type().equals(create.type());
+      if (!create.ifNotExists() && !isApplied) {
+        throw new SqlException(
+            create.name().position(), "Type " + name + " already exists.", "Run DROP TYPE first.");
+      }
+      return Entities.status(request, "Type " + name + " already exists.", null);
+    }
+    StoredType type = new StoredType(name, create.type(), request.user().name());
+    if (request.session().isDryRun()) {
+      request.stored().types().put(name, type);
+    } else {
+      metastore.putType(name, type);
+    }
+    return created(request, "Type " + name, null);
+  }
+
+  private ObjectNode dropType(Request request, Statement.DropType drop) {
+    String name = drop.name().name();
+    StoredType existing = request.stored().types().get(name);
+    if (existing == null) {
+      if (!drop.ifExists()) {
+        throw new SqlException(
+            drop.name().position(),
+            "There is no type " + name + ".",
+            "SHOW TYPES lists the types.");
+      }
+      return Entities.status(request, "Type " + name + " does not exist.", null);
+    }
+    request.user().requireOwnership(existing.owner(), "Type " + name);
+    metastore.putType(name, null);
+    return Entities.status(request, "Type " + name + " dropped.", null);
+  }
+
+  private ObjectNode control(Request request, Statement.ControlQuery control) {
+    List<StoredQuery> queries =
+        control.queryId() == null ? request.queries() : List.of(request.query(control.queryId()));
+    for (StoredQuery query : queries) {
+      if (control.action() == Statement.QueryAction.TERMINATE) {
+        persistent.terminate(query);
+      } else {
+        persistent.update(query.withPaused(control.action() == Statement.QueryAction.PAUSE));
+      }
+    }
+    String ids =
+        queries.isEmpty()
+            ? "No query"
+            : queries.stream().map(StoredQuery::id).collect(joining(", "));
+    return Entities.status(
+        request, ids + " " + control.action().name().toLowerCase(Locale.ROOT) + "d.", null);
+  }
+
+  private static String label(Definition definition) {
+    return (definition.kind() == Definition.Kind.STREAM ? "Stream " : "Table ") + definition.name();
+  }
+}

@@ -1,0 +1,116 @@
+package io.milena.sql.engine;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.sql.catalog.StoredQuery;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.SqlType;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the parts of the JSON results that ksqlDB's REST API documents. */
+final class Entities {
+
+  private Entities() {}
+
+  /** Returns an empty result of a type. */
+  static ObjectNode of(Request request, String type) {
+    ObjectNode entity =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("@type", type)
+            .put("statementText", request.text() + ";");
+    entity.putArray("warnings");
+    return entity;
+  }
+
+  /** Returns the result of a statement that has changed something. */
+  static ObjectNode status(Request request, String message, @Nullable String queryId) {
+    ObjectNode entity = of(request, "currentStatus");
+    entity
+        .putObject("commandStatus")
+        .put("status", "SUCCESS")
+        .put("message", message)
+        .put("queryId", queryId);
+    return entity;
+  }
+
+  static void addFields(ObjectNode description, List<Column> columns) {
+    ArrayNode fields = description.putArray("fields");
+    for (Column column : columns) {
+      ObjectNode field =
+          fields.addObject().put("name", column.name()).put("sqlType", column.type().toString());
+      field.set("schema", schema(column.type()));
+      switch (column.role()) {
+        case KEY -> field.put("type", "KEY");
+        case HEADER, HEADERS -> field.put("type", "HEADER").put("headerKey", column.header());
+        case VALUE, SYSTEM -> {}
+      }
+    }
+  }
+
+  private static ObjectNode schema(SqlType type) {
+    ObjectNode schema =
+        JsonNodeFactory.instance.objectNode().put("type", type.toString().split("[<(]")[0]);
+    switch (type) {
+      case SqlType.Struct struct ->
+          addFields(
+              schema,
+              struct.fields().stream()
+                  .map(field -> Column.value(field.name(), field.type()))
+                  .toList());
+      case SqlType.ArrayOf _, SqlType.MapOf _ ->
+          schema.set("memberSchema", schema(type.components().getLast()));
+      case SqlType.Decimal decimal ->
+          schema
+              .putObject("parameters")
+              .put("precision", decimal.precision())
+              .put("scale", decimal.scale());
+      case SqlType.Primitive _ -> {}
+    }
+    return schema;
+  }
+
+  static ObjectNode source(Definition definition) {
+    return JsonNodeFactory.instance
+        .objectNode()
+        .put("type", definition.kind().name())
+        .put("name", definition.name())
+        .put("topic", definition.topic())
+        .put("keyFormat", definition.keyFormat().name())
+        .put("valueFormat", definition.valueFormat().name())
+        .put("isWindowed", definition.window() != null);
+  }
+
+  static ObjectNode query(StoredQuery query, QueryStatus status) {
+    ObjectNode entity =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("id", query.id())
+            .put("queryType", "PERSISTENT")
+            .put("queryString", query.statement() + ";")
+            .put("state", status.state().name())
+            .put("processingGuarantee", Setting.GUARANTEE.in(query.properties()))
+            .put("lag", status.lag())
+            .put("recordsPerSecond", Math.round(status.recordsPerSecond() * 10) / 10.0)
+            .put("skippedRecords", status.skipped())
+            .put("checkpointAgeMs", status.checkpointAgeMs());
+    entity.putObject("statusCount").put(status.state().name(), 1);
+    entity.putArray("sinks").add(query.sink().name());
+    entity.putArray("sinkKafkaTopics").add(query.sink().topic());
+    query.sources().stream()
+        .map(Definition::name)
+        .distinct()
+        .forEach(entity.putArray("sources")::add);
+    ArrayNode errors = entity.putArray("queryErrors");
+    if (status.failure() != null) {
+      errors
+          .addObject()
+          .put("timestamp", status.failure().timeMs())
+          .put("errorMessage", status.failure().message());
+    }
+    return entity;
+  }
+}

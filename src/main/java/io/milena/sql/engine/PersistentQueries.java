@@ -1,0 +1,338 @@
+package io.milena.sql.engine;
+
+import io.milena.sql.catalog.Metastore;
+import io.milena.sql.catalog.StoredQuery;
+import io.milena.sql.flink.EmbeddedFlink;
+import io.milena.sql.flink.PlannedJob;
+import io.milena.sql.flink.Progress;
+import io.milena.sql.flink.RunningJob;
+import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.TableCache;
+import io.milena.sql.model.Definition;
+import io.milena.sql.translate.Translation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.clients.admin.TransactionState;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the jobs of this server in line with the stored queries: it starts them, restarts them
+ * after failures, and stops those that were paused or removed. This class is thread-safe.
+ */
+final class PersistentQueries implements AutoCloseable {
+
+  static final int QUERIES_MAX = EmbeddedFlink.SLOTS - ClientQueries.QUERIES_MAX;
+
+  private static final Logger LOG = LoggerFactory.getLogger(PersistentQueries.class);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CATCH_UP_PAUSE = Duration.ofMillis(20);
+
+  /** A query whose job Flink has accepted as valid. Nothing has been stored or started. */
+  record Prepared(QueryRun run, User owner, Translation translation, PlannedJob job) {
+    StoredQuery query() {
+      return run.query();
+    }
+  }
+
+  private final EmbeddedFlink flink;
+  private final Metastore metastore;
+  private final TableCache tables;
+  private final Function<String, User> users;
+  private final String serverId;
+  private final Path directory;
+  private final Runnable onFatalError;
+  private final ScheduledExecutorService supervisor =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("sql-supervisor").daemon().factory());
+
+  /** The queries of this server, by their UUID. */
+  private final Map<String, QueryRun> runs = new ConcurrentHashMap<>();
+
+  /** The UUIDs of the queries that may not have processed what statements have written. */
+  private final Map<String, Object> behind = new ConcurrentHashMap<>();
+
+  private boolean isClosed;
+  private boolean isFailing;
+
+  PersistentQueries(
+      EmbeddedFlink flink,
+      Metastore metastore,
+      TableCache tables,
+      Function<String, User> users,
+      String serverId,
+      Path directory,
+      Runnable onFatalError) {
+    this.flink = flink;
+    this.metastore = metastore;
+    this.tables = tables;
+    this.users = users;
+    this.serverId = serverId;
+    this.directory = directory;
+    this.onFatalError = onFatalError;
+    supervisor.scheduleWithFixedDelay(
+        this::supervise, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  String serverId() {
+    return serverId;
+  }
+
+  /** Plans a new query, which validates it. */
+  Prepared prepare(User owner, StoredQuery query, Translation translation) {
+    if (runs.size() >= QUERIES_MAX && !runs.containsKey(query.uuid())) {
+      throw new StatementException(
+          "The server already has the maximum of %d persistent queries. TERMINATE one first."
+              .formatted(QUERIES_MAX));
+    }
+    QueryRun run = newRun(query);
+    return new Prepared(run, owner, translation, run.plan(owner, translation, tables));
+  }
+
+  private QueryRun newRun(StoredQuery query) {
+    return new QueryRun(
+        query, new Checkpoints(directory.resolve(UUID.fromString(query.uuid()).toString())));
+  }
+
+  /** Stores a query and starts it. If it fails, it is restarted like any other. */
+  synchronized void start(Prepared prepared) {
+    StoredQuery query = prepared.query();
+    QueryRun run = prepared.run();
+    try {
+      run.checkpoints().assignTo(query);
+    } catch (IOException failure) {
+      throw new StatementException(
+          "Cannot create the directory for checkpoints: " + failure, failure);
+    }
+    if (runs.containsKey(query.uuid())) {
+      update(query);
+      return;
+    }
+    metastore.putQuery(query.id(), query);
+    runs.put(query.uuid(), run);
+    try {
+      launch(run, prepared.owner(), prepared.translation(), prepared.job());
+    } catch (StatementException failure) {
+      run.onFailure(failure);
+    }
+  }
+
+  /** Stores a changed query, and applies the change. */
+  synchronized void update(StoredQuery query) {
+    metastore.putQuery(query.id(), query);
+    reconcile();
+  }
+
+  /** Removes a query and its checkpoints. */
+  synchronized void terminate(StoredQuery query) {
+    metastore.putQuery(query.id(), null);
+    QueryRun run = runs.remove(query.uuid());
+    if (run == null) {
+      return;
+    }
+    run.stop();
+    behind.remove(query.uuid());
+    try {
+      run.checkpoints().delete();
+      if (QueryRun.isExactlyOnce(query)) {
+        abortTransactions(query);
+      }
+    } catch (IOException | StatementException failure) {
+      LOG.warn("Cannot clean up after query {}", query.id(), failure);
+    }
+  }
+
+  /** An open transaction would block the consumers of the query's topic until its timeout. */
+  private void abortTransactions(StoredQuery query) {
+    Admin admin = users.apply(query.owner()).cluster().admin();
+    List<String> open =
+        StatementException.await(
+                admin
+                    .listTransactions(
+                        new ListTransactionsOptions()
+                            .filterStates(List.of(TransactionState.ONGOING)))
+                    .all(),
+                "list the transactions")
+            .stream()
+            .map(TransactionListing::transactionalId)
+            .filter(id -> id.startsWith(QueryRun.transactionalIdPrefix(query)))
+            .toList();
+    var _ = StatementException.await(admin.fenceProducers(open).all(), "abort the transactions");
+  }
+
+  private synchronized void supervise() {
+    if (isClosed) {
+      return;
+    }
+    try {
+      if (!flink.isHealthy()) {
+        onFatalError.run();
+      }
+      reconcile();
+      tables.maintain();
+      isFailing = false;
+    } catch (RuntimeException failure) {
+      if (!isFailing) {
+        LOG.warn("Cannot check the persistent queries: {}", failure.toString());
+      }
+      isFailing = true;
+    }
+  }
+
+  private void reconcile() {
+    Metastore.Snapshot stored = metastore.read();
+    Map<String, StoredQuery> own =
+        stored.queries().values().stream()
+            .filter(query -> query.serverId().equals(serverId))
+            .collect(Collectors.toMap(StoredQuery::uuid, query -> query));
+    for (QueryRun run : List.copyOf(runs.values())) {
+      // The checkpoints remain, because the topic may be missing only temporarily.
+      if (!own.containsKey(run.query().uuid())) {
+        run.stop();
+        runs.remove(run.query().uuid());
+      }
+    }
+    own.values()
+        .forEach(query -> reconcile(runs.computeIfAbsent(query.uuid(), _ -> newRun(query)), query));
+  }
+
+  private void reconcile(QueryRun run, StoredQuery query) {
+    try {
+      run.update(query);
+      run.check();
+      if (run.isDue()) {
+        User owner = users.apply(query.owner());
+        Translation translation = QueryRun.translate(query);
+        launch(run, owner, translation, run.plan(owner, translation, tables));
+      } else if (run.job().isPresent() && !users.apply(query.owner()).exists().getAsBoolean()) {
+        run.stop(); // The next start fails with the reason.
+      }
+    } catch (IOException | RuntimeException failure) {
+      run.onFailure(failure);
+    }
+  }
+
+  private void launch(QueryRun run, User owner, Translation translation, PlannedJob job) {
+    var _ = run.start(owner, translation, job, flink);
+    markBehind(run, new HashSet<>());
+  }
+
+  /** Notes that a statement has written to a topic. */
+  void onWrite(String topic) {
+    markReaders(topic, new HashSet<>());
+  }
+
+  private void markReaders(String topic, Set<QueryRun> visited) {
+    runs.values().stream()
+        .filter(run -> run.query().reads(topic))
+        .forEach(run -> markBehind(run, visited));
+  }
+
+  private void markBehind(QueryRun run, Set<QueryRun> visited) {
+    if (visited.add(run)) {
+      behind.put(run.query().uuid(), new Object());
+      markReaders(run.query().sink().topic(), visited);
+    }
+  }
+
+  /**
+   * Waits until a topic reflects the earlier CREATE and INSERT statements on this server, so that a
+   * script can query what it has just built. Records from other producers cause no wait.
+   *
+   * @return the IDs of the queries that are still behind, because they have failed or are slow
+   */
+  List<String> awaitWriters(String topic) throws InterruptedException {
+    List<String> late = new ArrayList<>();
+    awaitWriters(topic, System.nanoTime() + CATCH_UP_TIMEOUT.toNanos(), new HashSet<>(), late);
+    return late;
+  }
+
+  private void awaitWriters(
+      String topic, long deadlineNanos, Set<QueryRun> visited, List<String> late)
+      throws InterruptedException {
+    for (QueryRun run : runs.values()) {
+      StoredQuery query = run.query();
+      Object mark = behind.get(query.uuid());
+      if (mark != null
+          && !query.isPaused()
+          && query.sink().topic().equals(topic)
+          && visited.add(run)) {
+        for (Definition source : query.sources()) {
+          awaitWriters(source.topic(), deadlineNanos, visited, late);
+        }
+        if (!catchUp(run, deadlineNanos)) {
+          late.add(query.id());
+        }
+        behind.remove(query.uuid(), mark);
+      }
+    }
+  }
+
+  private boolean catchUp(QueryRun run, long deadlineNanos) throws InterruptedException {
+    RunningJob job = run.job().orElse(null);
+    if (job == null) {
+      return false;
+    }
+    Progress progress = job.context().progress();
+    Cluster cluster = users.apply(run.query().owner()).cluster();
+    BooleanSupplier isCaughtUp = progress.hasProcessed(cluster.endOffsets(progress.partitions()));
+    while (!job.end().isDone() && System.nanoTime() - deadlineNanos < 0) {
+      try {
+        if (isCaughtUp.getAsBoolean()) {
+          job.checkpoint().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+          if (QueryRun.isExactlyOnce(run.query())) {
+            // A transaction is committed after its checkpoint, and before the next one.
+            job.checkpoint().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+          }
+          return true;
+        }
+      } catch (ExecutionException | TimeoutException _) {
+        // Flink declines a checkpoint until all tasks are running.
+      }
+      Thread.sleep(CATCH_UP_PAUSE);
+    }
+    return false;
+  }
+
+  QueryStatus status(StoredQuery query, Cluster cluster) {
+    QueryRun run = runs.get(query.uuid());
+    if (run != null) {
+      return run.status(cluster);
+    }
+    return QueryStatus.of(
+        query.serverId().equals(serverId)
+            ? QueryStatus.State.STARTING
+            : QueryStatus.State.ELSEWHERE);
+  }
+
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    supervisor.shutdown();
+    try (ExecutorService parallel = Executors.newVirtualThreadPerTaskExecutor()) {
+      runs.values().forEach(run -> parallel.execute(run::stop));
+    }
+  }
+}

@@ -1,0 +1,50 @@
+package io.milena.sql.engine;
+
+import io.milena.sql.catalog.Metastore;
+import io.milena.sql.catalog.StoredQuery;
+import io.milena.sql.catalog.TopicCatalog;
+import io.milena.sql.kafka.Cluster;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.syntax.Identifier;
+import io.milena.sql.translate.Translator;
+import java.util.List;
+
+/**
+ * One statement of a session, with the definitions that existed when it began.
+ *
+ * @param text the statement, with its variables substituted
+ */
+record Request(Session session, String text, Metastore.Snapshot stored, TopicCatalog catalog) {
+
+  Request(Session session, String text, Metastore.Snapshot stored) {
+    this(session, text, stored, new TopicCatalog(session.cluster(), stored, session.user()::owns));
+  }
+
+  User user() {
+    return session.user();
+  }
+
+  Cluster cluster() {
+    return session.cluster();
+  }
+
+  /** Returns the definition of a stream, a table or a topic. */
+  Definition definition(Identifier name) {
+    return Translator.find(name, catalog);
+  }
+
+  /** Returns the queries that the user may see and control. */
+  List<StoredQuery> queries() {
+    return stored.queries().values().stream().filter(query -> user().owns(query.owner())).toList();
+  }
+
+  /** Returns one of {@link #queries}. */
+  StoredQuery query(Identifier id) {
+    return id.select(queries(), StoredQuery::id).stream()
+        .findFirst()
+        .orElseThrow(() ->
+            new SqlException(
+                id.position(), "There is no query " + id + ".", "SHOW QUERIES lists the queries."));
+  }
+}

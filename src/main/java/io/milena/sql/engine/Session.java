@@ -1,0 +1,92 @@
+package io.milena.sql.engine;
+
+import io.milena.sql.catalog.Metastore;
+import io.milena.sql.kafka.Cluster;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of one request. The server keeps nothing between requests, so a client sends its
+ * properties and variables with each one. This class is not thread-safe.
+ */
+public final class Session {
+
+  /** The ways to execute a script. */
+  public enum Purpose {
+    EXECUTE,
+    /** Creates what the script defines, and skips what the same statement has already created. */
+    APPLY,
+    /** Validates what {@link #APPLY} would do, without changing anything. */
+    DRY_RUN
+  }
+
+  private final User user;
+  private final Purpose purpose;
+  private final Map<String, String> defaults;
+  private final Map<String, String> settings = new TreeMap<>();
+  private final Map<String, String> variables = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+  private Metastore.@Nullable Snapshot draft;
+
+  /**
+   * Creates a session.
+   *
+   * @param defaults the server's settings, which are already validated
+   * @throws StatementException if a property is invalid
+   */
+  public Session(
+      User user,
+      Purpose purpose,
+      Map<String, String> defaults,
+      Map<String, String> properties,
+      Map<String, String> variables) {
+    this.user = user;
+    this.purpose = purpose;
+    this.defaults = defaults;
+    this.settings.putAll(defaults);
+    this.settings.putAll(Setting.validated(properties));
+    this.variables.putAll(variables);
+  }
+
+  User user() {
+    return user;
+  }
+
+  Cluster cluster() {
+    return user.cluster();
+  }
+
+  Purpose purpose() {
+    return purpose;
+  }
+
+  boolean isDryRun() {
+    return purpose == Purpose.DRY_RUN;
+  }
+
+  /** Returns the stored definitions. In a dry run, this is a copy that statements change. */
+  Metastore.Snapshot stored(Metastore metastore) {
+    if (isDryRun() && draft == null) {
+      draft = metastore.read().copy();
+    }
+    return draft == null ? metastore.read() : draft;
+  }
+
+  Map<String, String> settings() {
+    return settings;
+  }
+
+  Map<String, String> variables() {
+    return variables;
+  }
+
+  /** Sets a property, or restores the server's default if the value is null. */
+  String set(String name, @Nullable String value) {
+    Setting setting = Setting.named(name);
+    settings.putAll(Setting.validated(Map.of(name, value == null ? setting.in(defaults) : value)));
+    return "'%s' is '%s'.".formatted(setting.key(), setting.in(settings))
+        + (setting == Setting.CACHE_BYTES || setting == Setting.STATE_CACHE_BYTES
+            ? " Milena has no record cache, so every update is emitted."
+            : "");
+  }
+}

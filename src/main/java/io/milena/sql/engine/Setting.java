@@ -1,0 +1,84 @@
+package io.milena.sql.engine;
+
+import io.milena.sql.kafka.StatementException;
+import io.milena.sql.model.Names;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The properties that a session can set. Flink's and Kafka's other settings are not accessible. */
+public enum Setting {
+  OFFSET_RESET("auto.offset.reset", "earliest", "earliest|latest"),
+  GUARANTEE("processing.guarantee", "at_least_once", "at_least_once|exactly_once|exactly_once_v2"),
+  COMMIT_INTERVAL("commit.interval.ms", "2000", "[1-9]\\d{1,7}"),
+  TRANSACTION_TIMEOUT("transaction.timeout.ms", "900000", "[1-9]\\d{3,8}"),
+  /** Scripts for ksqlDB set the remaining properties. A cache only permits omitting updates. */
+  CACHE_BYTES("cache.max.bytes.buffering", "0", "\\d{1,18}"),
+  STATE_CACHE_BYTES("statestore.cache.max.bytes", "0", "\\d{1,18}"),
+  TABLE_SCANS("ksql.query.pull.table.scan.enabled", "true", "true"),
+  SUPPRESSION("ksql.suppress.enabled", "true", "true");
+
+  private final String key;
+  private final String defaultValue;
+  private final String pattern;
+
+  Setting(String key, String defaultValue, String pattern) {
+    this.key = key;
+    this.defaultValue = defaultValue;
+    this.pattern = pattern;
+  }
+
+  /** Returns the name that SET uses. */
+  public String key() {
+    return key;
+  }
+
+  /** Finds a setting. As in ksqlDB, its name can have the prefix {@code ksql.streams.}. */
+  public static Optional<Setting> find(String name) {
+    String key = name.replaceFirst("^ksql\\.streams\\.(consumer\\.|producer\\.)?", "");
+    return Stream.of(values()).filter(setting -> setting.key.equals(key)).findFirst();
+  }
+
+  static Setting named(String name) {
+    return find(name)
+        .orElseThrow(() ->
+            new StatementException(
+                "The property '%s' cannot be set. %s"
+                    .formatted(
+                        name,
+                        Names.suggest(name, Stream.of(values()).map(Setting::key).toList()))));
+  }
+
+  /**
+   * Returns settings under their canonical names, with their values in lower case.
+   *
+   * @throws StatementException if a name or a value is invalid
+   */
+  public static Map<String, String> validated(Map<String, String> given) {
+    Map<String, String> valid = new TreeMap<>();
+    given.forEach((name, value) -> valid.put(named(name).key, named(name).validated(value)));
+    return valid;
+  }
+
+  private String validated(String value) {
+    String lowerCase = value.toLowerCase(Locale.ROOT);
+    if (!lowerCase.matches(pattern)) {
+      throw new StatementException(
+          "'%s' is not a valid value for '%s'. Use %s."
+              .formatted(
+                  value,
+                  key,
+                  pattern.contains("\\d")
+                      ? "a whole number such as " + defaultValue
+                      : pattern.replace("|", " or ")));
+    }
+    return lowerCase;
+  }
+
+  /** Returns the value in {@linkplain #validated(Map) validated} settings, or the default. */
+  String in(Map<String, String> settings) {
+    return settings.getOrDefault(key, defaultValue);
+  }
+}

@@ -1,0 +1,29 @@
+package io.milena.sql.flink;
+
+import java.util.concurrent.BlockingQueue;
+import org.apache.flink.api.connector.sink2.Sink;
+import org.apache.flink.api.connector.sink2.SinkWriter;
+import org.apache.flink.api.connector.sink2.WriterInitContext;
+import org.apache.flink.table.data.RowData;
+import org.junit.jupiter.params.shadow.com.univocity.parsers.common.Context;
+
+/** Hands rows to the thread that serves the query's client. Flink's own sink would open a port. */
+record ClientSink(String jobId, Rows rows) implements Sink<RowData> {
+
+  @Override
+  public SinkWriter<RowData> createWriter(WriterInitContext context) {
+    BlockingQueue<JobContext.Change> results = JobContext.of(jobId).results();
+    return new SinkWriter<>() {
+      @Override
+      public void write(RowData row, Context context) throws InterruptedException {
+        results.put(new JobContext.Change(rows.fromFlink(row), UpdateMerger.isRetraction(row)));
+      }
+
+      @Override
+      public void flush(boolean isEnd) {}
+
+      @Override
+      public void close() {}
+    };
+  }
+}

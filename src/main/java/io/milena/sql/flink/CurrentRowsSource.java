@@ -1,0 +1,138 @@
+package io.milena.sql.flink;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.sql.kafka.MaterializedTable;
+import io.milena.sql.kafka.TableCache;
+import io.milena.sql.model.Definition;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import org.apache.flink.api.common.io.GenericInputFormat;
+import org.apache.flink.api.common.io.NonParallelInput;
+import org.apache.flink.core.io.GenericInputSplit;
+import org.apache.flink.table.connector.ChangelogMode;
+import org.apache.flink.table.connector.source.DynamicTableSource;
+import org.apache.flink.table.connector.source.InputFormatProvider;
+import org.apache.flink.table.connector.source.LookupTableSource;
+import org.apache.flink.table.connector.source.ScanTableSource;
+import org.apache.flink.table.connector.source.lookup.LookupFunctionProvider;
+import org.apache.flink.table.data.RowData;
+import org.apache.flink.table.functions.FunctionContext;
+import org.apache.flink.table.functions.LookupFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Scans or looks up the current rows of a table, which a {@link MaterializedTable} holds. */
+record CurrentRowsSource(Definition definition, String jobId)
+    implements ScanTableSource, LookupTableSource {
+
+  @Override
+  public ChangelogMode getChangelogMode() {
+    return ChangelogMode.insertOnly();
+  }
+
+  @Override
+  public ScanRuntimeProvider getScanRuntimeProvider(ScanContext context) {
+    return InputFormatProvider.of(new Snapshot(definition, jobId));
+  }
+
+  @Override
+  public LookupRuntimeProvider getLookupRuntimeProvider(LookupContext context) {
+    int[] columns = Arrays.stream(context.getKeys()).mapToInt(path -> path[0]).toArray();
+    return LookupFunctionProvider.of(new Lookup(definition, jobId, columns));
+  }
+
+  @Override
+  public DynamicTableSource copy() {
+    return this;
+  }
+
+  @Override
+  public String asSummaryString() {
+    return "current rows of " + definition.topic();
+  }
+
+  private static final class Snapshot extends GenericInputFormat<RowData>
+      implements NonParallelInput {
+    private final Definition definition;
+    private final String jobId;
+    private final Rows rows;
+    private transient @Nullable Iterator<List<@Nullable Object>> remaining;
+
+    Snapshot(Definition definition, String jobId) {
+      this.definition = definition;
+      this.jobId = jobId;
+      this.rows = Rows.of(definition.scannedColumns());
+    }
+
+    @Override
+    public void open(GenericInputSplit split) {
+      try (TableCache.Lease lease = JobContext.of(jobId).lease(definition)) {
+        lease.table().refresh();
+        remaining = lease.table().rows().iterator();
+      }
+    }
+
+    @Override
+    public boolean reachedEnd() {
+      return !requireNonNull(remaining).hasNext();
+    }
+
+    @Override
+    public RowData nextRecord(RowData reuse) {
+      return rows.toFlink(requireNonNull(remaining).next(), 0);
+    }
+  }
+
+  /**
+   * Refreshes the table after each fetch of the job's sources. A lookup therefore sees every row
+   * that was written before the record that is being joined, at the cost of one request per fetch.
+   */
+  public static final class Lookup extends LookupFunction {
+    private final Definition definition;
+    private final String jobId;
+    private final int[] columns;
+    private final Rows rows;
+    private final Rows keys;
+    private transient TableCache.@Nullable Lease lease;
+    private transient @Nullable Progress progress;
+    private long refreshedAfter = -1;
+
+    Lookup(Definition definition, String jobId, int[] columns) {
+      this.definition = definition;
+      this.jobId = jobId;
+      this.columns = columns;
+      this.rows = Rows.of(definition.scannedColumns());
+      this.keys = new Rows(Arrays.stream(columns).mapToObj(rows.types()::get).toList());
+    }
+
+    @Override
+    public void open(FunctionContext context) {
+      JobContext job = JobContext.of(jobId);
+      progress = job.progress();
+      lease = job.lease(definition);
+    }
+
+    @Override
+    public Collection<RowData> lookup(RowData key) {
+      MaterializedTable table = requireNonNull(lease).table();
+      long fetches = requireNonNull(progress).fetches();
+      if (fetches != refreshedAfter) {
+        table.refresh();
+        refreshedAfter = fetches;
+      }
+      return table.lookUp(columns, keys.fromFlink(key)).stream()
+          .<RowData>map(row -> rows.toFlink(row, 0))
+          .toList();
+    }
+
+    @Override
+    public void close() {
+      if (lease != null) {
+        lease.close();
+        lease = null;
+      }
+    }
+  }
+}

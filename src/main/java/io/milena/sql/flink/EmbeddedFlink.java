@@ -1,0 +1,222 @@
+package io.milena.sql.flink;
+
+import io.milena.files.AtomicFileWriter;
+import io.milena.security.CertificateAuthority;
+import io.milena.sql.kafka.StatementException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.apache.flink.api.common.JobID;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.runtime.dispatcher.MemoryArchivedApplicationStore;
+import org.apache.flink.runtime.entrypoint.component.DispatcherResourceManagerComponentFactory;
+import org.apache.flink.runtime.jobmaster.JobResult;
+import org.apache.flink.runtime.minicluster.MiniCluster;
+import org.apache.flink.runtime.minicluster.MiniClusterConfiguration;
+import org.apache.flink.runtime.rpc.RpcSystem;
+import org.apache.flink.util.Reference;
+
+/**
+ * A Flink cluster in this process. Flink always opens a REST port and a blob port, through which a
+ * client could run any code. Both listen on the loopback interface, and require a TLS client
+ * certificate that only the server's directory contains.
+ */
+public final class EmbeddedFlink implements AutoCloseable {
+
+  /** The number of jobs that can run at the same time. */
+  public static final int SLOTS = 64;
+
+  /** The memory for sorting and hashing in a one-shot query, which spills to disk beyond it. */
+  private static final int MANAGED_MEGABYTES_PER_SLOT = 96;
+
+  private static final String LOOPBACK = "127.0.0.1";
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration START_PAUSE = Duration.ofMillis(20);
+  private static final Duration CERTIFICATE_VALIDITY = Duration.ofDays(100 * 365);
+
+  /** The format requires a password. The file's permissions protect the key. */
+  private static final String KEY_STORE_PASSWORD = "milena";
+
+  private final MiniCluster cluster;
+
+  private EmbeddedFlink(MiniCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /**
+   * Starts the cluster.
+   *
+   * @param keyStore the file with the TLS key, which is created if it is missing
+   * @param temporary the directory for spilled data and for RocksDB's working files
+   */
+  public static EmbeddedFlink start(Path keyStore, Path temporary) throws Exception {
+    if (!Files.exists(keyStore)) {
+      createKeyStore(keyStore);
+    }
+    MiniCluster cluster =
+        new ForgetfulCluster(
+            new MiniClusterConfiguration.Builder()
+                .setConfiguration(Configuration.fromMap(settings(keyStore, temporary)))
+                .setNumTaskManagers(1)
+                .setNumSlotsPerTaskManager(SLOTS)
+                .setCommonBindAddress(LOOPBACK)
+                .build());
+    cluster.start();
+    EmbeddedFlink flink = new EmbeddedFlink(cluster);
+    long deadlineNanos = System.nanoTime() + START_TIMEOUT.toNanos();
+    while (!flink.isHealthy()) {
+      if (System.nanoTime() - deadlineNanos > 0) {
+        throw new IOException("Flink's TaskManager has not started");
+      }
+      Thread.sleep(START_PAUSE);
+    }
+    return flink;
+  }
+
+  private static Map<String, String> settings(Path keyStore, Path temporary) {
+    Map<String, String> settings = new HashMap<>();
+    Stream.of(
+            "rest.bind-address",
+            "rest.address",
+            "jobmanager.bind-host",
+            "jobmanager.rpc.address",
+            "taskmanager.bind-host",
+            "taskmanager.host")
+        .forEach(name -> settings.put(name, LOOPBACK));
+    settings.put("rest.bind-port", "0");
+    settings.put("web.submit.enable", "false");
+    settings.put("security.ssl.protocol", "TLSv1.3");
+    settings.put("security.ssl.algorithms", "TLS_AES_128_GCM_SHA256");
+    settings.put("security.ssl.rest.authentication-enabled", "true");
+    for (String prefix : List.of("security.ssl.internal.", "security.ssl.rest.")) {
+      settings.put(prefix + "enabled", "true");
+      settings.put(prefix + "key-password", KEY_STORE_PASSWORD);
+      for (String store : List.of("keystore", "truststore")) {
+        settings.put(prefix + store, keyStore.toString());
+        settings.put(prefix + store + "-password", KEY_STORE_PASSWORD);
+      }
+    }
+    settings.put("io.tmp.dirs", temporary.toString());
+    settings.put("web.tmpdir", temporary.toString());
+    settings.put("taskmanager.memory.managed.size", SLOTS * MANAGED_MEGABYTES_PER_SLOT + "m");
+    settings.put("taskmanager.memory.network.min", "48m");
+    settings.put("taskmanager.memory.network.max", "48m");
+    settings.put("taskmanager.memory.framework.off-heap.batch-shuffle.size", "8m");
+    settings.put("taskmanager.network.sort-shuffle.min-buffers", "16");
+    settings.put("state.backend.rocksdb.memory.fixed-per-tm", "128m");
+    // All components share this process, so a missed heartbeat only means that it was paused.
+    settings.put("heartbeat.timeout", "1 d");
+    settings.put("slot.request.timeout", "1 min");
+    settings.put("slotmanager.requirement-check.delay", "0 ms");
+    settings.put("slotmanager.declare-need-resource.delay", "0 ms");
+    return settings;
+  }
+
+  private static void createKeyStore(Path file) throws IOException, GeneralSecurityException {
+    Instant now = Instant.now();
+    CertificateAuthority authority =
+        CertificateAuthority.create("Milena SQL CA", now, CERTIFICATE_VALIDITY);
+    CertificateAuthority.Identity identity =
+        authority.issue("Milena SQL", List.of(LOOPBACK, "localhost"), now, CERTIFICATE_VALIDITY);
+    KeyStore store = KeyStore.getInstance("JKS");
+    store.load(null, null);
+    store.setCertificateEntry("ca", authority.certificate());
+    store.setKeyEntry(
+        "flink",
+        identity.key(),
+        KEY_STORE_PASSWORD.toCharArray(),
+        identity.chain().toArray(Certificate[]::new));
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    store.store(bytes, KEY_STORE_PASSWORD.toCharArray());
+    AtomicFileWriter.write(file, bytes.toByteArray());
+  }
+
+  /** Submits a job. */
+  public RunningJob submit(PlannedJob job) {
+    JobContext context = job.context();
+    context.register();
+    try {
+      JobID id =
+          StatementException.await(cluster.submitJob(job.graph()), "start the query").getJobID();
+      CompletableFuture<JobResult> result = cluster.requestJobResult(id);
+      return new RunningJob(
+          cluster, id, context, result.whenComplete((_, _) -> context.unregister()));
+    } catch (RuntimeException failure) {
+      context.unregister();
+      throw failure;
+    }
+  }
+
+  /** Returns whether jobs can run. A fatal error in a task stops the TaskManager for good. */
+  public boolean isHealthy() {
+    return cluster.isRunning()
+        && StatementException.await(cluster.getResourceOverview(), "query Flink")
+                .getNumberTaskManagers()
+            > 0;
+  }
+
+  @Override
+  public void close() {
+    var _ = StatementException.await(cluster.closeAsync(), "stop Flink");
+  }
+
+  /** A {@link MiniCluster} keeps every finished job in memory. This one keeps only the last few. */
+  @SuppressWarnings("try") // Flink declares that close() throws Exception.
+  private static final class ForgetfulCluster extends MiniCluster {
+
+    private static final int FINISHED_JOBS_MAX = 2 * SLOTS;
+
+    /** Takes the RPC system from the class path. Flink's loader would unpack it at every start. */
+    ForgetfulCluster(MiniClusterConfiguration configuration) {
+      super(
+          configuration,
+          () -> Reference.owned(ServiceLoader.load(RpcSystem.class).findFirst().orElseThrow()));
+    }
+
+    @Override
+    protected DispatcherResourceManagerComponentFactory
+        createDispatcherResourceManagerComponentFactory() {
+      DispatcherResourceManagerComponentFactory factory =
+          super.createDispatcherResourceManagerComponentFactory();
+      return (settings,
+          id,
+          io,
+          rpc,
+          services,
+          blobs,
+          heartbeats,
+          tokens,
+          metrics,
+          _,
+          retriever,
+          enrichers,
+          onError) ->
+          factory.create(
+              settings,
+              id,
+              io,
+              rpc,
+              services,
+              blobs,
+              heartbeats,
+              tokens,
+              metrics,
+              new MemoryArchivedApplicationStore(Duration.ZERO, FINISHED_JOBS_MAX, null, null),
+              retriever,
+              enrichers,
+              onError);
+    }
+  }
+}

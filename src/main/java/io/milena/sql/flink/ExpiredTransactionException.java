@@ -1,0 +1,23 @@
+package io.milena.sql.flink;
+
+import org.apache.flink.util.ExceptionUtils;
+
+/**
+ * Reports that the cluster has aborted a transaction that a checkpoint was going to commit. The
+ * query must resume from an earlier checkpoint, or it would lose the rows of that transaction.
+ */
+public final class ExpiredTransactionException extends RuntimeException {
+
+  ExpiredTransactionException(String transactionalId) {
+    super("Transaction " + transactionalId + " expired before it was committed.");
+  }
+
+  /** Returns whether a job has failed for this reason. */
+  public static boolean isCauseOf(Throwable failure) {
+    return ExceptionUtils.findSerializedThrowable(
+            failure,
+            ExpiredTransactionException.class,
+            ExpiredTransactionException.class.getClassLoader())
+        .isPresent();
+  }
+}

@@ -1,0 +1,137 @@
+package io.milena.sql.flink;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.sql.bridge.FlinkRoutines;
+import io.milena.sql.kafka.StatementException;
+import io.milena.sql.model.Names;
+import io.milena.sql.translate.Mode;
+import io.milena.sql.translate.Scan;
+import io.milena.sql.translate.Translation;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.apache.flink.api.connector.sink2.Sink;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.table.api.EnvironmentSettings;
+import org.apache.flink.table.api.SqlParserException;
+import org.apache.flink.table.api.Table;
+import org.apache.flink.table.api.TableException;
+import org.apache.flink.table.api.ValidationException;
+import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
+import org.apache.flink.table.data.RowData;
+
+/**
+ * Plans one query. Calcite keeps state in thread-local variables, so a planner must be used only by
+ * the thread that created it.
+ */
+public final class JobPlanner {
+
+  private static final String OUTPUT = "$output";
+
+  private final Translation translation;
+  private final JobContext context;
+  private final StreamExecutionEnvironment environment;
+  private final StreamTableEnvironment tables;
+  private final JobCatalog catalog = new JobCatalog();
+
+  @SuppressWarnings("deprecation") // The replacement of registerCatalog cannot take an instance.
+  private JobPlanner(
+      Translation translation, JobContext context, Offsets offsets, Map<String, String> overrides) {
+    this.translation = translation;
+    this.context = context;
+    boolean isBatch = translation.mode() == Mode.ONE_SHOT;
+    Map<String, String> settings = settings(isBatch);
+    settings.putAll(translation.settings());
+    settings.putAll(overrides);
+    Configuration configuration = Configuration.fromMap(settings);
+    environment = new StreamExecutionEnvironment(configuration);
+    tables =
+        StreamTableEnvironment.create(
+            environment,
+            EnvironmentSettings.newInstance().withConfiguration(configuration).build());
+    tables.registerCatalog(JobCatalog.NAME, catalog);
+    tables.useCatalog(JobCatalog.NAME);
+    for (Scan scan : translation.scans()) {
+      catalog.addSource(
+          scan.name(),
+          TopicSource.schema(scan),
+          switch (scan.kind()) {
+            case RECORDS, CHANGELOG -> new TopicSource(scan, context, offsets, isBatch);
+            case SNAPSHOT, LOOKUP -> new CurrentRowsSource(scan.definition(), context.id());
+          });
+    }
+    FlinkRoutines.register(tables, translation);
+  }
+
+  private static Map<String, String> settings(boolean isBatch) {
+    Map<String, String> settings = new HashMap<>();
+    settings.put("execution.runtime-mode", isBatch ? "batch" : "streaming");
+    settings.put("parallelism.default", "1");
+    settings.put("restart-strategy.type", "none");
+    settings.put("jobmanager.scheduler", "Default");
+    settings.put("pipeline.object-reuse", "true");
+    settings.put("execution.buffer-timeout.interval", "2 ms");
+    settings.put("table.local-time-zone", "UTC");
+    settings.put("table.dynamic-table-options.enabled", "false");
+    if (isBatch) {
+      settings.put("execution.batch-shuffle-mode", "ALL_EXCHANGES_PIPELINED");
+      settings.put("table.optimizer.agg-phase-strategy", "ONE_PHASE");
+    } else {
+      // State on the heap would let one query exhaust the memory of all.
+      settings.put("state.backend.type", "rocksdb");
+      settings.put("state.backend.rocksdb.memory.managed", "false");
+    }
+    return settings;
+  }
+
+  /** Plans a query whose rows are put into {@link JobContext#results}. */
+  public static PlannedJob forClient(Translation translation, JobContext context, Offsets offsets) {
+    return checked(() ->
+        new JobPlanner(translation, context, offsets, Map.of())
+            .plan(new ClientSink(context.id(), Rows.of(translation.output().columns()))));
+  }
+
+  /** Plans a query that writes to the topic of its {@link Translation#sink}. */
+  public static PlannedJob forTopic(
+      Translation translation, JobContext context, Offsets offsets, Durability durability) {
+    return checked(() ->
+        new JobPlanner(translation, context, offsets, durability.settings())
+            .plan(
+                TopicSink.of(
+                    requireNonNull(translation.sink()).definition(), context, durability)));
+  }
+
+  /** Returns Flink's execution plan for a query. */
+  public static String explain(Translation translation, JobContext context) {
+    String text =
+        checked(() ->
+            new JobPlanner(translation, context, new Offsets(Map.of(), Map.of()), Map.of())
+                .query()
+                .explain());
+    return text.substring(text.lastIndexOf("==") + 2).strip();
+  }
+
+  private Table query() {
+    return tables.sqlQuery(translation.sql());
+  }
+
+  private PlannedJob plan(Sink<RowData> sink) {
+    catalog.addSink(
+        OUTPUT,
+        Rows.of(translation.output().columns()).sinkSchema(),
+        new OutputSink(translation.output(), sink));
+    tables.createStatementSet().addInsert(Names.quote(OUTPUT), query()).attachAsDataStream();
+    return new PlannedJob(environment.getStreamGraph().getJobGraph(), context);
+  }
+
+  private static <T> T checked(Supplier<T> planning) {
+    try {
+      return planning.get();
+    } catch (TableException | ValidationException | SqlParserException rejected) {
+      throw new StatementException(
+          "Flink cannot run this query: " + StatementException.describe(rejected), rejected);
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.milena.sql.flink;
+
+import io.milena.sql.bridge.FlinkTypes;
+import io.milena.sql.bridge.FlinkValues;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.SqlType;
+import java.io.Serializable;
+import java.util.List;
+import org.apache.flink.table.api.Schema;
+import org.apache.flink.table.data.GenericRowData;
+import org.apache.flink.table.data.RowData;
+import org.jspecify.annotations.Nullable;
+
+/** Converts between the rows of {@link RowCodec} and Flink's internal rows. */
+record Rows(List<SqlType> types) implements Serializable {
+
+  static Rows of(List<Column> columns) {
+    return new Rows(columns.stream().map(Column::type).toList());
+  }
+
+  /** Converts a row, and leaves room for {@code extra} more fields. */
+  GenericRowData toFlink(List<?> values, int extra) {
+    GenericRowData row = new GenericRowData(types.size() + extra);
+    for (int i = 0; i < types.size(); i++) {
+      row.setField(i, FlinkValues.toFlink(types.get(i), values.get(i)));
+    }
+    return row;
+  }
+
+  List<@Nullable Object> fromFlink(RowData row) {
+    return FlinkValues.fromRow(types, row);
+  }
+
+  /** Returns the schema of a sink with these types. Its columns are matched by position. */
+  Schema sinkSchema() {
+    Schema.Builder schema = Schema.newBuilder();
+    for (int i = 0; i < types.size(); i++) {
+      schema.column("c" + i, FlinkTypes.of(types.get(i)));
+    }
+    return schema.build();
+  }
+}

@@ -1,0 +1,112 @@
+package io.milena.sql.flink;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.format.JsonStyle;
+import io.milena.sql.format.JsonValues;
+import io.milena.sql.format.RowCodec;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.SqlType;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import org.apache.flink.api.common.serialization.SerializationSchema;
+import org.apache.flink.api.connector.sink2.Sink;
+import org.apache.flink.connector.base.DeliveryGuarantee;
+import org.apache.flink.connector.kafka.lineage.DefaultKafkaDatasetFacet;
+import org.apache.flink.connector.kafka.lineage.DefaultKafkaDatasetIdentifier;
+import org.apache.flink.connector.kafka.lineage.KafkaDatasetFacet;
+import org.apache.flink.connector.kafka.lineage.KafkaDatasetFacetProvider;
+import org.apache.flink.connector.kafka.sink.KafkaRecordSerializationSchema;
+import org.apache.flink.connector.kafka.sink.KafkaSink;
+import org.apache.flink.connector.kafka.sink.KafkaSinkBuilder;
+import org.apache.flink.connector.kafka.sink.TransactionNamingStrategy;
+import org.apache.flink.table.data.RowData;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the sink that writes the rows of a persistent query to a topic. */
+final class TopicSink {
+
+  private TopicSink() {}
+
+  static Sink<RowData> of(Definition definition, JobContext job, Durability durability) {
+    Properties producer = job.cluster().producerProperties();
+    producer.put("register.producer.metrics", "false");
+    KafkaSinkBuilder<RowData> sink =
+        KafkaSink.<RowData>builder().setRecordSerializer(new Encoder(job.id(), definition));
+    Durability.Transactions transactions = durability.transactions();
+    if (transactions == null) {
+      return sink.setKafkaProducerConfig(producer)
+          .setDeliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
+          .build();
+    }
+    producer.put(
+        ProducerConfig.TRANSACTION_TIMEOUT_CONFIG,
+        Long.toString(transactions.timeout().toMillis()));
+    return new CheckedKafkaSink(
+        job.id(),
+        sink.setKafkaProducerConfig(producer)
+            .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)
+            .setTransactionalIdPrefix(transactions.idPrefix())
+            // The default would leave a transactional ID on the nodes for every checkpoint.
+            .setTransactionNamingStrategy(TransactionNamingStrategy.POOLING)
+            .build());
+  }
+
+  private static final class Encoder
+      implements KafkaRecordSerializationSchema<RowData>, KafkaDatasetFacetProvider {
+    private final String jobId;
+    private final Definition definition;
+    private final Rows rows;
+    private transient @Nullable RowCodec codec;
+
+    Encoder(String jobId, Definition definition) {
+      this.jobId = jobId;
+      this.definition = definition;
+      this.rows = Rows.of(definition.writtenColumns());
+    }
+
+    @Override
+    public void open(SerializationSchema.InitializationContext context, KafkaSinkContext sink) {
+      codec = JobContext.of(jobId).codec(definition);
+      // A rejected schema must fail the query. Later, it would make every row a dead letter.
+      codec.registerSchemas();
+    }
+
+    @Override
+    public @Nullable ProducerRecord<byte[], byte[]> serialize(
+        RowData row, KafkaSinkContext context, Long timestamp) {
+      List<@Nullable Object> values = rows.fromFlink(row);
+      try {
+        return requireNonNull(codec).encode(values, UpdateMerger.isRetraction(row));
+      } catch (InvalidPayloadException invalid) {
+        SqlType type =
+            new SqlType.Struct(
+                definition.writtenColumns().stream()
+                    .map(column -> new SqlType.Field(column.name(), column.type()))
+                    .toList());
+        byte[] json =
+            Utils.utf8(JsonValues.toText(JsonValues.toJson(values, type, JsonStyle.RESULT)));
+        JobContext.of(jobId)
+            .skipped()
+            .add(
+                new ConsumerRecord<>(definition.topic(), -1, -1, null, json),
+                String.valueOf(invalid.getMessage()));
+        return null;
+      }
+    }
+
+    /** The connector needs the topic to find the transactions that it must abort after a crash. */
+    @Override
+    public Optional<KafkaDatasetFacet> getKafkaDatasetFacet() {
+      return Optional.of(
+          new DefaultKafkaDatasetFacet(
+              DefaultKafkaDatasetIdentifier.ofTopics(List.of(definition.topic()))));
+    }
+  }
+}

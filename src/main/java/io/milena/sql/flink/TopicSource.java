@@ -1,0 +1,254 @@
+package io.milena.sql.flink;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.bridge.FlinkTypes;
+import io.milena.sql.format.RowCodec;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.translate.Scan;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.flink.api.common.eventtime.Watermark;
+import org.apache.flink.api.common.eventtime.WatermarkGenerator;
+import org.apache.flink.api.common.eventtime.WatermarkOutput;
+import org.apache.flink.api.common.eventtime.WatermarkStrategy;
+import org.apache.flink.api.common.serialization.DeserializationSchema;
+import org.apache.flink.api.common.typeinfo.TypeInformation;
+import org.apache.flink.connector.kafka.source.KafkaSource;
+import org.apache.flink.connector.kafka.source.KafkaSourceBuilder;
+import org.apache.flink.connector.kafka.source.enumerator.initializer.OffsetsInitializer;
+import org.apache.flink.connector.kafka.source.reader.deserializer.KafkaRecordDeserializationSchema;
+import org.apache.flink.streaming.api.datastream.DataStream;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.table.api.DataTypes;
+import org.apache.flink.table.api.Schema;
+import org.apache.flink.table.connector.ChangelogMode;
+import org.apache.flink.table.connector.ProviderContext;
+import org.apache.flink.table.connector.source.DataStreamScanProvider;
+import org.apache.flink.table.connector.source.DynamicTableSource;
+import org.apache.flink.table.connector.source.ScanTableSource;
+import org.apache.flink.table.connector.source.abilities.SupportsSourceWatermark;
+import org.apache.flink.table.data.GenericRowData;
+import org.apache.flink.table.data.RowData;
+import org.apache.flink.table.data.TimestampData;
+import org.apache.flink.table.types.DataType;
+import org.apache.flink.types.RowKind;
+import org.apache.flink.util.Collector;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the records of a stream, or the upserts and deletes of a table. */
+record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded)
+    implements ScanTableSource, SupportsSourceWatermark {
+
+  /** A partition without records for this long no longer holds back event time. */
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Duration PARTITION_DISCOVERY_INTERVAL = Duration.ofSeconds(30);
+
+  /** Returns the schema of any kind of scan. */
+  static Schema schema(Scan scan) {
+    List<Column> columns = scan.definition().scannedColumns();
+    List<Column> key =
+        scan.kind() == Scan.Kind.CHANGELOG
+            ? Arrays.stream(RowCodec.identityIndexes(scan.definition()))
+                .mapToObj(columns::get)
+                .toList()
+            : List.of();
+    Schema.Builder schema = Schema.newBuilder();
+    for (Column column : columns) {
+      DataType type = FlinkTypes.of(column.type());
+      schema.column(column.name(), key.contains(column) ? type.notNull() : type);
+    }
+    if (!key.isEmpty()) {
+      schema.primaryKeyNamed("key", key.stream().map(Column::name).toList());
+    }
+    if (scan.watermarkDelayMs() != null) {
+      schema
+          .column(Scan.EVENT_TIME, DataTypes.TIMESTAMP(3))
+          .watermark(Scan.EVENT_TIME, "SOURCE_WATERMARK()");
+    }
+    return schema.build();
+  }
+
+  @Override
+  public ChangelogMode getChangelogMode() {
+    return scan.kind() == Scan.Kind.CHANGELOG ? ChangelogMode.upsert() : ChangelogMode.insertOnly();
+  }
+
+  @Override
+  public ScanRuntimeProvider getScanRuntimeProvider(ScanContext context) {
+    DataType rowType =
+        DataTypes.ROW(
+            Stream.concat(
+                    scan.definition().scannedColumns().stream()
+                        .map(column -> FlinkTypes.of(column.type())),
+                    Stream.ofNullable(scan.watermarkDelayMs()).map(_ -> DataTypes.TIMESTAMP(3)))
+                .toArray(DataType[]::new));
+    TypeInformation<RowData> type = context.createTypeInformation(rowType);
+    return new DataStreamScanProvider() {
+      @Override
+      public DataStream<RowData> produceDataStream(
+          ProviderContext provider, StreamExecutionEnvironment environment) {
+        // The UID lets a query that replaces this one find the offsets in its savepoint.
+        return environment
+            .fromSource(source(type), watermarks(), scan.definition().topic())
+            .uid(scan.name() + " " + scan.definition().topic());
+      }
+
+      @Override
+      public boolean isBounded() {
+        return isBounded;
+      }
+    };
+  }
+
+  private KafkaSource<RowData> source(TypeInformation<RowData> type) {
+    KafkaSourceBuilder<RowData> source =
+        KafkaSource.<RowData>builder()
+            .setProperties(job.cluster().consumerProperties())
+            .setProperty(
+                ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, Progress.Interceptor.class.getName())
+            .setProperty(Progress.Interceptor.JOB, job.id())
+            .setProperty(Progress.Interceptor.SCAN, scan.name())
+            .setProperty("register.consumer.metrics", "false")
+            .setClientIdPrefix(
+                "milena-sql-" + job.id() + "-" + Integer.toHexString(scan.name().hashCode()))
+            .setTopics(scan.definition().topic())
+            .setStartingOffsets(
+                scan.kind() == Scan.Kind.CHANGELOG
+                    ? OffsetsInitializer.earliest()
+                    : offsets.start())
+            .setDeserializer(
+                new Decoder(
+                    job.id(),
+                    scan.definition(),
+                    scan.kind(),
+                    scan.watermarkDelayMs() != null,
+                    type));
+    return isBounded
+        ? source.setBounded(offsets.end()).build()
+        : source
+            .setProperty(
+                "partition.discovery.interval.ms",
+                Long.toString(PARTITION_DISCOVERY_INTERVAL.toMillis()))
+            .build();
+  }
+
+  private WatermarkStrategy<RowData> watermarks() {
+    Long delayMs = scan.watermarkDelayMs();
+    if (delayMs == null || isBounded) {
+      return WatermarkStrategy.noWatermarks();
+    }
+    int eventTime = scan.definition().scannedColumns().size();
+    return WatermarkStrategy.<RowData>forGenerator(_ -> new AfterEachRecord(delayMs))
+        .withTimestampAssigner((row, _) -> row.getTimestamp(eventTime, 3).getMillisecond())
+        .withIdleness(IDLE_TIMEOUT);
+  }
+
+  /** The source generates watermarks whenever its schema declares them. */
+  @Override
+  public void applySourceWatermark() {}
+
+  @Override
+  public DynamicTableSource copy() {
+    return this;
+  }
+
+  @Override
+  public String asSummaryString() {
+    return "topic " + scan.definition().topic();
+  }
+
+  /** Emits watermarks with the records, so that lateness does not depend on a timer. */
+  private static final class AfterEachRecord implements WatermarkGenerator<RowData> {
+    private final long delayMs;
+    private long latestMs = Long.MIN_VALUE;
+
+    AfterEachRecord(long delayMs) {
+      this.delayMs = delayMs;
+    }
+
+    @Override
+    public void onEvent(RowData row, long timestampMs, WatermarkOutput output) {
+      if (timestampMs > latestMs) {
+        latestMs = timestampMs;
+        // A watermark excludes further records with its own time.
+        output.emitWatermark(new Watermark(timestampMs - delayMs - 1));
+      }
+    }
+
+    @Override
+    public void onPeriodicEmit(WatermarkOutput output) {}
+  }
+
+  private static final class Decoder implements KafkaRecordDeserializationSchema<RowData> {
+    private final String jobId;
+    private final Definition definition;
+    private final boolean isChangelog;
+    private final boolean hasEventTime;
+    private final TypeInformation<RowData> type;
+    private final Rows rows;
+    private final int rowtime;
+    private transient @Nullable JobContext job;
+    private transient @Nullable RowCodec codec;
+
+    Decoder(
+        String jobId,
+        Definition definition,
+        Scan.Kind kind,
+        boolean hasEventTime,
+        TypeInformation<RowData> type) {
+      this.jobId = jobId;
+      this.definition = definition;
+      this.isChangelog = kind == Scan.Kind.CHANGELOG;
+      this.hasEventTime = hasEventTime;
+      this.type = type;
+      this.rows = Rows.of(definition.scannedColumns());
+      this.rowtime = definition.scannedColumns().indexOf(Column.ROWTIME);
+    }
+
+    @Override
+    public void open(DeserializationSchema.InitializationContext context) {
+      job = JobContext.of(jobId);
+      codec = job.codec(definition);
+    }
+
+    @Override
+    public void deserialize(ConsumerRecord<byte[], byte[]> record, Collector<RowData> out) {
+      JobContext context = requireNonNull(job);
+      RowCodec.Decoded decoded = null;
+      try {
+        decoded = requireNonNull(codec).decode(record);
+      } catch (InvalidPayloadException invalid) {
+        context.skipped().add(record, String.valueOf(invalid.getMessage()));
+      }
+      // As in ksqlDB, a record without a value is not a row of a stream.
+      if (decoded != null && (isChangelog || !decoded.isTombstone())) {
+        out.collect(toFlink(decoded));
+      }
+      context.progress().onProcessed();
+    }
+
+    private RowData toFlink(RowCodec.Decoded decoded) {
+      GenericRowData row = rows.toFlink(decoded.row(), hasEventTime ? 1 : 0);
+      if (hasEventTime) {
+        row.setField(row.getArity() - 1, TimestampData.fromEpochMillis(row.getLong(rowtime)));
+      }
+      if (isChangelog) {
+        row.setRowKind(decoded.isTombstone() ? RowKind.DELETE : RowKind.UPDATE_AFTER);
+      }
+      return row;
+    }
+
+    @Override
+    public TypeInformation<RowData> getProducedType() {
+      return type;
+    }
+  }
+}

@@ -1,0 +1,341 @@
+package io.milena.sql.kafka;
+
+import io.milena.sql.format.SchemaLookup;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * The clients of one user. Every request has that user's permissions. This class is thread-safe,
+ * and its methods throw {@link StatementException} if a request fails.
+ */
+public final class Cluster implements AutoCloseable {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+
+  /** The number of records that a sample takes from each end of a partition. */
+  private static final int SAMPLED_RECORDS = 50;
+
+  private static final int SAMPLED_PARTITIONS_MAX = 16;
+
+  private final Map<String, String> properties;
+  private final Admin admin;
+  private final Producer<byte[], byte[]> producer;
+  private final SchemaLookup schemas;
+  private final DeadLetters deadLetters;
+
+  /**
+   * Creates the clients without waiting for the cluster.
+   *
+   * @param properties the bootstrap servers and the security settings
+   */
+  public Cluster(Map<String, String> properties, SchemaLookup schemas) {
+    this.properties = new HashMap<>(properties);
+    this.properties.put(CommonClientConfigs.METRIC_REPORTER_CLASSES_CONFIG, "");
+    this.properties.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, "false");
+    this.schemas = schemas;
+    Properties adminProperties = properties();
+    adminProperties.put(
+        CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, Long.toString(TIMEOUT.toMillis()));
+    this.admin = Admin.create(adminProperties);
+    Properties producerProperties = producerProperties();
+    producerProperties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, Long.toString(TIMEOUT.toMillis()));
+    this.producer =
+        new KafkaProducer<>(
+            producerProperties, new ByteArraySerializer(), new ByteArraySerializer());
+    this.deadLetters = new DeadLetters(this);
+  }
+
+  /** Returns a copy of the settings that all clients of this user share. */
+  public Properties properties() {
+    return Utils.mkProperties(properties);
+  }
+
+  /** Returns the settings of a consumer that reads committed records and has no group. */
+  public Properties consumerProperties() {
+    Properties consumer = properties();
+    consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
+    consumer.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, "false");
+    consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+    // Closing a consumer waits for its pending fetch.
+    consumer.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "250");
+    consumer.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, Integer.toString(4 << 20));
+    return consumer;
+  }
+
+  /** Returns the settings of a producer that favors latency and uses little memory. */
+  public Properties producerProperties() {
+    Properties settings = properties();
+    settings.put(ProducerConfig.LINGER_MS_CONFIG, "0");
+    settings.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Integer.toString(4 << 20));
+    return settings;
+  }
+
+  /** Creates a consumer that is assigned the given partitions. */
+  public KafkaConsumer<byte[], byte[]> consumer(Collection<TopicPartition> partitions) {
+    KafkaConsumer<byte[], byte[]> consumer =
+        new KafkaConsumer<>(
+            consumerProperties(), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    consumer.assign(partitions);
+    return consumer;
+  }
+
+  /** Closes a consumer without waiting for its pending fetch. */
+  public static void close(KafkaConsumer<?, ?> consumer) {
+    consumer.close(CloseOptions.timeout(Duration.ZERO));
+  }
+
+  public Admin admin() {
+    return admin;
+  }
+
+  public SchemaLookup schemas() {
+    return schemas;
+  }
+
+  public DeadLetters deadLetters() {
+    return deadLetters;
+  }
+
+  /** Writes records, and waits until all of them are acknowledged. */
+  public void write(List<ProducerRecord<byte[], byte[]>> records) {
+    List<Future<RecordMetadata>> results = records.stream().map(producer::send).toList();
+    for (int i = 0; i < results.size(); i++) {
+      var _ =
+          StatementException.await(
+              results.get(i), "write to topic '" + records.get(i).topic() + "'");
+    }
+  }
+
+  /** Returns the names of the topics that the user can see, except Kafka's internal topics. */
+  public Set<String> topicNames() {
+    return new TreeSet<>(StatementException.await(admin.listTopics().names(), "list the topics"));
+  }
+
+  /** Describes a topic. Returns empty if it does not exist. */
+  public Optional<Topic> find(String name) {
+    return Optional.ofNullable(find(List.of(name)).get(name));
+  }
+
+  /** Describes those of the topics that exist, by name. */
+  public Map<String, Topic> find(Collection<String> names) {
+    Map<String, Topic> found = new TreeMap<>();
+    admin
+        .describeTopics(names, new DescribeTopicsOptions().includeAuthorizedOperations(true))
+        .topicNameValues()
+        .forEach((name, result) -> {
+          try {
+            TopicDescription topic =
+                StatementException.await(result, "describe topic '" + name + "'");
+            found.put(
+                name,
+                new Topic(
+                    name,
+                    topic.topicId(),
+                    topic.partitions().size(),
+                    topic.partitions().getFirst().replicas().size(),
+                    topic.authorizedOperations()));
+          } catch (StatementException failure) {
+            if (!(failure.getCause() instanceof UnknownTopicOrPartitionException)) {
+              throw failure;
+            }
+          }
+        });
+    return found;
+  }
+
+  /** Describes a topic that must exist, and on which the user must be allowed an operation. */
+  public Topic require(String name, AclOperation operation) {
+    return find(name)
+        .orElseThrow(() ->
+            new StatementException(
+                "Topic '%s' does not exist. SHOW TOPICS lists the topics.".formatted(name)))
+        .require(operation);
+  }
+
+  /** Creates a topic unless it exists, and waits until clients can see it. */
+  public Topic ensure(NewTopic topic) {
+    Optional<Topic> found = find(topic.name());
+    if (found.isPresent()) {
+      return found.get();
+    }
+    try {
+      var _ =
+          StatementException.await(
+              admin.createTopics(List.of(topic)).all(), "create topic '" + topic.name() + "'");
+    } catch (StatementException failure) {
+      if (!(failure.getCause() instanceof TopicExistsException)) {
+        throw failure;
+      }
+    }
+    // The node that describes the topic may not have applied its creation yet.
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+    while (find(topic.name()).isEmpty() && System.nanoTime() - deadlineNanos < 0) {
+      Utils.sleep(POLL_TIMEOUT.toMillis());
+    }
+    return require(topic.name(), AclOperation.DESCRIBE);
+  }
+
+  /** Deletes a topic. */
+  public void delete(String name) {
+    var _ =
+        StatementException.await(
+            admin.deleteTopics(List.of(name)).all(), "delete topic '" + name + "'");
+  }
+
+  /** Returns the configuration of a topic, which is empty if the user may not see it. */
+  public Map<String, String> config(Topic topic) {
+    Map<String, String> config = new HashMap<>();
+    if (topic.operations().contains(AclOperation.DESCRIBE_CONFIGS)) {
+      ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic.name());
+      StatementException.await(
+              admin.describeConfigs(List.of(resource)).all(),
+              "describe topic '" + topic.name() + "'")
+          .values()
+          .forEach(
+              found -> found.entries().forEach(entry -> config.put(entry.name(), entry.value())));
+    }
+    return config;
+  }
+
+  /** Returns the last stable offsets, before which all transactions are complete. */
+  public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
+    return offsets(partitions, OffsetSpec.latest());
+  }
+
+  /** Returns the log start offsets. */
+  public Map<TopicPartition, Long> startOffsets(Collection<TopicPartition> partitions) {
+    return offsets(partitions, OffsetSpec.earliest());
+  }
+
+  private Map<TopicPartition, Long> offsets(
+      Collection<TopicPartition> partitions, OffsetSpec spec) {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    StatementException.await(
+            admin
+                .listOffsets(
+                    partitions.stream()
+                        .distinct()
+                        .collect(Collectors.toMap(partition -> partition, _ -> spec)),
+                    new ListOffsetsOptions(IsolationLevel.READ_COMMITTED))
+                .all(),
+            "list the offsets of a topic")
+        .forEach((partition, result) -> offsets.put(partition, result.offset()));
+    return offsets;
+  }
+
+  /** Returns the first and the last records of some of a topic's partitions that are not empty. */
+  public List<ConsumerRecord<byte[], byte[]>> sample(Topic topic) {
+    Map<TopicPartition, Long> starts = startOffsets(topic.partitions());
+    Map<TopicPartition, Long> ends = endOffsets(topic.partitions());
+    Map<TopicPartition, Long> headEnds = new HashMap<>();
+    Map<TopicPartition, Long> tailStarts = new HashMap<>();
+    for (TopicPartition partition : topic.partitions()) {
+      long start = starts.getOrDefault(partition, 0L);
+      long end = ends.getOrDefault(partition, 0L);
+      if (start < end && headEnds.size() < SAMPLED_PARTITIONS_MAX) {
+        headEnds.put(partition, Math.min(end, start + SAMPLED_RECORDS));
+        tailStarts.put(
+            partition, Math.max(Math.min(end, start + SAMPLED_RECORDS), end - SAMPLED_RECORDS));
+      }
+    }
+    List<ConsumerRecord<byte[], byte[]>> sample = new ArrayList<>();
+    KafkaConsumer<byte[], byte[]> consumer = consumer(headEnds.keySet());
+    try {
+      // In a compacted topic, the first offsets may have no records.
+      Map<Integer, Integer> counts = new HashMap<>();
+      readUntil(
+          consumer,
+          headEnds,
+          record -> {
+            if (counts.merge(record.partition(), 1, Integer::sum) <= SAMPLED_RECORDS) {
+              sample.add(record);
+            }
+          });
+      tailStarts.forEach(consumer::seek);
+      ends.keySet().retainAll(tailStarts.keySet());
+      readUntil(consumer, ends, sample::add);
+    } finally {
+      close(consumer);
+    }
+    // The order of the inferred columns must not depend on the order of the fetches.
+    sample.sort(
+        Comparator.<ConsumerRecord<byte[], byte[]>>comparingInt(ConsumerRecord::partition)
+            .thenComparingLong(ConsumerRecord::offset));
+    return sample;
+  }
+
+  /** Polls until the consumer has reached the offsets. It may deliver later records too. */
+  static void readUntil(
+      KafkaConsumer<byte[], byte[]> consumer,
+      Map<TopicPartition, Long> ends,
+      Consumer<ConsumerRecord<byte[], byte[]>> action) {
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+    while (true) {
+      List<TopicPartition> complete =
+          ends.entrySet().stream()
+              .filter(end -> consumer.position(end.getKey()) >= end.getValue())
+              .map(Map.Entry::getKey)
+              .toList();
+      if (complete.size() == ends.size()) {
+        consumer.resume(complete);
+        return;
+      }
+      consumer.pause(complete);
+      ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
+      records.forEach(action);
+      if (!records.nextOffsets().isEmpty()) {
+        deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+      } else if (System.nanoTime() - deadlineNanos > 0) {
+        throw new StatementException(
+            "Reading topic '%s' timed out. Check the cluster with 'bin/milena status'."
+                .formatted(ends.keySet().iterator().next().topic()));
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    producer.close(Duration.ZERO);
+    admin.close(Duration.ZERO);
+  }
+}

@@ -1,0 +1,68 @@
+package io.milena.sql.kafka;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedSet;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Copies records that cannot be decoded to the dead-letter topic of their source, with the headers
+ * of KIP-1034. This class is thread-safe.
+ */
+public final class DeadLetters {
+
+  private static final String SUFFIX = "-sql-dead-letters";
+  private static final String HEADER_PREFIX = "__streams.errors.";
+  private static final int TOPIC_NAME_LENGTH_MAX = 249;
+
+  /** Queries read the same record again and again. This many are remembered as already copied. */
+  private static final int REMEMBERED_MAX = 10_000;
+
+  private record Position(String topic, int partition, long offset, long timestamp) {}
+
+  private final Cluster cluster;
+  private final SequencedSet<Position> copied = new LinkedHashSet<>();
+
+  DeadLetters(Cluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Returns the name of a topic's dead-letter topic. */
+  public static String topicFor(String topic) {
+    return topic.substring(0, Math.min(topic.length(), TOPIC_NAME_LENGTH_MAX - SUFFIX.length()))
+        + SUFFIX;
+  }
+
+  /**
+   * Copies a record, and waits for the acknowledgement.
+   *
+   * @param record the record; its offset is negative if it is a row that could not be written
+   * @throws StatementException if the topic cannot be created or written to
+   */
+  synchronized void copy(ConsumerRecord<byte[], byte[]> record, String reason) {
+    Position position =
+        new Position(record.topic(), record.partition(), record.offset(), record.timestamp());
+    if (record.offset() >= 0 && copied.contains(position)) {
+      return;
+    }
+    String topic = topicFor(record.topic());
+    var _ = cluster.ensure(new NewTopic(topic, Optional.of(1), Optional.empty()));
+    Headers headers = new RecordHeaders(record.headers().toArray());
+    headers.add(HEADER_PREFIX + "topic", Utils.utf8(record.topic()));
+    headers.add(HEADER_PREFIX + "partition", Utils.utf8(Integer.toString(record.partition())));
+    headers.add(HEADER_PREFIX + "offset", Utils.utf8(Long.toString(record.offset())));
+    headers.add(HEADER_PREFIX + "message", Utils.utf8(reason));
+    cluster.write(
+        List.of(new ProducerRecord<>(topic, null, record.key(), record.value(), headers)));
+    copied.add(position);
+    if (copied.size() > REMEMBERED_MAX) {
+      copied.removeFirst();
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.milena.sql.kafka;
+
+import io.milena.metadata.config.SubjectStrategy;
+import io.milena.network.peer.PrivateClient;
+import io.milena.schema.RegistryException;
+import io.milena.schema.SchemaContent;
+import io.milena.schema.payload.Envelope;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.store.SchemaApi;
+import io.milena.schema.store.SchemaChoice;
+import io.milena.schema.type.InvalidSchemaException;
+import io.milena.schema.type.ParsedSchema;
+import io.milena.sql.format.SchemaLookup;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Accesses the schema registry through the Kafka listener, so that it needs no other address or
+ * credentials. This class is thread-safe.
+ */
+public final class RegistryClient implements SchemaLookup {
+
+  private static final int TIMEOUT_MS = 30_000;
+  private static final int NOT_FOUND = 404;
+  private static final Set<Integer> REJECTED =
+      Set.of(RegistryException.INCOMPATIBLE, RegistryException.INVALID_SCHEMA);
+
+  private final String bootstrap;
+  private final Supplier<PrivateClient> client;
+
+  /**
+   * Creates a client.
+   *
+   * @param bootstrap a comma-separated list of HOST:PORT
+   * @param client supplies the current credentials
+   */
+  public RegistryClient(String bootstrap, Supplier<PrivateClient> client) {
+    this.bootstrap = bootstrap;
+    this.client = client;
+  }
+
+  @Override
+  public Optional<Entry> latest(String topic, boolean isKey) {
+    SchemaApi.SchemaResponse response = request(topic, choice(isKey, null, -1), null);
+    return isNotFound(response) ? Optional.empty() : Optional.of(entry(response));
+  }
+
+  @Override
+  public Entry of(String topic, Envelope envelope) {
+    if (envelope.guid() != null || envelope.id() > 0) {
+      SchemaApi.SchemaResponse response =
+          request(topic, choice(false, null, envelope.id()), envelope.guid());
+      if (!isNotFound(response)) {
+        return entry(response);
+      }
+    }
+    throw new InvalidPayloadException("the schema registry has no schema " + envelope.schema());
+  }
+
+  @Override
+  public Entry register(String topic, boolean isKey, String type, String text) {
+    SchemaApi.SchemaResponse response =
+        request(
+            topic, choice(isKey, new SchemaContent(type, text, List.of(), null, null), -1), null);
+    if (REJECTED.contains(response.errorCode())) {
+      throw new InvalidPayloadException(String.valueOf(response.errorMessage()));
+    }
+    return entry(response);
+  }
+
+  private static SchemaChoice choice(boolean isKey, @Nullable SchemaContent content, int id) {
+    return new SchemaChoice(isKey, null, SubjectStrategy.TOPIC_NAME, content, id, -1, null);
+  }
+
+  private static boolean isNotFound(SchemaApi.SchemaResponse response) {
+    return response.errorCode() / 100 == NOT_FOUND;
+  }
+
+  private static Entry entry(SchemaApi.SchemaResponse response) {
+    if (response.errorMessage() != null) {
+      throw new StatementException("The schema registry reports: " + response.errorMessage());
+    }
+    try {
+      return Entry.of(
+          response.id(),
+          ParsedSchema.of(response.type(), response.text(), response.referred(), false));
+    } catch (InvalidSchemaException invalid) {
+      throw new InvalidPayloadException("the schema cannot be used: " + invalid.getMessage());
+    }
+  }
+
+  private SchemaApi.SchemaResponse request(String topic, SchemaChoice choice, @Nullable UUID guid) {
+    List<String> reasons = new ArrayList<>();
+    for (InetSocketAddress node : addresses(bootstrap)) {
+      try {
+        return SchemaApi.call(
+            client.get(), node, new SchemaApi.SchemaRequest(topic, choice, guid), TIMEOUT_MS);
+      } catch (IOException failure) {
+        reasons.add(String.valueOf(failure.getMessage()));
+      }
+    }
+    throw new StatementException(
+        "The schema registry is unavailable: " + String.join("; ", reasons));
+  }
+
+  /** Resolves a comma-separated list of HOST:PORT. */
+  public static List<InetSocketAddress> addresses(String bootstrap) {
+    return Stream.of(bootstrap.split(","))
+        .map(String::strip)
+        .map(node -> new InetSocketAddress(Utils.getHost(node), Utils.getPort(node)))
+        .toList();
+  }
+}

@@ -1,0 +1,47 @@
+package io.milena.sql.kafka;
+
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+
+/**
+ * Reports that a valid statement cannot be executed. The message names the problem and a remedy.
+ */
+public final class StatementException extends RuntimeException {
+
+  public StatementException(String message) {
+    super(message);
+  }
+
+  public StatementException(String message, Throwable cause) {
+    super(message, cause);
+  }
+
+  /**
+   * Waits for the result of a request to the cluster.
+   *
+   * @param action the request, phrased to follow "Cannot"
+   */
+  public static <T> T await(Future<T> result, String action) {
+    try {
+      return result.get();
+    } catch (ExecutionException failure) {
+      Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+      throw new StatementException("Cannot " + action + ": " + describe(cause), cause);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new StatementException("Cannot " + action + ": interrupted", interrupted);
+    }
+  }
+
+  /**
+   * Returns the message of a failure's root cause, or of a {@link StatementException} before it.
+   */
+  public static String describe(Throwable failure) {
+    Throwable cause = failure;
+    while (!(cause instanceof StatementException) && cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return Objects.requireNonNullElse(cause.getMessage(), cause.getClass().getSimpleName());
+  }
+}

@@ -1,0 +1,251 @@
+package io.milena.sql.server;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
+import io.milena.common.BuildInfo;
+import io.milena.sql.engine.Engine;
+import io.milena.sql.engine.Session;
+import io.milena.sql.engine.User;
+import io.milena.sql.kafka.StatementException;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.syntax.Script;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves ksqlDB's REST API. Every request must be authenticated. */
+final class RestApi implements HttpHandler {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RestApi.class);
+  private static final int BODY_BYTES_MAX = 4 << 20;
+  private static final JsonMapper JSON = new JsonMapper();
+
+  /** The error codes of ksqlDB, which begin with the HTTP status. */
+  private static final int BAD_REQUEST = 40_000;
+
+  private static final int BAD_STATEMENT = 40_001;
+  private static final int UNAUTHORIZED = 40_100;
+  private static final int NOT_FOUND = 40_400;
+  private static final int SERVER_ERROR = 50_000;
+
+  private static final class RequestException extends RuntimeException {
+    final int code;
+
+    RequestException(int code, String message) {
+      super(message);
+      this.code = code;
+    }
+  }
+
+  private final Engine engine;
+  private final Users users;
+  private final ServerSettings settings;
+
+  RestApi(Engine engine, Users users, ServerSettings settings) {
+    this.engine = engine;
+    this.users = users;
+    this.settings = settings;
+  }
+
+  @Override
+  public void handle(HttpExchange exchange) throws IOException {
+    try {
+      route(exchange, authenticate(exchange));
+    } catch (RuntimeException | StackOverflowError | AssertionError | LinkageError failure) {
+      fail(exchange, error(failure));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    } finally {
+      exchange.close();
+    }
+  }
+
+  private User authenticate(HttpExchange exchange) {
+    return users
+        .authenticate(exchange.getRequestHeaders().getFirst("Authorization"))
+        .orElseThrow(() -> {
+          exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"Milena SQL\"");
+          return new RequestException(
+              UNAUTHORIZED,
+              "Send the token in the server's file server.ready, or the password of a user of a"
+                  + " secured cluster.");
+        });
+  }
+
+  private void route(HttpExchange exchange, User user) throws IOException, InterruptedException {
+    String resource = exchange.getRequestMethod() + " " + exchange.getRequestURI().getPath();
+    switch (resource) {
+      case "GET /info" -> send(exchange, HttpURLConnection.HTTP_OK, info(user));
+      case "GET /healthcheck" -> {
+        var _ = user.cluster().topicNames();
+        send(exchange, HttpURLConnection.HTTP_OK, JSON.createObjectNode().put("isHealthy", true));
+      }
+      case "POST /ksql" -> execute(exchange, user, body(exchange));
+      case "POST /query" -> query(exchange, user, ResultWriter.Protocol.MESSAGES);
+      case "POST /query-stream" ->
+          query(
+              exchange,
+              user,
+              "application/json".equals(exchange.getRequestHeaders().getFirst("Accept"))
+                  ? ResultWriter.Protocol.ARRAY
+                  : ResultWriter.Protocol.DELIMITED);
+      case "POST /close-query" -> {
+        if (!engine.closeQuery(user, body(exchange).path("queryId").asText())) {
+          throw new RequestException(BAD_REQUEST, "You have no running query with this queryId.");
+        }
+        send(exchange, HttpURLConnection.HTTP_OK, JSON.createObjectNode());
+      }
+      default ->
+          throw new RequestException(
+              NOT_FOUND,
+              "The server supports GET /info and /healthcheck, and POST /ksql, /query,"
+                  + " /query-stream and /close-query.");
+    }
+  }
+
+  private JsonNode info(User user) {
+    ObjectNode info = JSON.createObjectNode();
+    info.putObject("KsqlServerInfo")
+        .put("version", BuildInfo.current().version().orElse("unknown"))
+        .put(
+            "kafkaClusterId",
+            StatementException.await(
+                user.cluster().admin().describeCluster().clusterId(), "describe the cluster"))
+        .put("ksqlServiceId", settings.serviceId())
+        .put("serverStatus", "RUNNING");
+    return info;
+  }
+
+  /**
+   * Executes statements until one fails. The error then contains the results of those before it.
+   */
+  private void execute(HttpExchange exchange, User user, JsonNode body) throws IOException {
+    Session session = session(user, body);
+    ArrayNode results = JSON.createArrayNode();
+    for (Script.Entry entry : statements(body)) {
+      try {
+        engine.execute(session, entry).ifPresent(results::add);
+      } catch (RuntimeException | StackOverflowError | AssertionError | LinkageError failure) {
+        fail(
+            exchange,
+            error(failure).put("statementText", entry.text() + ";").set("entities", results));
+        return;
+      }
+    }
+    send(exchange, HttpURLConnection.HTTP_OK, results);
+  }
+
+  private void query(HttpExchange exchange, User user, ResultWriter.Protocol protocol)
+      throws IOException, InterruptedException {
+    JsonNode body = body(exchange);
+    List<Script.Entry> statements = statements(body);
+    if (statements.size() != 1) {
+      throw new RequestException(
+          BAD_STATEMENT, "Send exactly one SELECT or PRINT, and its settings as properties.");
+    }
+    ResultWriter result = new ResultWriter(exchange, protocol);
+    try {
+      engine.query(session(user, body), statements.getFirst(), result);
+      result.finish(null);
+    } catch (RuntimeException failure) {
+      if (!result.hasStarted()) {
+        throw failure;
+      }
+      result.finish(error(failure));
+    }
+  }
+
+  private static List<Script.Entry> statements(JsonNode body) {
+    JsonNode sql = body.has("ksql") ? body.path("ksql") : body.path("sql");
+    if (!sql.isTextual()) {
+      throw new RequestException(
+          BAD_REQUEST, "The request needs the statements in the field \"ksql\" or \"sql\".");
+    }
+    return Script.split(sql.asText());
+  }
+
+  private Session session(User user, JsonNode body) {
+    Session.Purpose purpose =
+        body.path("dryRun").asBoolean()
+            ? Session.Purpose.DRY_RUN
+            : body.path("apply").asBoolean() ? Session.Purpose.APPLY : Session.Purpose.EXECUTE;
+    return new Session(
+        user,
+        purpose,
+        settings.sessionDefaults(),
+        strings(body.path(body.has("properties") ? "properties" : "streamsProperties")),
+        strings(body.path("sessionVariables")));
+  }
+
+  private static Map<String, String> strings(JsonNode object) {
+    return object
+        .propertyStream()
+        .collect(Collectors.toMap(Map.Entry::getKey, property -> property.getValue().asText()));
+  }
+
+  private static JsonNode body(HttpExchange exchange) throws IOException {
+    byte[] body = exchange.getRequestBody().readNBytes(BODY_BYTES_MAX + 1);
+    if (body.length > BODY_BYTES_MAX) {
+      throw new RequestException(
+          BAD_REQUEST,
+          "The request exceeds the limit of "
+              + BODY_BYTES_MAX
+              + " bytes. Send fewer statements at a time.");
+    }
+    try {
+      return JSON.readTree(body);
+    } catch (JsonProcessingException malformed) {
+      throw new RequestException(
+          BAD_REQUEST, "The request is not valid JSON: " + malformed.getOriginalMessage());
+    }
+  }
+
+  private static ObjectNode error(Throwable failure) {
+    return switch (failure) {
+      case RequestException rejected -> error(rejected.code, rejected.getMessage());
+      case SqlException _, StatementException _ -> {
+        LOG.debug("A statement has failed", failure);
+        yield error(BAD_STATEMENT, failure.getMessage());
+      }
+      case KafkaException _ -> error(BAD_STATEMENT, StatementException.describe(failure));
+      case StackOverflowError _ ->
+          error(BAD_STATEMENT, "The statement is too complex. Split it into several.");
+      default -> {
+        LOG.error("A request has failed unexpectedly", failure);
+        yield error(
+            SERVER_ERROR,
+            "Unexpected failure: %s. The server's log has the details."
+                .formatted(StatementException.describe(failure)));
+      }
+    };
+  }
+
+  private static ObjectNode error(int code, @Nullable String message) {
+    return JSON.createObjectNode()
+        .put("@type", code == BAD_STATEMENT ? "statement_error" : "generic_error")
+        .put("error_code", code)
+        .put("message", message);
+  }
+
+  private static void fail(HttpExchange exchange, ObjectNode error) throws IOException {
+    send(exchange, error.path("error_code").asInt() / 100, error);
+  }
+
+  private static void send(HttpExchange exchange, int status, JsonNode body) throws IOException {
+    byte[] json = JSON.writeValueAsBytes(body);
+    exchange.getResponseHeaders().set("Content-Type", "application/json");
+    exchange.sendResponseHeaders(status, json.length);
+    exchange.getResponseBody().write(json);
+  }
+}

@@ -1,0 +1,180 @@
+package io.milena.sql.server;
+
+import io.milena.network.peer.PeerSecurity;
+import io.milena.network.peer.PrivateClient;
+import io.milena.network.sasl.SaslConfig;
+import io.milena.network.transport.TlsContext;
+import io.milena.sql.engine.User;
+import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.RegistryClient;
+import io.milena.sql.kafka.StatementException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates requests, and provides the clients that have a user's permissions. The operator
+ * presents the server's token and has the server's own permissions. In a cluster with SASL, a user
+ * can present a SCRAM password instead, and then acts through a {@link DelegatedLogin}. This class
+ * is thread-safe.
+ */
+final class Users {
+
+  private static final int TIMEOUT_MS = 15_000;
+
+  /** A password is verified again after this time, and so is the existence of its user. */
+  private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(10);
+
+  private static final int USERS_MAX = 200;
+  private static final List<ScramMechanism> MECHANISMS =
+      List.of(ScramMechanism.SCRAM_SHA_512, ScramMechanism.SCRAM_SHA_256);
+
+  private record Verified(ByteBuffer passwordHash, long timeNanos) {}
+
+  private final ServerSettings settings;
+  private final byte[] token;
+  private final User operator;
+  private final Map<String, User> users = new HashMap<>();
+  private final Map<String, Verified> verified = new ConcurrentHashMap<>();
+
+  Users(ServerSettings settings, String token) {
+    this.settings = settings;
+    this.token = Utils.utf8("Bearer " + token);
+    this.operator =
+        new User(User.OPERATOR, cluster(settings.client(), settings::client), () -> true);
+  }
+
+  private Cluster cluster(
+      Map<String, String> properties, Supplier<Map<String, String>> currentCredentials) {
+    return new Cluster(
+        properties,
+        new RegistryClient(settings.bootstrap(), () -> privateClient(currentCredentials.get())));
+  }
+
+  private static PrivateClient privateClient(Map<String, String> properties) {
+    String protocol = protocol(properties);
+    return PrivateClient.ofNonMember(
+        protocol.endsWith("SSL")
+            ? new PeerSecurity(TlsContext.ofClient(properties))
+            : PeerSecurity.NONE,
+        protocol.startsWith("SASL") ? SaslConfig.ofClient(properties) : null);
+  }
+
+  private static String protocol(Map<String, String> properties) {
+    return properties
+        .getOrDefault(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, "PLAINTEXT")
+        .toUpperCase(Locale.ROOT);
+  }
+
+  User operator() {
+    return operator;
+  }
+
+  /** Returns the user that an {@code Authorization} header proves, if any. */
+  Optional<User> authenticate(@Nullable String authorization) {
+    if (authorization == null) {
+      return Optional.empty();
+    }
+    if (MessageDigest.isEqual(token, Utils.utf8(authorization))) {
+      return Optional.of(operator);
+    }
+    String[] credentials = basicCredentials(authorization);
+    boolean isValid =
+        credentials.length == 2
+            && !credentials[0].isEmpty()
+            && protocol(settings.client()).startsWith("SASL")
+            && verify(credentials[0], credentials[1]);
+    return isValid ? Optional.of(named(credentials[0])) : Optional.empty();
+  }
+
+  private static String[] basicCredentials(String authorization) {
+    String prefix = "Basic ";
+    try {
+      return authorization.startsWith(prefix)
+          ? Utils.utf8(Base64.getDecoder().decode(authorization.substring(prefix.length())))
+              .split(":", 2)
+          : new String[0];
+    } catch (IllegalArgumentException _) {
+      return new String[0];
+    }
+  }
+
+  /** Verifies a password by authenticating with it, because only the nodes have the credentials. */
+  private boolean verify(String name, String password) {
+    ByteBuffer hash = hash(password);
+    Verified last = verified.get(name);
+    if (last != null
+        && last.passwordHash().equals(hash)
+        && System.nanoTime() - last.timeNanos() < RECHECK_INTERVAL.toNanos()) {
+      return true;
+    }
+    for (ScramMechanism mechanism : MECHANISMS) {
+      PrivateClient client =
+          privateClient(
+              DelegatedLogin.withScram(
+                  settings.client(), mechanism, Map.of("username", name, "password", password)));
+      for (InetSocketAddress node : RegistryClient.addresses(settings.bootstrap())) {
+        try {
+          client.connect(node, TIMEOUT_MS).close();
+          verified.put(name, new Verified(hash, System.nanoTime()));
+          return true;
+        } catch (IOException _) {
+          // The node is down, or it has rejected the password and logged that.
+        }
+      }
+    }
+    return false;
+  }
+
+  private ByteBuffer hash(String password) {
+    try {
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      digest.update(token);
+      return ByteBuffer.wrap(digest.digest(Utils.utf8(password)));
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /**
+   * Returns a user who has authenticated before, possibly with an earlier process.
+   *
+   * @throws StatementException if the server may not act for the user
+   */
+  synchronized User named(String name) {
+    if (name.equals(User.OPERATOR)) {
+      return operator;
+    }
+    if (users.size() == USERS_MAX && !users.containsKey(name)) {
+      throw new StatementException(
+          "The SQL server has had its maximum of %d users since it started. Restart it."
+              .formatted(USERS_MAX));
+    }
+    return users.computeIfAbsent(
+        name,
+        _ -> {
+          DelegatedLogin login =
+              DelegatedLogin.create(
+                  operator.cluster().admin(), settings.client(), name, RECHECK_INTERVAL);
+          return new User(
+              name,
+              cluster(login.clientProperties(), login::currentCredentials),
+              login::userExists);
+        });
+  }
+}
