@@ -17,6 +17,7 @@ import io.milena.cli.perf.PerfCommand;
 import io.milena.cli.quotas.QuotasCommand;
 import io.milena.cli.records.ConsumeCommand;
 import io.milena.cli.records.ProduceCommand;
+import io.milena.cli.sql.SqlCommand;
 import io.milena.cli.topics.TopicsCommand;
 import io.milena.cli.transactions.TransactionsCommand;
 import io.milena.cli.users.UsersCommand;
@@ -57,6 +58,7 @@ import picocli.CommandLine.ScopeType;
       GroupsCommand.class,
       TransactionsCommand.class,
       ConnectCommand.class,
+      SqlCommand.class,
       UsersCommand.class,
       AclsCommand.class,
       CertsCommand.class,

@@ -66,6 +66,11 @@ public final class Output {
     out().flush();
   }
 
+  /** Returns whether standard output is closed, for example because a pipe's reader has exited. */
+  public boolean isClosed() {
+    return out().checkError();
+  }
+
   /** Prints a notice to standard error, which keeps it out of piped output. */
   public void note(String text) {
     PrintWriter err = spec().commandLine().getErr();

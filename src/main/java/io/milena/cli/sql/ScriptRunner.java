@@ -1,0 +1,122 @@
+package io.milena.cli.sql;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.cli.Output;
+import io.milena.sql.client.SqlClient;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.syntax.Parser;
+import io.milena.sql.syntax.Script;
+import io.milena.sql.syntax.Statement;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * Sends statements to a server one at a time, keeps the session's state, and prints the results.
+ */
+final class ScriptRunner {
+
+  private static final Pattern RETURNS_ROWS =
+      Pattern.compile("(?is)((SELECT|WITH|VALUES|PRINT)\\b|\\().*");
+  private static final Pattern AFFECTS_CLIENT =
+      Pattern.compile("(?is)(SET|UNSET|DEFINE|UNDEFINE|RUN)\\b.*");
+  private static final int SCRIPT_DEPTH_MAX = 16;
+
+  private final SqlClient client;
+  private final Output output;
+  private volatile boolean isCanceled;
+
+  ScriptRunner(SqlClient client, Output output) {
+    this.client = client;
+    this.output = output;
+  }
+
+  SqlClient client() {
+    return client;
+  }
+
+  /** Stops the running query and skips the rest of the script. Any thread can call this. */
+  void cancel() {
+    isCanceled = true;
+  }
+
+  /**
+   * Runs statements until one fails.
+   *
+   * @throws SqlClient.RejectedException if the server rejects a statement
+   * @throws SqlException if a statement for the client is invalid
+   */
+  void run(String script) throws IOException {
+    isCanceled = false;
+    run(script, 0);
+  }
+
+  private void run(String script, int depth) throws IOException {
+    for (Script.Entry entry : Script.split(script)) {
+      if (isCanceled) {
+        return;
+      }
+      // The padding makes the server report positions in the script.
+      String text =
+          "\n".repeat(entry.start().line() - 1)
+              + " ".repeat(entry.start().column() - 1)
+              + entry.text();
+      if (RETURNS_ROWS.matcher(entry.text()).matches()) {
+        query(text);
+      } else if (AFFECTS_CLIENT.matcher(entry.text()).matches()) {
+        runLocally(
+            Parser.parse(Script.substitute(entry, client.variables()), Map.of()), text, depth);
+      } else {
+        print(client.execute(text));
+      }
+    }
+  }
+
+  private void runLocally(Statement statement, String text, int depth) throws IOException {
+    switch (statement) {
+      case Statement.SetProperty set -> {
+        JsonNode result = client.execute(text);
+        String name = result.at("/0/property").asText();
+        client.properties().compute(name, (_, _) -> set.value());
+        output.note(result.at("/0/commandStatus/message").asText());
+      }
+      case Statement.Define define ->
+          client.variables().compute(define.name(), (_, _) -> define.value());
+      case Statement.RunScript script when depth < SCRIPT_DEPTH_MAX ->
+          run(Files.readString(Path.of(script.path())), depth + 1);
+      default ->
+          throw new SqlException(
+              statement.position(),
+              "Scripts are nested too deeply.",
+              "Check whether a script runs itself.");
+    }
+  }
+
+  private void print(JsonNode results) {
+    for (JsonNode result : results) {
+      (output.isJson() ? List.of(result.toString()) : EntityText.lines(result))
+          .forEach(output::line);
+    }
+  }
+
+  private void query(String text) throws IOException {
+    try (SqlClient.Result result = client.query(text)) {
+      RowPrinter printer = new RowPrinter(result.columnNames(), result.isUnbounded(), output);
+      try {
+        for (JsonNode message;
+            !isCanceled && !output.isClosed() && (message = result.next()) != null; ) {
+          if (message.has("row")) {
+            printer.add(message.path("row"));
+          } else if (message.has("warning")) {
+            output.warning(message.path("warning").asText());
+          }
+        }
+      } finally {
+        printer.finish();
+      }
+    }
+  }
+}

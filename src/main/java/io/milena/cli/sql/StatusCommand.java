@@ -1,0 +1,55 @@
+package io.milena.cli.sql;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import io.milena.sql.client.ServerDirectory;
+import io.milena.sql.client.SqlClient;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Shows the SQL server and its persistent queries. */
+@Command(
+    name = "status",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description =
+        "Show the local SQL server and its persistent queries. Exits with 1 if a query has failed.",
+    footerHeading = "%nExamples:%n",
+    footer = "  bin/milena sql status")
+final class StatusCommand implements Callable<Integer> {
+
+  @Mixin private LocalServer server = new LocalServer();
+  @Mixin private Output output = new Output();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    ServerDirectory.Endpoint endpoint = server.awaitEndpoint();
+    long pid = server.process().running().orElse(-1);
+    JsonNode listing;
+    try {
+      listing = SqlClient.of(endpoint).execute("SHOW QUERIES").path(0);
+    } catch (SqlClient.RejectedException failure) {
+      throw new CliException(ExitCode.FAILURE, String.valueOf(failure.getMessage()));
+    }
+    if (output.isJson()) {
+      output.json(
+          Output.object()
+              .put("pid", pid)
+              .put("url", endpoint.url())
+              .put("data", server.directory().path().toString())
+              .set("queries", listing.path("queries")));
+    } else {
+      output.line(
+          "SQL server is running at %s (pid %d), with its log in %s"
+              .formatted(endpoint.url(), pid, server.directory().log()));
+      EntityText.lines(listing).forEach(output::line);
+    }
+    return listing.path("queries").findValuesAsText("state").contains("ERROR")
+        ? ExitCode.FAILURE
+        : ExitCode.OK;
+  }
+}

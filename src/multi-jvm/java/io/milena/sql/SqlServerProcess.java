@@ -1,0 +1,196 @@
+package io.milena.sql;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.NodeProcess;
+import io.milena.cli.launch.BackgroundProcess;
+import io.milena.connect.Scripts;
+import io.milena.node.Await;
+import io.milena.sql.client.ServerDirectory;
+import io.milena.sql.client.SqlClient;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * A SQL server that {@code bin/milena} has started. Flink cannot run in the JVM of the tests, and
+ * takes about 15 CPU seconds to start, so tests use {@link #shared} unless they stop the server.
+ */
+public final class SqlServerProcess implements AutoCloseable {
+
+  private static SqlServerProcess shared;
+
+  private final ServerDirectory directory;
+  private final String bootstrap;
+  private final Scripts scripts;
+
+  /** Creates a server without starting it. */
+  public SqlServerProcess(Path data, String bootstrap) {
+    this.directory = new ServerDirectory(data);
+    this.bootstrap = bootstrap;
+    this.scripts =
+        new Scripts(
+            Map.of(
+                "MILENA_SQL_DATA",
+                data.toString(),
+                "MILENA_BOOTSTRAP",
+                bootstrap,
+                "MILENA_SQL_OPTS",
+                "-XX:TieredStopAtLevel=1"));
+  }
+
+  /**
+   * Returns the server that all tests of this JVM share, with a node of its own. Each test must use
+   * its own names, and terminate its queries. Their logs are in {@code target/sql-test}.
+   *
+   * <p>{@code -Dmilena.sql.data=DIR} selects a server that is already running instead.
+   */
+  public static synchronized SqlServerProcess shared() throws Exception {
+    String running = System.getProperty("milena.sql.data");
+    if (shared == null && running != null) {
+      shared =
+          new SqlServerProcess(
+              Path.of(running),
+              new ServerDirectory(Path.of(running)).readSettings().get("bootstrap.servers"));
+    } else if (shared == null) {
+      Path home = Path.of("target", "sql-test").toAbsolutePath();
+      Utils.delete(home.toFile());
+      SqlServerProcess server =
+          new SqlServerProcess(
+              home.resolve("server"),
+              NodeProcess.start(home.resolve("node"), "milena.http=127.0.0.1:0").bootstrap());
+      server.start();
+      shared = server;
+    }
+    return shared;
+  }
+
+  /** Starts or restarts the server, and waits until it is ready. */
+  public void start(String... options) throws Exception {
+    // A test run that is interrupted must not leave a server behind.
+    Runtime.getRuntime()
+        .addShutdownHook(new Thread(() -> process().ifPresent(ProcessHandle::destroyForcibly)));
+    command(0, "sql start --daemon", options);
+  }
+
+  /**
+   * Runs {@code bin/milena} for this server's cluster, asserts the exit code and returns the
+   * output.
+   */
+  public String command(int exitCode, String words, String... more) throws Exception {
+    return scripts.run(exitCode, "bin/milena " + words, more);
+  }
+
+  public String bootstrap() {
+    return bootstrap;
+  }
+
+  public ServerDirectory directory() {
+    return directory;
+  }
+
+  /** Returns a new session of the operator. */
+  public SqlClient client() throws IOException {
+    return SqlClient.of(directory.readEndpoint());
+  }
+
+  /** Runs a query to its end, and returns its rows as JSON arrays, followed by its warnings. */
+  public static List<String> rows(SqlClient client, String query) throws IOException {
+    try (SqlClient.Result result = client.query(query)) {
+      return next(result, Integer.MAX_VALUE);
+    }
+  }
+
+  /** Waits for rows or warnings. A deleted row has the prefix "-". */
+  public static List<String> next(SqlClient.Result result, int count) throws IOException {
+    List<String> rows = new ArrayList<>();
+    for (JsonNode message; rows.size() < count && (message = result.next()) != null; ) {
+      if (message.has("row")) {
+        rows.add(
+            (message.at("/row/tombstone").asBoolean() ? "-" : "") + message.at("/row/columns"));
+      } else if (message.has("warning")) {
+        rows.add(message.path("warning").asText());
+      }
+    }
+    return rows;
+  }
+
+  public Admin admin() {
+    return Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap));
+  }
+
+  public KafkaProducer<String, String> producer() {
+    return new KafkaProducer<>(
+        Map.of("bootstrap.servers", bootstrap), new StringSerializer(), new StringSerializer());
+  }
+
+  /** Writes records to partition 0. The arguments alternate between keys and values. */
+  public void produce(String topic, String... keysAndValues) throws Exception {
+    try (KafkaProducer<String, String> producer = producer()) {
+      for (int i = 0; i < keysAndValues.length; i += 2) {
+        producer.send(new ProducerRecord<>(topic, 0, keysAndValues[i], keysAndValues[i + 1])).get();
+      }
+    }
+  }
+
+  /** Returns the committed records of partition 0 of a topic, as far as they are stable now. */
+  public List<ConsumerRecord<String, String>> consume(String topic) {
+    try (KafkaConsumer<String, String> consumer =
+        new KafkaConsumer<>(
+            Map.of(
+                "bootstrap.servers",
+                bootstrap,
+                "isolation.level",
+                "read_committed",
+                "auto.offset.reset",
+                "earliest",
+                "fetch.max.wait.ms",
+                "20"),
+            new StringDeserializer(),
+            new StringDeserializer())) {
+      TopicPartition partition = new TopicPartition(topic, 0);
+      consumer.assign(List.of(partition));
+      long end = consumer.endOffsets(List.of(partition)).get(partition);
+      List<ConsumerRecord<String, String>> records = new ArrayList<>();
+      while (consumer.position(partition) < end) {
+        consumer.poll(Duration.ofMillis(100)).forEach(records::add);
+      }
+      return records;
+    }
+  }
+
+  /** Returns the process, if it is running. */
+  public Optional<ProcessHandle> process() {
+    try {
+      return new BackgroundProcess(
+              "SQL server", directory.pid(), directory.ready(), directory.log())
+          .running().stream().boxed().findFirst().flatMap(ProcessHandle::of);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  /** Sends SIGKILL and waits for the process to exit. */
+  public void kill() {
+    process().ifPresent(ProcessHandle::destroyForcibly);
+    Await.until(() -> process().isEmpty(), "the SQL server has exited");
+  }
+
+  @Override
+  public void close() {
+    kill();
+  }
+}
