@@ -94,9 +94,11 @@ final class Acknowledgements {
     byLeader.forEach((leader, ofLeader) -> calls.add(call(leader, ofLeader, again)));
     var _ =
         Stages.all(calls)
-            .thenRunAsync(
-                () -> {
-                  if (again.isEmpty()) {
+            .whenCompleteAsync(
+                (_, failure) -> {
+                  if (failure != null) {
+                    result.completeExceptionally(failure);
+                  } else if (again.isEmpty()) {
                     result.complete(failures);
                   } else {
                     exchange.apis().after(WaitingTakes.RETRY, () -> attempt(List.copyOf(again)));
@@ -150,9 +152,9 @@ final class Acknowledgements {
           index,
           stale(
               receipts.get(index),
-              "the job was already acknowledged, its lock has expired, the partition's leader has"
-                  + " changed, or another user took it. For long jobs, renew the lock or raise"
-                  + " share.record.lock.duration.ms"));
+              "the job was already acknowledged, its lock has expired, the partition's leader or"
+                  + " the group's settings have changed, or another user took it. For long jobs,"
+                  + " renew the lock or raise share.record.lock.duration.ms"));
     } else {
       failures.put(index, HttpFailure.of(outcome.error(), outcome.messageWithFallback()));
     }

@@ -62,7 +62,9 @@ final class LongPoll implements WaitingTakes.Take {
   /** Returns the round that has locked jobs, or empty if there were none. */
   CompletionStage<Optional<TakeRound>> start() {
     context.waiting().add(queue);
-    var _ = disconnected.thenRun(() -> timeUp.complete(null));
+    // The connection keeps this callback after the response, so it must not refer to the jobs.
+    CompletableFuture<Void> onDisconnect = timeUp;
+    var _ = disconnected.thenRun(() -> onDisconnect.complete(null));
     var _ = timeUp.thenRunAsync(this::stopWaiting, context.executor());
     poll(WaitingTakes.ANY_PARTITION);
     return result.whenComplete((_, _) -> {

@@ -70,7 +70,7 @@ final class LeaderTake implements Waiter {
     this.limits = request.limits();
   }
 
-  /** Returns the result, which never fails. */
+  /** Returns the result, in which the errors of partitions are reported. */
   CompletionStage<TakeResult> start() {
     visitFrom(0);
     return result;
@@ -98,13 +98,25 @@ final class LeaderTake implements Waiter {
   private void visit(int index) {
     SharePartitionKey key = request.queue().partition(request.partitions().get(index));
     Replica replica = environment.replica(key);
-    var _ =
+    guard(
         environment
             .partitions()
             .acquire(key, replica, owner, limits, this)
-            .whenCompleteAsync(
-                (delivery, failure) -> onVisited(index, key, replica, delivery, failure),
-                environment.executor());
+            .handleAsync(
+                (delivery, failure) -> {
+                  onVisited(index, key, replica, delivery, failure);
+                  return null;
+                },
+                environment.executor()));
+  }
+
+  /** Fails the request if one of its steps throws, so that it does not wait forever. */
+  private void guard(CompletionStage<?> step) {
+    var _ =
+        step.exceptionally(failure -> {
+          result.completeExceptionally(failure);
+          return null;
+        });
   }
 
   private void onVisited(
@@ -119,10 +131,10 @@ final class LeaderTake implements Waiter {
       add(key, replica, delivery);
     } else if (delivery.isPending() && index == 0 && limits.isFirst() && !hasWaited) {
       hasWaited = true;
-      var _ =
+      guard(
           firstWoken
               .completeOnTimeout(null, PENDING_WAIT_MS, TimeUnit.MILLISECONDS)
-              .thenRunAsync(() -> visitFrom(0), environment.executor());
+              .thenRunAsync(() -> visitFrom(0), environment.executor()));
       return;
     } else if (delivery.isPending() && error.isSuccess()) {
       error = PENDING;
