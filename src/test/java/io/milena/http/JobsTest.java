@@ -234,6 +234,22 @@ class JobsTest {
   }
 
   @Test
+  void keyOrderTakesEffectWhenTheLockedJobsAreFinished() throws Exception {
+    TestWorker worker = queue("ordered", 1);
+    for (String value : List.of("first", "second", "third")) {
+      var _ = producer.send(new ProducerRecord<>("ordered", "key", value));
+    }
+    producer.flush();
+    List<JsonNode> first = worker.take(1);
+
+    worker.configure(admin, "share.order", "key");
+
+    assertThat(worker.take("timeout=0")).isEmpty();
+    worker.accept(first);
+    assertThat(values(worker.take("timeout=0&limit=2"))).containsExactly("second");
+  }
+
+  @Test
   void releasedJobReturnsAfterItsDelayWithANewReceipt() throws Exception {
     TestWorker worker = queue("released", 1);
     produce(worker, 0, "soon", "tomorrow");
