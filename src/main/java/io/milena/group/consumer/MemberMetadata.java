@@ -96,7 +96,8 @@ record MemberMetadata(
         .compactString(regex)
         .int32(rebalanceTimeoutMs)
         .compactNullableString(assignor)
-        .taggedFields(classic == null ? Map.of() : Map.of(0, classic::write));
+        // Kafka reads a missing field as an empty structure, which would denote a classic member.
+        .taggedField(0, classic == null ? field -> field.varint(0) : classic::write);
   }
 
   private static MemberMetadata read(RecordReader in) {

@@ -84,7 +84,7 @@ class ConsumerRecordsTest {
         MemberMetadata.TYPE.key("m"),
         new MemberMetadata("i", "r", "c", "/h", Set.of("t1", "t2"), "t.*", 300, "range", null),
         "000500016700016d",
-        "0000026902720263032f680303743103743204742e2a0000012c0672616e676500");
+        "0000026902720263032f680303743103743204742e2a0000012c0672616e676501000100");
     var classic =
         new MemberMetadata.Classic(
             45, List.of(Map.entry("range", ByteBuffer.wrap(new byte[] {1, 2}))));
