@@ -47,11 +47,20 @@ final class ClassicFormats {
     return named;
   }
 
-  /** Serializes an assignment. All versions of the format have the same fields. */
-  static byte[] serialize(Set<PartitionId> partitions, MetadataImage image) {
+  /**
+   * Serializes an assignment in the version of the member's subscription.
+   *
+   * @param classic the member's protocols, or null if it uses the consumer protocol
+   */
+  static byte[] serialize(
+      Set<PartitionId> partitions, MemberMetadata.@Nullable Classic classic, MetadataImage image) {
+    short version =
+        classic == null
+            ? 0
+            : ConsumerProtocol.deserializeVersion(
+                classic.protocols().getFirst().getValue().duplicate());
     return Utils.toArray(
-        ConsumerProtocol.serializeAssignment(
-            new Assignment(toNames(partitions, image)), (short) 0));
+        ConsumerProtocol.serializeAssignment(new Assignment(toNames(partitions, image)), version));
   }
 
   /** Returns the subscription for the member's preferred protocol, or null if it is malformed. */

@@ -22,6 +22,7 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.JoinGroupRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,13 +55,16 @@ final class ClassicMemberRules {
             data.protocols().stream()
                 .map(protocol -> Map.entry(protocol.name(), ByteBuffer.wrap(protocol.metadata())))
                 .toList());
+    Errors error = validateJoin(data, classic);
+    if (error != Errors.NONE) {
+      return request.errorResponse(error, JoinGroupRequest.UNKNOWN_MEMBER_ID);
+    }
+    if (isNew && request.requiresKnownMemberId()) {
+      return request.errorResponse(Errors.MEMBER_ID_REQUIRED, memberId);
+    }
     Subscription subscription = ClassicFormats.subscription(classic);
     if (subscription == null) {
       return request.errorResponse(Errors.INCONSISTENT_GROUP_PROTOCOL);
-    }
-    Errors error = validateJoin(data, classic);
-    if (error != Errors.NONE) {
-      return request.errorResponse(error);
     }
     MemberMetadata member =
         new MemberMetadata(
@@ -77,9 +81,6 @@ final class ClassicMemberRules {
       rebalancer.checkCapacity(memberId, member);
     } catch (ApiException e) {
       return request.errorResponse(Errors.forException(e));
-    }
-    if (isNew && request.requiresKnownMemberId()) {
-      return request.errorResponse(Errors.MEMBER_ID_REQUIRED, memberId);
     }
     String predecessor = state.memberIdOf(data.groupInstanceId());
     if (isNew && predecessor != null) {
@@ -141,7 +142,9 @@ final class ClassicMemberRules {
         .setProtocolName(protocol)
         .setAssignment(
             ClassicFormats.serialize(
-                state.assignment(memberId).assigned().keySet(), context.metadata()));
+                state.assignment(memberId).assigned().keySet(),
+                state.member(memberId).classic(),
+                context.metadata()));
   }
 
   /** Returns REBALANCE_IN_PROGRESS if the member has to rejoin in order to make progress. */

@@ -21,6 +21,7 @@ import io.milena.group.classic.ClassicRequest;
 import io.milena.group.heartbeat.CurrentAssignment;
 import io.milena.group.heartbeat.Sessions;
 import io.milena.metadata.image.TopicImage;
+import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -210,6 +211,8 @@ public final class ConsumerGroup implements GroupProtocol {
 
   private Member describe(String memberId, MemberMetadata member) {
     CurrentAssignment<PartitionId> current = state.assignment(memberId);
+    Set<PartitionId> held = new HashSet<>(current.assigned().keySet());
+    held.addAll(current.revoking().keySet());
     return new Member()
         .setMemberId(memberId)
         .setInstanceId(member.instanceId())
@@ -219,7 +222,7 @@ public final class ConsumerGroup implements GroupProtocol {
         .setClientHost(member.clientHost())
         .setSubscribedTopicNames(member.topics().stream().sorted().toList())
         .setSubscribedTopicRegex(member.regex())
-        .setAssignment(describe(current.assigned().keySet()))
+        .setAssignment(describe(held))
         .setTargetAssignment(describe(state.target(memberId)))
         .setMemberType(member.classic() == null ? CONSUMER_MEMBER_TYPE : CLASSIC_MEMBER_TYPE);
   }
@@ -274,7 +277,7 @@ public final class ConsumerGroup implements GroupProtocol {
         member.clientId(),
         member.clientHost(),
         state.isAwaited(memberId),
-        ClassicFormats.serialize(current.assigned().keySet(), context.metadata()),
+        ClassicFormats.serialize(current.assigned().keySet(), member.classic(), context.metadata()),
         current.epoch(),
         ClassicFormats.toNames(current.revoking().keySet(), context.metadata()));
   }

@@ -76,7 +76,8 @@ final class Migration {
       }
       if (assignment.userData() != null && assignment.userData().hasRemaining()) {
         return prefix
-            + "an unsupported custom assignor is in use. Switch to a default assignor first.";
+            + "an unsupported custom assignor is in use. Please refer to the documentation or"
+            + " switch to a default assignor before re-attempting the upgrade.";
       }
       records.put(
           MemberMetadata.TYPE.key(stored.memberId()), metadata(stored, subscription, classic));
@@ -165,7 +166,8 @@ final class Migration {
               member.rebalanceTimeoutMs(),
               classic.sessionTimeoutMs(),
               Utils.toArray(classic.subscription(protocol)),
-              ClassicFormats.serialize(assignment.assigned().keySet(), context.metadata())));
+              ClassicFormats.serialize(
+                  assignment.assigned().keySet(), classic, context.metadata())));
     }
     GroupMetadata converted =
         new GroupMetadata(

@@ -196,7 +196,7 @@ abstract class SimulatedClient {
             .add(
                 new SyncGroupRequestAssignment()
                     .setMemberId(response.members().get(i).memberId())
-                    .setAssignment(ClassicFormats.serialize(share, image)));
+                    .setAssignment(ClassicFormats.serialize(share, null, image)));
       }
       return error;
     }
