@@ -387,7 +387,7 @@ public final class ShareGroup implements GroupProtocol {
   private void respond(long requestId, Heartbeat request) {
     ShareGroupHeartbeatRequestData data = request.data();
     String memberId = data.memberId();
-    int epoch = Math.max(1, roster.targetEpoch().value());
+    int epoch = roster.targetEpoch().value();
     ShareGroupHeartbeatResponseData response =
         new ShareGroupHeartbeatResponseData()
             .setMemberId(memberId)
@@ -400,7 +400,11 @@ public final class ShareGroup implements GroupProtocol {
         context.write(
             ShareRecords.CURRENT.key(memberId), new Current(epoch, data.memberEpoch(), assignment));
       }
-      response.setAssignment(Descriptions.assignment(assignment));
+      boolean isKnown =
+          data.memberEpoch() == current.epoch()
+              && data.subscribedTopicNames() == null
+              && current.assignment().equals(assignment);
+      response.setAssignment(isKnown ? null : Descriptions.assignment(assignment));
     }
     context.reply(requestId, request, response);
   }

@@ -64,7 +64,8 @@ final class ShareRecords {
    */
   record Epoch(int value, long metadataHash) implements RecordValue {
 
-    static final Epoch NONE = new Epoch(0, 0);
+    /** A new group has epoch 1, as in Kafka, so that no member ever has the epoch of a join. */
+    static final Epoch NONE = new Epoch(1, 0);
 
     @Override
     public void write(RecordWriter out) {
@@ -80,7 +81,7 @@ final class ShareRecords {
    */
   record TargetEpoch(int value, long assignedAtMs) implements RecordValue {
 
-    static final TargetEpoch NONE = new TargetEpoch(0, 0);
+    static final TargetEpoch NONE = new TargetEpoch(Epoch.NONE.value(), 0);
     private static final int TIMESTAMP_TAG = 0;
 
     @Override
