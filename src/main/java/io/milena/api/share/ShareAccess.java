@@ -2,6 +2,7 @@ package io.milena.api.share;
 
 import io.milena.api.LeaderLookup;
 import io.milena.metadata.config.group.GroupConfigLookup;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.RequestContext;
@@ -31,6 +32,14 @@ record ShareAccess(
    * @param id the node ID, or -1 if it is unknown
    */
   record Leader(int id, int epoch, LeaderLookup.@Nullable Address address) {}
+
+  /** Rejects the request unless the feature {@code share.version} is enabled. */
+  void requireEnabled() {
+    if (!ClusterFeatures.isEnabled(lookup.image(), ClusterFeatures.SHARE_VERSION)) {
+      throw Errors.UNSUPPORTED_VERSION.exception(
+          "Share groups are disabled. Raise the feature share.version to enable them.");
+    }
+  }
 
   /**
    * Returns the leader replica of a partition that the caller may read.

@@ -48,6 +48,7 @@ final class ShareAcknowledgeHandler implements ApiHandler {
   @Override
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     ShareAcknowledgeRequestData request = (ShareAcknowledgeRequestData) message;
+    access.requireEnabled();
     ShareSession.Id id = ShareSessions.idOf(context, request.groupId(), request.memberId());
     if (request.shareSessionEpoch() == ShareSession.INITIAL_EPOCH) {
       throw Errors.INVALID_SHARE_SESSION_EPOCH.exception(

@@ -69,6 +69,7 @@ final class ShareFetchHandler implements ApiHandler {
   @Override
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     ShareFetchRequestData request = (ShareFetchRequestData) message;
+    access.requireEnabled();
     ShareSession.Id id = ShareSessions.idOf(context, request.groupId(), request.memberId());
     Map<SharePartitionKey, List<AcknowledgementBatch>> requested = partitionsOf(id, request);
     int epoch = request.shareSessionEpoch();
