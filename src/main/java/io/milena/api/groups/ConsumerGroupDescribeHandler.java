@@ -4,6 +4,8 @@ import io.milena.api.AuthorizedOperations;
 import io.milena.api.Stages;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.group.consumer.ConsumerRequest;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletableFuture;
@@ -25,9 +27,11 @@ import org.apache.kafka.common.resource.ResourceType;
 final class ConsumerGroupDescribeHandler implements ApiHandler {
 
   private final GroupCoordinator coordinator;
+  private final MetadataService metadata;
 
-  ConsumerGroupDescribeHandler(GroupCoordinator coordinator) {
+  ConsumerGroupDescribeHandler(GroupCoordinator coordinator, MetadataService metadata) {
     this.coordinator = coordinator;
+    this.metadata = metadata;
   }
 
   @Override
@@ -61,7 +65,7 @@ final class ConsumerGroupDescribeHandler implements ApiHandler {
   private CompletionStage<DescribedGroup> describe(
       RequestContext context, String groupId, boolean includesOperations) {
     ConsumerRequest.Describe request = new ConsumerRequest.Describe(groupId);
-    Errors error = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, groupId);
+    Errors error = validate(context, groupId);
     if (error != Errors.NONE) {
       return CompletableFuture.completedFuture(request.errorResponse(error));
     }
@@ -77,6 +81,14 @@ final class ConsumerGroupDescribeHandler implements ApiHandler {
               ? group.setAuthorizedOperations(AuthorizedOperations.onGroup(context, groupId))
               : group;
         });
+  }
+
+  private Errors validate(RequestContext context, String groupId) {
+    if (!ClusterFeatures.isEnabled(metadata.image(), ClusterFeatures.GROUP_VERSION)) {
+      return Errors.UNSUPPORTED_VERSION; // The Admin client then sends DescribeGroups.
+    }
+    Errors error = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, groupId);
+    return error == Errors.NONE && groupId.isEmpty() ? Errors.INVALID_GROUP_ID : error;
   }
 
   private static boolean mayDescribeTopics(RequestContext context, DescribedGroup group) {

@@ -18,7 +18,7 @@ public final class GroupHandlers {
         new HeartbeatHandler(coordinator),
         new LeaveGroupHandler(coordinator),
         new ConsumerGroupHeartbeatHandler(coordinator, metadata),
-        new ConsumerGroupDescribeHandler(coordinator),
+        new ConsumerGroupDescribeHandler(coordinator, metadata),
         new OffsetCommitHandler(coordinator, new OffsetCommits(metadata)),
         new OffsetFetchHandler(coordinator, metadata),
         new OffsetDeleteHandler(coordinator, metadata),

@@ -56,6 +56,9 @@ public final class OffsetDeleteHandler implements ApiHandler {
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     OffsetDeleteRequestData data = (OffsetDeleteRequestData) message;
     context.require(AclOperation.DELETE, ResourceType.GROUP, data.groupId());
+    if (data.groupId().isEmpty()) {
+      throw Errors.INVALID_GROUP_ID.exception();
+    }
     MetadataImage image = metadata.image();
     OffsetDeleteRequestTopicCollection known = new OffsetDeleteRequestTopicCollection();
     for (OffsetDeleteRequestTopic topic : data.topics()) {

@@ -37,10 +37,10 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
   private static final short FIRST_VERSION_WITH_ABORTABLE = 4;
   private static final short FIRST_VERSION_THAT_ADDS = 5;
   private static final short FIRST_VERSION_WITH_TOPIC_IDS = 6;
-  private static final short FIRST_VERSION_WITH_STALE_EPOCH = 6;
+  private static final short FIRST_VERSION_WITH_GROUP_ERRORS = 6;
 
   /** The OffsetCommit version that determines which error codes the group coordinator returns. */
-  private static final short OFFSET_COMMIT_VERSION = 8;
+  private static final short OFFSET_COMMIT_VERSION = 9;
 
   private final GroupCoordinator groups;
   private final OffsetCommits commits;
@@ -132,9 +132,12 @@ public final class TxnOffsetCommitHandler implements ApiHandler {
     return new GroupRequest.CommitOffsets(commit, OFFSET_COMMIT_VERSION).errorResponse(error);
   }
 
-  /** Older versions report a stale member epoch as an illegal generation. */
+  /** Older versions report a stale member epoch or a missing group as an illegal generation. */
   private static short toClientCode(short errorCode, short version) {
-    return errorCode == Errors.STALE_MEMBER_EPOCH.code() && version < FIRST_VERSION_WITH_STALE_EPOCH
+    boolean isGroupError =
+        errorCode == Errors.STALE_MEMBER_EPOCH.code()
+            || errorCode == Errors.GROUP_ID_NOT_FOUND.code();
+    return isGroupError && version < FIRST_VERSION_WITH_GROUP_ERRORS
         ? Errors.ILLEGAL_GENERATION.code()
         : errorCode;
   }
