@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Runs an external client command and captures its output. The test is skipped if the client is not
@@ -24,7 +25,7 @@ final class ForeignClient {
 
   static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
-  private static final long TIMEOUT_S = 120;
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private ForeignClient() {}
 
@@ -51,12 +52,18 @@ final class ForeignClient {
   /** Runs the command, asserts that it exits with status 0 and returns its output. */
   static String run(Map<String, String> environment, String input, String... command)
       throws Exception {
+    return run(TIMEOUT, environment, input, command);
+  }
+
+  static String run(
+      Duration timeout, Map<String, String> environment, String input, String... command)
+      throws Exception {
     Path output = Files.createTempFile("milena-client", ".txt");
     try {
       ProcessBuilder builder = builder(List.of(command), environment);
       Process process = builder.redirectOutput(output.toFile()).start();
       write(process, input);
-      boolean ended = process.waitFor(TIMEOUT_S, TimeUnit.SECONDS);
+      boolean ended = process.waitFor(timeout);
       if (!ended) {
         process.destroyForcibly().waitFor();
       }
@@ -71,6 +78,32 @@ final class ForeignClient {
 
   static String run(String... command) throws Exception {
     return run(Map.of(), "", command);
+  }
+
+  /** Returns the command that runs a short-lived JVM with the jars of an installed directory. */
+  static String[] java(String jars, String... arguments) {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                JAVA,
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                installed(jars) + "/*"));
+    command.addAll(List.of(arguments));
+    return command.toArray(String[]::new);
+  }
+
+  /**
+   * Runs one of Kafka's tools as its shell script does, and returns its output.
+   *
+   * @param name the main class, relative to {@code org.apache.kafka}
+   * @param arguments the arguments except {@code --bootstrap-server}, separated by spaces
+   */
+  static String runKafkaTool(String name, String bootstrap, String arguments) throws Exception {
+    String line =
+        "org.apache.kafka.%s --bootstrap-server %s %s".formatted(name, bootstrap, arguments);
+    return run(java("kafka", line.split(" ")));
   }
 
   private static Process start(List<String> command, Map<String, String> environment, String input)

@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Properties;
-import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
 
@@ -43,28 +42,18 @@ final class KafkaBroker implements AutoCloseable {
       all.store(writer, null);
     }
     ForeignClient.run(
-        java(
+        ForeignClient.java(
+            "broker",
             "kafka.tools.StorageTool",
             "format",
             "--standalone",
             "--cluster-id=" + Uuid.randomUuid(),
             "--config=" + file));
     process =
-        new ProcessBuilder(java("kafka.Kafka", file.toString()))
+        new ProcessBuilder(ForeignClient.java("broker", "kafka.Kafka", file.toString()))
             .redirectErrorStream(true)
             .redirectOutput(directory.resolve("output.txt").toFile())
             .start();
-  }
-
-  private static String[] java(String... arguments) {
-    Stream<String> java =
-        Stream.of(
-            ForeignClient.JAVA,
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            ForeignClient.installed("broker") + "/*");
-    return Stream.concat(java, Stream.of(arguments)).toArray(String[]::new);
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.milena.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -133,20 +132,6 @@ class NewestClientsIT {
           tools.TopicCommand | --delete --topic tools | ''
           """)
   void kafkasTools(String name, String arguments, String expected) throws Exception {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                JAVA,
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                INSTALLED.resolve("kafka") + "/*",
-                "org.apache.kafka." + name,
-                "--bootstrap-server",
-                node.bootstrap()));
-    if (!arguments.isEmpty()) {
-      command.addAll(List.of(arguments.split(" ")));
-    }
-    assertThat(ForeignClient.run(command.toArray(String[]::new))).contains(expected);
+    assertThat(ForeignClient.runKafkaTool(name, node.bootstrap(), arguments)).contains(expected);
   }
 }

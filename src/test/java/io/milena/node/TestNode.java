@@ -1,6 +1,7 @@
 package io.milena.node;
 
 import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartOptions;
 import io.milena.security.ScramPasswords;
@@ -98,7 +99,12 @@ public final class TestNode implements AutoCloseable {
 
   /** Returns whether this node's metadata contains the topic. */
   public boolean knows(String topic) {
-    return node.metadata().service().image().topic(topic) != null;
+    return image().topic(topic) != null;
+  }
+
+  /** Returns this node's current metadata. */
+  public MetadataImage image() {
+    return node.metadata().service().image();
   }
 
   public Admin admin() {

@@ -25,22 +25,22 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** A topic with one partition, and a share group of the same name that starts at its beginning. */
-record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
+public record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
 
   /** Node settings that keep the tests short. */
-  static final Map<String, String> NODE_SETTINGS =
+  public static final Map<String, String> NODE_SETTINGS =
       Map.of(
           "share.coordinator.state.topic.num.partitions",
           "1",
           "group.share.min.record.lock.duration.ms",
           "1000");
 
-  static TestQueue create(TestNode node, Admin admin, String name, Map<String, String> groupConfig)
-      throws Exception {
+  public static TestQueue create(
+      TestNode node, Admin admin, String name, Map<String, String> groupConfig) throws Exception {
     return create(node, admin, new NewTopic(name, 1, (short) 1), groupConfig);
   }
 
-  static TestQueue create(
+  public static TestQueue create(
       TestNode node, Admin admin, NewTopic topic, Map<String, String> groupConfig)
       throws Exception {
     Map<String, String> config = new HashMap<>(groupConfig);
@@ -51,7 +51,7 @@ record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
     return new TestQueue(node, admin, topic.name(), topicId);
   }
 
-  static void configure(
+  public static void configure(
       Admin admin, ConfigResource.Type type, String name, Map<String, String> config)
       throws Exception {
     List<AlterConfigOp> changes =
@@ -64,7 +64,7 @@ record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
   }
 
   /** Returns a record with headers, which are given as alternating names and values. */
-  ProducerRecord<String, String> job(String key, String value, String... headers) {
+  public ProducerRecord<String, String> job(String key, String value, String... headers) {
     ProducerRecord<String, String> record = new ProducerRecord<>(name, key, value);
     for (int i = 0; i < headers.length; i += 2) {
       record.headers().add(headers[i], headers[i + 1].getBytes(StandardCharsets.UTF_8));
@@ -73,12 +73,12 @@ record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
   }
 
   /** Returns records whose values are the numbers from 0. */
-  List<ProducerRecord<String, String>> jobs(int count) {
+  public List<ProducerRecord<String, String>> jobs(int count) {
     return IntStream.range(0, count).mapToObj(i -> job("k", Integer.toString(i))).toList();
   }
 
   /** Produces records in as few batches as possible. */
-  void produce(List<ProducerRecord<String, String>> records) {
+  public void produce(List<ProducerRecord<String, String>> records) {
     try (var producer = node.producer(Map.of("linger.ms", "60000", "compression.type", "lz4"))) {
       var results = records.stream().map(producer::send).toList();
       producer.flush();
@@ -87,7 +87,7 @@ record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
   }
 
   /** Returns a subscribed consumer that acknowledges explicitly. */
-  KafkaShareConsumer<String, String> consumer(Map<String, String> settings) {
+  public KafkaShareConsumer<String, String> consumer(Map<String, String> settings) {
     Map<String, Object> all = new HashMap<>();
     all.put("bootstrap.servers", node.bootstrap());
     all.put("group.id", name);
@@ -101,7 +101,8 @@ record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
   }
 
   /** Returns the next records that a consumer receives. */
-  static List<ConsumerRecord<String, String>> take(KafkaShareConsumer<String, String> consumer) {
+  public static List<ConsumerRecord<String, String>> take(
+      KafkaShareConsumer<String, String> consumer) {
     List<ConsumerRecord<String, String>> records = new ArrayList<>();
     Await.until(
         () -> {
@@ -113,7 +114,7 @@ record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
   }
 
   /** Takes the next records, acknowledges them all, and waits for the confirmation. */
-  static List<ConsumerRecord<String, String>> process(
+  public static List<ConsumerRecord<String, String>> process(
       KafkaShareConsumer<String, String> consumer, AcknowledgeType type) {
     List<ConsumerRecord<String, String>> records = take(consumer);
     records.forEach(record -> consumer.acknowledge(record, type));
@@ -122,7 +123,7 @@ record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
   }
 
   /** Accepts at least a number of records, and returns their values. */
-  static List<String> accept(KafkaShareConsumer<String, String> consumer, int count) {
+  public static List<String> accept(KafkaShareConsumer<String, String> consumer, int count) {
     List<String> values = new ArrayList<>();
     while (values.size() < count) {
       process(consumer, AcknowledgeType.ACCEPT).forEach(record -> values.add(record.value()));

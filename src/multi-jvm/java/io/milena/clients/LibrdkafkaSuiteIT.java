@@ -1,0 +1,139 @@
+package io.milena.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.node.Await;
+import io.milena.node.TestNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Runs librdkafka's own tests of consumers, with the consumer protocol (KIP-848), and of share
+ * consumers, each against new nodes. A test is named by its number, or by NUMBER:PART for its
+ * subtests whose names contain PART. {@code -Dmilena.librdkafka.tests=0170,0171} selects tests.
+ */
+@Timeout(1_300)
+@Execution(ExecutionMode.CONCURRENT)
+class LibrdkafkaSuiteIT {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(20);
+
+  /**
+   * The one subtest of 0045 that is left out expects the topics of a pattern to be assigned later
+   * than those subscribed by name. Milena assigns them together.
+   */
+  private static final String CONSUMER_GROUPS =
+      """
+      0018 0026 0029 0030 0033 0050 0056 0069 0083 0089 0091 0093 0099 0102 0103 0107
+      0109 0113 0118 0122 0130 0137 0140 0153 0081:Group 0081:Configs_groups
+      0045:test_regex 0045:partchange 0045:topic_remove 0045:many_updates
+      """;
+
+  /**
+   * The one subtest of 0180 that is left out expects that {@code fetch.max.bytes=0} delivers
+   * nothing. Milena always delivers the first batch, as for any other small value (KIP-74).
+   */
+  private static final String SHARE_GROUPS =
+      """
+      0170 0171 0172 0173 0174 0175 0176 0177 0178 0179 0181 0184 0185
+      0180:max_poll_records 0180:fetch_max_bytes_one 0180:fetch_min_bytes
+      0180:receive_message_max_bytes 0180:termination_signal 0180:conn_idle
+      """;
+
+  /** These tests assume that partitions have different leaders, or several replicas. */
+  private static final List<String> ON_THREE_NODES = List.of("0103", "0179");
+
+  static Stream<String> tests() {
+    String all = CONSUMER_GROUPS + SHARE_GROUPS;
+    return Stream.of(System.getProperty("milena.librdkafka.tests", all).split("[\\s,]+"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("tests")
+  void passes(String test, @TempDir Path directory) throws Exception {
+    Path runner = ForeignClient.installed("librdkafka-tests/tests/test-runner");
+    String[] parts = test.split(":");
+    List<TestNode> nodes = new ArrayList<>();
+    try {
+      start(nodes, ON_THREE_NODES.contains(parts[0]) ? 3 : 1, directory);
+      Files.writeString(
+          directory.resolve("test.conf"),
+          "bootstrap.servers=" + nodes.getFirst().bootstrap() + "\ntest.timeout.multiplier=5\n");
+      writeAclTool(directory);
+      Path build = runner.getParent().getParent();
+      Map<String, String> environment =
+          Map.of(
+              "LD_LIBRARY_PATH",
+              build.resolve("src") + ":" + build.resolve("src-cpp"),
+              "KAFKA_PATH",
+              directory.toString(),
+              "BROKERS",
+              nodes.getFirst().bootstrap(),
+              "TEST_CONSUMER_GROUP_PROTOCOL",
+              "consumer",
+              "TEST_KAFKA_VERSION",
+              "4.4.0",
+              "TESTS",
+              parts[0],
+              "SUBTESTS",
+              parts.length > 1 ? parts[1] : "");
+      // -L leaves out the tests that use only librdkafka's mock broker.
+      String output =
+          ForeignClient.run(
+              TIMEOUT,
+              environment,
+              "",
+              "env",
+              "--chdir=" + directory,
+              runner.toString(),
+              "-L",
+              "-p1");
+      assertThat(output).containsPattern("Test " + parts[0] + "_\\w+ PASSED");
+      if (parts.length > 1) {
+        assertThat(output).containsPattern(parts[1] + ".*: PASS");
+      }
+    } finally {
+      TestNode.closeAll(nodes);
+    }
+  }
+
+  /** Test 0109 calls this script of Kafka's distribution. */
+  private static void writeAclTool(Path directory) throws IOException {
+    Path script = Files.createDirectory(directory.resolve("bin")).resolve("kafka-acls.sh");
+    String command =
+        String.join("' '", ForeignClient.java("kafka", "org.apache.kafka.tools.AclCommand"));
+    Files.writeString(script, "#!/bin/sh\nexec '" + command + "' \"$@\"\n");
+    Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+  }
+
+  private static void start(List<TestNode> nodes, int count, Path directory) {
+    Map<String, String> settings = new HashMap<>();
+    settings.put("num.partitions", "4");
+    settings.put(
+        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    settings.put("allow.everyone.if.no.acl.found", "true");
+    settings.put("share.coordinator.state.topic.num.partitions", "4");
+    for (int id = 1; id <= count; id++) {
+      nodes.add(TestNode.start(directory.resolve("node" + id), settings));
+      settings.put("milena.cluster.join", nodes.getFirst().bootstrap());
+    }
+    try (Admin admin = nodes.getFirst().admin()) {
+      Await.until(() -> admin.describeCluster().nodes().get().size() == count, "all nodes");
+    }
+  }
+}
