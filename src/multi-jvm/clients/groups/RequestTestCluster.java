@@ -33,9 +33,9 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.metadata.LeaderAndIsr;
 
 /**
- * Milena nodes that Kafka's tests can use as a {@link ClusterInstance}. The tests ask Kafka's
- * broker objects only for ports, settings and topic metadata. These objects are mocks that answer
- * from the nodes. All requests go to the nodes over sockets.
+ * Milena nodes that Kafka's tests can use as a {@link ClusterInstance}. The tests query Kafka's
+ * broker objects only for ports, settings and topic metadata. These objects are mocks that read
+ * them from the nodes. All requests go to the nodes over sockets.
  */
 final class RequestTestCluster implements AutoCloseable {
 
