@@ -75,7 +75,9 @@ public final class QueueDiagnosis {
       add(
           Severity.NOTE,
           "has no members",
-          "No member is taking its %s.".formatted(Finding.count(available, "ready job")),
+          "No member is taking its %s%s."
+              .formatted(
+                  queue.unexamined() > 0 ? "up to " : "", Finding.count(available, "ready job")),
           "Start its workers, or delete the group if it is no longer needed.");
     }
   }

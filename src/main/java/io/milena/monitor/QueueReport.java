@@ -48,13 +48,17 @@ public record QueueReport(List<Partition> partitions) {
     return partitions.stream().flatMap(each -> Stream.ofNullable(each.status()));
   }
 
-  /** Returns false if the group has partitions, but the status of none of them is known. */
+  /**
+   * Returns whether the status of any partition is known. There are no partitions if the caller may
+   * not describe them, or if the coordinator runs a release that does not report them.
+   */
   public boolean isKnown() {
-    return partitions.isEmpty() || known().findAny().isPresent();
+    return known().findAny().isPresent();
   }
 
   public GroupLag lag() {
-    return new GroupLag(counts().lag(), partitions.size() - (int) known().count());
+    return new GroupLag(
+        counts().lag(), partitions.isEmpty() ? 1 : partitions.size() - (int) known().count());
   }
 
   public RecordCounts counts() {
@@ -70,7 +74,7 @@ public record QueueReport(List<Partition> partitions) {
    * be delayed, blocked or filtered.
    */
   public long unexamined() {
-    return known().filter(each -> !each.isExact()).mapToLong(each -> each.counts().unread()).sum();
+    return known().mapToLong(SharePartitionStatus::unexamined).sum();
   }
 
   /** Returns the timestamp of the oldest incomplete record, or null if there is none. */

@@ -38,6 +38,11 @@ public record SharePartitionStatus(
         List.of());
   }
 
+  /** Returns the number of unread records that may turn out to be delayed, blocked or filtered. */
+  public long unexamined() {
+    return isExact ? 0 : counts.unread();
+  }
+
   /** Returns this status with other counts. */
   public SharePartitionStatus with(
       RecordCounts newCounts, boolean areExact, List<Long> newHeldOffsets) {

@@ -54,7 +54,7 @@ final class QueueDescription {
           "%d of the ready jobs have not been examined yet, and may turn out to be delayed, blocked or filtered"
               .formatted(queue.unexamined()));
     }
-    if (queue.lag().unknownPartitions() > 0) {
+    if (queue.partitions().stream().anyMatch(each -> each.status() == null)) {
       lines.add(
           "the counts omit the partitions marked '-': their leader did not respond, or the group"
               + " has not started to read them");

@@ -142,7 +142,7 @@ record ShareLoop(
       return Remaining.MORE; // The group may not have been created yet.
     }
     RecordCounts counts = queue.counts();
-    if (!queue.partitions().isEmpty() && queue.lag().total() != null && counts.available() == 0) {
+    if (queue.lag().total() != null && counts.available() == 0) {
       return counts.locked() == 0 ? Remaining.NONE : Remaining.LOCKED;
     }
     if (isLate) {

@@ -79,7 +79,8 @@ final class QueueCollector implements MultiCollector {
     final Samples jobs =
         new Samples(
             "milena_share_jobs",
-            "Incomplete jobs of a share group: ready, locked, delayed, blocked or failed");
+            "Incomplete jobs of a share group: ready, locked, delayed, blocked, failed or"
+                + " unexamined");
     final Samples paused =
         new Samples(
             "milena_share_paused",
@@ -98,7 +99,8 @@ final class QueueCollector implements MultiCollector {
 
     void add(SharePartitionStatus status, Labels labels) {
       RecordCounts counts = status.counts();
-      jobs.add(counts.available(), labels.add("state", "ready"))
+      jobs.add(counts.available() - status.unexamined(), labels.add("state", "ready"))
+          .add(status.unexamined(), labels.add("state", "unexamined"))
           .add(counts.locked(), labels.add("state", "locked"))
           .add(counts.delayed(), labels.add("state", "delayed"))
           .add(counts.blocked(), labels.add("state", "blocked"))

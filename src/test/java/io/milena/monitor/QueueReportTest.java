@@ -1,0 +1,53 @@
+package io.milena.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.share.DeliveryTotals;
+import io.milena.share.PauseReason;
+import io.milena.share.RecordCounts;
+import io.milena.share.SharePartitionStatus;
+import io.milena.share.state.SkipCounts;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class QueueReportTest {
+
+  private static final QueueReport.Partition UNKNOWN =
+      new QueueReport.Partition("jobs", 9, null, Backlog.NONE);
+
+  @Test
+  void unknownCountsAreNotReportedAsZero() {
+    for (QueueReport queue :
+        List.of(new QueueReport(List.of()), new QueueReport(List.of(UNKNOWN)))) {
+      assertThat(queue.isKnown()).isFalse();
+      assertThat(queue.lag().total()).isNull();
+    }
+    QueueReport partial = new QueueReport(List.of(partition(0, PauseReason.NONE), UNKNOWN));
+    assertThat(partial.lag()).isEqualTo(new GroupLag(15, 1));
+    assertThat(partial.unexamined()).isEqualTo(10);
+  }
+
+  @ParameterizedTest
+  @EnumSource(value = PauseReason.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void everyPauseIsExplained(PauseReason reason) {
+    QueueReport queue =
+        new QueueReport(
+            List.of(partition(0, PauseReason.NONE), partition(1, reason), partition(2, reason)));
+    assertThat(QueueDiagnosis.of("g", 1, queue))
+        .singleElement()
+        .satisfies(finding -> {
+          assertThat(finding.title()).isEqualTo("Group g is paused in jobs-1 and 1 more");
+          assertThat(finding.cause()).isEqualTo(reason.description());
+        });
+  }
+
+  private static QueueReport.Partition partition(int number, PauseReason reason) {
+    RecordCounts counts = new RecordCounts(10, 0, 2, 3, 0, 0, 0);
+    SharePartitionStatus status =
+        new SharePartitionStatus(
+            0, counts, false, SkipCounts.NONE, DeliveryTotals.NONE, reason, "", List.of());
+    return new QueueReport.Partition("jobs", number, status, 1_000);
+  }
+}
