@@ -349,40 +349,40 @@ class ConsoleIT {
 
   @Test
   void aConsumerGroupShowsEpochsAndTheMemberThatMustRevoke() throws Exception {
-    create("shipments");
+    create("pallets");
     Map<String, String> settings =
         Map.of("group.id", "packing", "group.protocol", "consumer", "client.id", "packer");
     try (KafkaConsumer<String, String> slow = nodes.getFirst().consumer(settings);
         KafkaConsumer<String, String> joining = nodes.getFirst().consumer(settings)) {
-      slow.subscribe(List.of("shipments"));
+      slow.subscribe(List.of("pallets"));
       Await.until(
           () -> slow.poll(Duration.ofMillis(100)).isEmpty() && slow.assignment().size() == 3,
           "the assignment");
-      visitor.open("/groups", "packing consumer Stable shipments 1");
+      visitor.open("/groups", "packing consumer Stable pallets 1");
       visitor.press("packing");
-      visitor.sees("consumer group, epoch", "shipments 0-2");
-      joining.subscribe(List.of("shipments"));
+      visitor.sees("consumer group, epoch", "pallets 0-2");
+      joining.subscribe(List.of("pallets"));
       Await.until(
           () ->
               joining.poll(Duration.ofMillis(100)).isEmpty()
                   && visitor.text().contains("revoking 1 partition"),
           "the pending revocation");
-      visitor.sees("shipments 0 packer", "shipments 1 packer", "shipments 2 packer");
+      visitor.sees("pallets 0 packer", "pallets 1 packer", "pallets 2 packer");
       assertThat(
               Commands.run(0, "groups", "describe", "packing", "-b", nodes.getFirst().bootstrap()))
           .contains("consumer group, epoch", "packer at 127.0.0.1 joined")
-          .containsPattern("shipments:\\S+ +shipments:\\d");
+          .containsPattern("pallets:\\S+ +pallets:\\d");
       visitor.inspect("consumer-group");
     }
   }
 
   @Test
   void aQueueShowsItsJobsAndSendsADeadLetterBack() throws Exception {
-    create("mails");
+    create("newsletters");
     admin
         .createTopics(
             List.of(
-                new NewTopic("dlq.mails", 1, (short) 1)
+                new NewTopic("dlq.newsletters", 1, (short) 1)
                     .configs(Map.of("errors.deadletterqueue.group.enable", "true"))))
         .all()
         .get();
@@ -395,9 +395,9 @@ class ConsoleIT {
         nodes.getFirst().bootstrap(),
         "--config=share.auto.offset.reset=earliest",
         "--config=share.order=key",
-        "--config=errors.deadletterqueue.topic.name=dlq.mails",
+        "--config=errors.deadletterqueue.topic.name=dlq.newsletters",
         "--config=errors.deadletterqueue.copy.record.enable=true");
-    orders("mails", 0, 1);
+    orders("newsletters", 0, 1);
     Map<String, Object> settings =
         Map.of(
             "bootstrap.servers",
@@ -410,7 +410,7 @@ class ConsoleIT {
             "explicit");
     try (var worker =
         new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
-      worker.subscribe(List.of("mails"));
+      worker.subscribe(List.of("newsletters"));
       worker.acknowledge(
           worker.poll(Duration.ofMinutes(1)).iterator().next(), AcknowledgeType.REJECT);
       worker.commitSync();
@@ -419,18 +419,18 @@ class ConsoleIT {
           "share group, epoch",
           "Dead-lettered 1",
           "mailer-1 127.0.0.1",
-          "mails 0-2");
+          "newsletters 0-2");
     }
-    orders("mails", 1, 31);
-    orders("mails", 1, 5);
+    orders("newsletters", 1, 31);
+    orders("newsletters", 1, 5);
     visitor.sees("has no members", "Lag 34 records", "Ready 30", "Blocked 4");
     visitor.inspect("queue");
     visitor.press("Dead letters");
-    visitor.sees("mails-0 · 0 rejected: The record was rejected. 1 order-0");
+    visitor.sees("newsletters-0 · 0 rejected: The record was rejected. 1 order-0");
     visitor.inspect("dead-letters");
     visitor.openDialog("Send 1 back");
     visitor.press("Preview");
-    visitor.sees("mails-0 for mailer");
+    visitor.sees("newsletters-0 for mailer");
     visitor.press("Send back");
     visitor.sees("Sent 1 record back");
     visitor.press("Settings");
@@ -439,12 +439,12 @@ class ConsoleIT {
     visitor.enter();
     visitor.sees("Changed share.order");
     visitor.inspect("group-settings");
-    visitor.open("/groups", "mailer share Empty mails 0 35");
+    visitor.open("/groups", "mailer share Empty newsletters 0 35");
     visitor.press("mailer");
     visitor.openDialog("Reset offsets");
     visitor.type("To", "latest");
     visitor.press("Preview");
-    visitor.sees("mails-1 0 12 skips 12");
+    visitor.sees("newsletters-1 0 12 skips 12");
     visitor.press("Reset offsets");
     visitor.sees("Lag 0 records", "Dead-lettered 0");
   }
