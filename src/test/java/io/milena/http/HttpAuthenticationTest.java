@@ -3,9 +3,7 @@ package io.milena.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.network.sasl.Credentials;
 import io.milena.network.sasl.SaslConfig;
@@ -25,7 +23,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Tests the HTTP port of a node whose Kafka listener requires authentication. */
 @Timeout(120)
@@ -133,20 +130,14 @@ class HttpAuthenticationTest {
 
   @Test
   void logsRejectedUserButNoSecret() throws Exception {
-    Logger logger = (Logger) LoggerFactory.getLogger("io.milena.network");
-    ListAppender<ILoggingEvent> lines = new ListAppender<>();
-    lines.start();
-    logger.addAppender(lines);
-    try {
+    try (LogCapture lines = LogCapture.ofListeners()) {
       String token = provider.token("others", 10);
       String password = Base64.getEncoder().encodeToString("ana:hunter2".getBytes());
       String responses = send("Bearer " + token).body() + send("Basic " + password).body();
-      String logged = lines.list.toString();
+      String logged = lines.messages().toString();
       assertThat(logged)
           .contains("127.0.0.1", "'ana' failed to authenticate", "the password is wrong");
       assertThat(logged + responses).doesNotContain(token, password, "hunter2");
-    } finally {
-      logger.detachAppender(lines);
     }
   }
 

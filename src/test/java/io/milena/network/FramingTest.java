@@ -2,6 +2,7 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.network.handler.ApiHandler;
 import java.io.ByteArrayOutputStream;
@@ -267,7 +268,7 @@ class FramingTest {
       notServed
     };
     try (WireServer server = start(heartbeat);
-        LoggedWarnings warnings = new LoggedWarnings();
+        LogCapture warnings = LogCapture.ofListeners();
         WireClient other = server.connect()) {
       for (int i = 0; i < bad.length; i++) {
         try (WireClient client = server.connect()) {
@@ -296,7 +297,7 @@ class FramingTest {
             start(
                 ScriptedHandler.responding(
                     ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData()));
-        LoggedWarnings warnings = new LoggedWarnings()) {
+        LogCapture warnings = LogCapture.ofListeners()) {
       // A close between frames (0 bytes) is not logged.
       for (int sent : new int[] {3, 4, good.length - 1, 0}) {
         try (WireClient client = server.connect()) {

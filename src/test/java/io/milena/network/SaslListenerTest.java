@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.LogCapture;
 import io.milena.Seeds;
 import io.milena.api.security.SaslHandlers;
 import io.milena.common.Clock;
@@ -41,16 +42,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests how a SASL listener handles input before and after authentication. */
 @Timeout(120)
+@Isolated("asserts on the warnings of all listeners")
 class SaslListenerTest {
 
   private static final byte[] ANA = "\0ana\0secret".getBytes(UTF_8);
   private static final short PRIVATE_KEY = PrivateApi.KEY_MIN + 7;
 
   private final AtomicInteger served = new AtomicInteger();
-  private final LoggedWarnings warnings = new LoggedWarnings();
+  private final LogCapture warnings = LogCapture.ofListeners();
   private WireServer server;
 
   private static Map<String, String> settings(String more) {

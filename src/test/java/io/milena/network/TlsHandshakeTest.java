@@ -3,6 +3,7 @@ package io.milena.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
@@ -123,7 +124,7 @@ class TlsHandshakeTest {
                 Map.of("ssl.client.auth", "required", "ssl.enabled.protocols", version),
                 Clock.system(),
                 List.of());
-        LoggedWarnings warnings = new LoggedWarnings()) {
+        LogCapture warnings = LogCapture.ofListeners()) {
       assertThatThrownBy(() -> exchange(server, trusting(authority.trusting())))
           .isInstanceOf(IOException.class);
       assertThatThrownBy(() -> exchange(server, trusting(strange))).isInstanceOf(IOException.class);
@@ -143,7 +144,7 @@ class TlsHandshakeTest {
   @Test
   void logsClientThatDoesNotTrustTheNode() throws Exception {
     try (WireServer server = start(Map.of(), Clock.system(), List.of());
-        LoggedWarnings warnings = new LoggedWarnings()) {
+        LogCapture warnings = LogCapture.ofListeners()) {
       PrivateClient client = PrivateClient.ofNonMember(trusting(untrusted.trusting()), null);
       InetSocketAddress address =
           new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
@@ -158,7 +159,7 @@ class TlsHandshakeTest {
   @Test
   void invalidHandshakeClosesConnectionAndLogsOneLine() throws Exception {
     try (WireServer server = start(Map.of(), Clock.system(), List.of());
-        LoggedWarnings warnings = new LoggedWarnings()) {
+        LogCapture warnings = LogCapture.ofListeners()) {
       try (WireClient plain = new WireClient(server.port())) {
         plain.send(HEARTBEAT);
         assertThat(plain.isClosedByServer()).as("closed without a response").isTrue();
@@ -193,7 +194,7 @@ class TlsHandshakeTest {
   void closesConnectionWithStalledHandshake() throws Exception {
     ManualClock clock = new ManualClock();
     try (WireServer server = start(Map.of(), clock, WireServer.recording());
-        LoggedWarnings warnings = new LoggedWarnings();
+        LogCapture warnings = LogCapture.ofListeners();
         WireClient idle = new WireClient(server.port());
         WireClient started = new WireClient(server.port())) {
       new WireClient(server.port()).close();

@@ -13,9 +13,11 @@ import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests the HTTP listener of a node that has no explicit HTTP address. */
 @Timeout(120)
+@Isolated("counts the threads of the process")
 class HttpListenerTest {
 
   @TempDir private Path data;

@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.milena.FreePorts;
+import io.milena.LogCapture;
 import io.milena.cluster.MetadataMember;
 import io.milena.metadata.image.NodeImage;
 import io.milena.node.joining.Registration;
@@ -360,28 +359,21 @@ class ThreeNodesTest {
       nodes.removeLast();
     }
     Logger logger = (Logger) LoggerFactory.getLogger(Registration.class);
-    ListAppender<ILoggingEvent> logged = new ListAppender<>();
-    logged.start();
-    logger.addAppender(logged);
     logger.setLevel(Level.INFO);
-    try {
+    try (LogCapture logged = LogCapture.of(Registration.class)) {
       CompletableFuture<TestNode> second = CompletableFuture.supplyAsync(() -> start(2), THREADS);
       // Nodes of other tests write to the same logger.
       Await.until(
           () ->
-              List.copyOf(logged.list).stream()
-                  .map(ILoggingEvent::getFormattedMessage)
-                  .anyMatch(message ->
-                      message.startsWith(
-                          "waiting for other nodes: the metadata quorum needs 1 more of node 1 ("
-                              + clusterAddress
-                              + ")")),
+              logged.contains(
+                  "waiting for other nodes: the metadata quorum needs 1 more of node 1 ("
+                      + clusterAddress
+                      + ")"),
           "node 2 logs the missing voter");
       nodes.add(TestNode.start(directory.resolve("node-1"), voter));
       second.join();
     } finally {
       logger.setLevel(null);
-      logger.detachAppender(logged);
     }
   }
 

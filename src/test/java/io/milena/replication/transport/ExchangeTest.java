@@ -5,9 +5,7 @@ import static io.milena.replication.transport.ExchangeNode.led;
 import static io.milena.replication.transport.ExchangeNode.registered;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import io.milena.LogCapture;
 import io.milena.api.PrivateApiKeys;
 import io.milena.common.Clock;
 import io.milena.log.batch.AppendOrigin;
@@ -58,7 +56,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Tests replication between two or three nodes over real sockets and real logs. */
 @Timeout(240)
@@ -163,10 +160,6 @@ class ExchangeTest {
 
   @Test
   void reportsLeaderWithNoCommonVersion() throws Exception {
-    Logger logger = (Logger) LoggerFactory.getLogger(ReconnectingConnection.class);
-    ListAppender<ILoggingEvent> logged = new ListAppender<>();
-    logged.start();
-    logger.addAppender(logged);
     KafkaServer newer =
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
@@ -176,20 +169,14 @@ class ExchangeTest {
             PeerSecurity.NONE,
             NetworkConfig.defaults(),
             Clock.system());
-    try {
+    try (LogCapture logged = LogCapture.of(ReconnectingConnection.class)) {
       newer.start();
       node(2)
           .apply(registered(4, 4, newer.ports().get("PLAINTEXT")), led(SET, List.of(4, 2), 4, 2));
       await(
           "refusal",
-          () ->
-              List.copyOf(logged.list).stream()
-                  .anyMatch(event ->
-                      event
-                          .getFormattedMessage()
-                          .contains("replication versions 3 to 4, but the request has version 2")));
+          () -> logged.contains("replication versions 3 to 4, but the request has version 2"));
     } finally {
-      logger.detachAppender(logged);
       newer.stop(0).join();
     }
   }

@@ -1,0 +1,56 @@
+package io.milena;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects the messages that a logger writes until this object is closed. This class is
+ * thread-safe.
+ *
+ * <p>Loggers are shared by all tests in the JVM. A test that asserts on the number or the absence
+ * of messages must therefore be {@code @Isolated}.
+ */
+public final class LogCapture extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+  private final Logger logger;
+  private final List<String> messages = new CopyOnWriteArrayList<>();
+
+  private LogCapture(Logger logger) {
+    this.logger = logger;
+    start();
+    logger.addAppender(this);
+  }
+
+  /** Captures the logger of a class. */
+  public static LogCapture of(Class<?> type) {
+    return new LogCapture((Logger) LoggerFactory.getLogger(type));
+  }
+
+  /** Captures the warnings that listeners log about their peers. */
+  public static LogCapture ofListeners() {
+    return new LogCapture((Logger) LoggerFactory.getLogger("io.milena.network"));
+  }
+
+  /** Returns a live view of the messages, oldest first. */
+  public List<String> messages() {
+    return messages;
+  }
+
+  /** Returns whether any message contains the text. */
+  public boolean contains(String text) {
+    return messages.stream().anyMatch(message -> message.contains(text));
+  }
+
+  @Override
+  protected void append(ILoggingEvent event) {
+    messages.add(event.getFormattedMessage());
+  }
+
+  @Override
+  public void close() {
+    logger.detachAppender(this);
+  }
+}
