@@ -132,7 +132,7 @@ final class Dispatcher {
   static ApiMessage body(RequestHeader header, ByteBuffer frame) throws MalformedFrameException {
     ApiMessage body = header.apiKey().messageType.newRequest();
     try {
-      body.read(new ByteBufferAccessor(frame), header.apiVersion());
+      body.read(BoundedReader.of(frame, BoundedReader.FIELDS_MAX), header.apiVersion());
     } catch (RuntimeException e) {
       throw new MalformedFrameException("the body cannot be read: " + reason(e));
     }
