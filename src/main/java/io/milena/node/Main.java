@@ -77,7 +77,7 @@ public final class Main {
         node.failed()
             .thenAccept(reason ->
                 Thread.ofPlatform().name("milena-fatal-exit").start(() -> exit(node, reason)));
-    first.ifPresent(FirstStart::save);
+    first.ifPresent(start -> start.save(node.nodeId()));
     try {
       files.writeReady(node, banner);
     } catch (IOException failure) {

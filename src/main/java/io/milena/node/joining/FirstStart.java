@@ -96,8 +96,16 @@ public final class FirstStart {
     return settings;
   }
 
-  /** Writes the file. Called when the node is ready. */
-  public void save() {
+  /**
+   * Writes the file. Called when the node is ready.
+   *
+   * @param nodeId the node's ID. It is saved if the node joined a cluster, which may have assigned
+   *     it, so that a replacement that is started with this file takes over the node's replicas.
+   */
+  public void save(int nodeId) {
+    if (settings.containsKey("milena.cluster.join") && !settings.containsKey("broker.id")) {
+      settings.putIfAbsent("node.id", Integer.toString(nodeId));
+    }
     StringBuilder text = new StringBuilder();
     text.append("# This node's addresses, saved from its first start. You may edit this file. It")
         .append(" overrides config/milena.conf; --config and the command line override it.\n");

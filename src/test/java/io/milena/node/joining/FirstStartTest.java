@@ -42,7 +42,7 @@ class FirstStartTest {
             "broker.rack=a \"b\"",
             "-o",
             "num.partitions=3");
-    FirstStart.of(first, false).orElseThrow().save();
+    FirstStart.of(first, false).orElseThrow().save(7);
 
     NodeConfig before = NodeConfig.load(first);
     NodeConfig again = NodeConfig.load(options("--config", data.resolve("milena.conf").toString()));
@@ -53,6 +53,14 @@ class FirstStartTest {
     assertThat(again.kafka())
         .as("behavioral settings are not stored")
         .doesNotContainKey("num.partitions");
+  }
+
+  @Test
+  void savesTheIdThatTheClusterAssigned() throws IOException {
+    FirstStart.of(options("--join", "127.0.0.1:9092"), false).orElseThrow().save(7);
+    assertThat(options().dataDirectory().resolve("milena.conf"))
+        .content()
+        .contains("node.id = \"7\"");
   }
 
   @Test
