@@ -75,7 +75,7 @@ final class ApplyCommand implements Callable<Integer> {
     } else {
       verdicts.forEach(this::print);
     }
-    return verdicts.stream().allMatch(each -> each.faults().isEmpty())
+    return verdicts.stream().allMatch(each -> each.errors().isEmpty())
         ? ExitCode.OK
         : ExitCode.USAGE;
   }

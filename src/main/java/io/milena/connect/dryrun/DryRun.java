@@ -62,8 +62,8 @@ public final class DryRun {
    * @param running the settings of the connector that it would replace; empty if there is none
    */
   public Result of(Pipeline pipeline, Map<String, String> running) {
-    if (pipeline.settings().isEmpty() && !pipeline.faults().isEmpty()) {
-      List<Finding> findings = new ArrayList<>(pipeline.faults());
+    if (pipeline.settings().isEmpty() && !pipeline.errors().isEmpty()) {
+      List<Finding> findings = new ArrayList<>(pipeline.errors());
       EnumSet.range(Step.VALUES, Step.RECORDS)
           .forEach(step ->
               findings.add(new Finding(step, Severity.SKIPPED, 0, "the file cannot be read")));

@@ -41,7 +41,7 @@ public final class Pipeline {
   private final List<Finding> findings = new ArrayList<>();
   private final Set<String> explained = new HashSet<>();
 
-  /** Parses as much of a file as possible. Errors are reported by {@link #faults}. */
+  /** Parses as much of a file as possible. Errors are reported by {@link #errors}. */
   public Pipeline(PipelineFile file) {
     this.file = file;
     if (file.fileName().endsWith(".json")) {
@@ -103,7 +103,7 @@ public final class Pipeline {
     return explained.contains(setting);
   }
 
-  /** Returns the results of reading and translating the file, including its {@link #faults}. */
+  /** Returns the results of reading and translating the file, including its {@link #errors}. */
   public List<Finding> findings() {
     return List.copyOf(findings);
   }
@@ -127,7 +127,7 @@ public final class Pipeline {
   }
 
   /** Returns the errors found in the file. */
-  public List<Finding> faults() {
+  public List<Finding> errors() {
     return findings.stream().filter(each -> each.severity() == Finding.Severity.ERROR).toList();
   }
 

@@ -114,7 +114,7 @@ final class Operations {
     Map<String, String> wanted =
         ConnectorSettings.of(pipeline, worker.group(), worker.credentials());
     addUncopied(wanted, Pipeline.items(running, ConnectorSettings.UNCOPIED_TABLES));
-    boolean isSame = running.equals(wanted) && pipeline.faults().isEmpty();
+    boolean isSame = running.equals(wanted) && pipeline.errors().isEmpty();
     DryRun.Result result = isSame && !isDryRun ? DryRun.Result.NONE : dryRun.of(pipeline, running);
     addUncopied(wanted, result.uncopiedTables());
     Change change = running.isEmpty() ? Change.CREATED : Change.CHANGED;

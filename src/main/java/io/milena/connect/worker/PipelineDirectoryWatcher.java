@@ -32,7 +32,7 @@ final class PipelineDirectoryWatcher {
    */
   private static final String DIRECTORY_KEY = "_directory";
 
-  private record Rejection(String faults, RestartBackoff tries) {}
+  private record Rejection(String errors, RestartBackoff tries) {}
 
   private final Path directory;
   private final Operations operations;
@@ -94,15 +94,15 @@ final class PipelineDirectoryWatcher {
   }
 
   private void note(Verdict verdict) {
-    String faults = verdict.faultsInALine();
+    String errors = verdict.errorSummary();
     Rejection before =
         rejections.getOrDefault(verdict.name(), new Rejection("", RestartBackoff.NONE));
-    if (faults.isEmpty()) {
+    if (errors.isEmpty()) {
       rejections.remove(verdict.name());
     } else {
-      rejections.put(verdict.name(), new Rejection(faults, before.tries.failed("", nowMs())));
+      rejections.put(verdict.name(), new Rejection(errors, before.tries.failed("", nowMs())));
     }
-    if (faults.isEmpty() || !faults.equals(before.faults)) {
+    if (errors.isEmpty() || !errors.equals(before.errors)) {
       try (LoggingContext _ = WorkerLogs.of(verdict.name())) {
         verdict.findings().stream()
             .filter(Finding::isWarningOrError)
@@ -114,7 +114,7 @@ final class PipelineDirectoryWatcher {
   /** Returns the errors of rejected files by pipeline name. This method is thread-safe. */
   Map<String, String> rejected() {
     return rejections.entrySet().stream()
-        .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().faults));
+        .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().errors));
   }
 
   private static long nowMs() {

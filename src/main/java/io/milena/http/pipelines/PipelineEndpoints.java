@@ -89,8 +89,8 @@ public final class PipelineEndpoints {
                 exchange, WorkerRequest.of(action, "", List.of(file(exchange.path("name"), body)))))
         .thenApply(verdicts -> {
           Verdict verdict = verdicts.getFirst();
-          if (action == Action.APPLY && !verdict.faults().isEmpty()) {
-            throw new HttpFailure(422, 422, verdict.faultsInALine());
+          if (action == Action.APPLY && !verdict.errors().isEmpty()) {
+            throw new HttpFailure(422, 422, verdict.errorSummary());
           }
           return Responses.json(200, Messages.tree(verdict));
         });

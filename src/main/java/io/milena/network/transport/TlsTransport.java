@@ -305,7 +305,8 @@ public final class TlsTransport implements Transport {
   private void rejectNonTls(ByteBuffer source) throws IOException {
     if (!isStarted && source.remaining() >= Integer.BYTES) {
       if (source.get(0) != HANDSHAKE_RECORD && source.get(0) != ALERT_RECORD) {
-        throw new NoTlsException("it sent no TLS" + ForeignProtocol.hintOfPlain(source.getInt(0)));
+        throw new NoTlsException(
+            "it did not start a TLS handshake" + ForeignProtocol.hintOfPlain(source.getInt(0)));
       }
       isStarted = true;
     }

@@ -27,6 +27,9 @@ final class MissingVoters {
       int self,
       IntFunction<Optional<ClusterAddress>> known,
       Predicate<ClusterAddress> isInUse) {
+    if (voters.isEmpty()) {
+      return "this node has not received the cluster's metadata yet";
+    }
     List<String> missing = new ArrayList<>();
     for (int voter : voters) {
       Optional<ClusterAddress> address = known.apply(voter);

@@ -180,7 +180,14 @@ final class ProtobufCheck {
     if (value.isTextual()
         && !isName.test(value.asText())
         && !ExactJson.isBoundedNumber(value.asText())) {
-      throw new InvalidPayloadException("%s cannot be %s".formatted(field.getFullName(), value));
+      throw new InvalidPayloadException(
+          "field %s has the invalid value %s: expected %s"
+              .formatted(
+                  field.getFullName(),
+                  value,
+                  field.getType() == FieldDescriptor.Type.ENUM
+                      ? "an enum name or number"
+                      : "a number"));
     }
   }
 }

@@ -58,7 +58,7 @@ class PipelineTest {
   @Test
   void parsesJsonLikeConnectRestApi() {
     Pipeline pipeline = of("a.json", "{\"name\": \"a\", \"config\": {\n\"tasks.max\": 2}}");
-    assertThat(pipeline.faults()).isEmpty();
+    assertThat(pipeline.errors()).isEmpty();
     assertThat(pipeline.settings()).containsEntry("tasks.max", "2");
     assertThat(pipeline.line("tasks.max")).isEqualTo(2);
   }
@@ -75,7 +75,7 @@ class PipelineTest {
           ../a.properties | x=1         | is not a valid pipeline name
           """)
   void reportsParseErrorsWithLineNumber(String fileName, String text, String fault) {
-    assertThat(of(fileName, text.replace('~', '\n')).faults().getFirst().in(fileName))
+    assertThat(of(fileName, text.replace('~', '\n')).errors().getFirst().in(fileName))
         .contains(fault);
   }
 
@@ -84,7 +84,7 @@ class PipelineTest {
     assertThat(KnownConnector.ALL)
         .allSatisfy(known -> {
           Pipeline example = of("a.properties", known.example());
-          assertThat(example.faults()).isEmpty();
+          assertThat(example.errors()).isEmpty();
           assertThat(KnownConnector.ofClass(example.settings().get(Pipeline.CONNECTOR)))
               .contains(known);
           assertThat(example.readsTopics()).isEqualTo(known.classes().getFirst().contains("Sink"));

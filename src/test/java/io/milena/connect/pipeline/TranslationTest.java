@@ -74,7 +74,7 @@ class TranslationTest {
 
   @Test
   void anUnknownDeleteModeIsAFault() {
-    assertThat(translated(UNWRAP + "transforms.u.delete.handling.mode=rewite").faults()).hasSize(1);
+    assertThat(translated(UNWRAP + "transforms.u.delete.handling.mode=rewite").errors()).hasSize(1);
   }
 
   @Test
@@ -111,7 +111,7 @@ class TranslationTest {
           """)
   void settingsOfConfluentsConnectorAreMapped(String given, String expected) {
     Pipeline pipeline = translated(ELASTICSEARCH + given);
-    assertThat(pipeline.faults()).isEmpty();
+    assertThat(pipeline.errors()).isEmpty();
     assertThat(settings(pipeline)).containsEntry(expected.split("=")[0], expected.split("=")[1]);
   }
 
@@ -128,7 +128,7 @@ class TranslationTest {
   })
   void aSettingThatWouldChangeDocumentsOrSecurityIsRejected(String given) {
     for (String head : Set.of(ELASTICSEARCH, "connector.class=SearchSink~topics=t~")) {
-      assertThat(translated(head + given).faults())
+      assertThat(translated(head + given).errors())
           .singleElement()
           .extracting(Finding::line)
           .isEqualTo(3);

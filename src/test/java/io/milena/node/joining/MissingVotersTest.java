@@ -24,6 +24,6 @@ class MissingVotersTest {
     assertThat(describe(Set.of(1, 5), 1, Set.of())).contains("needs 1 more of node 5.");
     assertThat(describe(Set.of(1, 2, 3), 4, Set.of())).contains("needs 2 more of ");
     assertThat(describe(Set.of(1, 2, 3), 4, Set.of(1, 2))).contains("no reachable leader yet");
-    assertThat(describe(Set.of(), 4, Set.of())).contains("no reachable leader yet");
+    assertThat(describe(Set.of(), 4, Set.of())).contains("has not received the cluster's metadata");
   }
 }

@@ -180,7 +180,7 @@ class CodecTest {
     rejected(() -> codec.validate(hex("1200")), "shop.Tree.size is not written as UINT64");
     rejected(
         () -> codec.fromJson("{\"any\":{\"@type\":\"x/shop.Tree\",\"size\":\"1e-999999999\"}}"),
-        "size cannot be");
+        "size has the invalid value");
   }
 
   @Test

@@ -108,8 +108,8 @@ public final class GrantCommand implements Callable<Integer> {
     for (Path path : paths) {
       for (PipelineFile file : PipelineFile.read(path)) {
         Pipeline pipeline = new Pipeline(file);
-        if (!pipeline.faults().isEmpty()) {
-          throw CliException.usage(pipeline.faults().getFirst().in(file.fileName()));
+        if (!pipeline.errors().isEmpty()) {
+          throw CliException.usage(pipeline.errors().getFirst().in(file.fileName()));
         }
         List<RequiredAcl> own =
             RequiredAcl.of(

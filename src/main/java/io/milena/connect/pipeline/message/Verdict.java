@@ -45,12 +45,12 @@ public record Verdict(
   }
 
   /** Returns all errors on one line, each with its file name and line number. */
-  public String faultsInALine() {
-    return faults().stream().map(fault -> fault.in(fileName)).collect(Collectors.joining("; "));
+  public String errorSummary() {
+    return errors().stream().map(error -> error.in(fileName)).collect(Collectors.joining("; "));
   }
 
   /** Returns the findings that cause the file to be rejected. */
-  public List<Finding> faults() {
+  public List<Finding> errors() {
     return findings.stream().filter(each -> each.severity() == Finding.Severity.ERROR).toList();
   }
 }
