@@ -13,13 +13,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -36,6 +44,7 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +63,7 @@ class UpgradeFixtureTest {
           "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
           "super.users", "User:ANONYMOUS",
           "transaction.state.log.num.partitions", "1",
+          "share.coordinator.state.topic.num.partitions", "1",
           // The archived data gets older with every run.
           "log.retention.ms", "-1",
           "offsets.retention.minutes", Integer.toString(Integer.MAX_VALUE));
@@ -78,7 +88,7 @@ class UpgradeFixtureTest {
     try (FileSystem zip = FileSystems.newFileSystem(archive)) {
       copyContents(zip.getPath("/"), data);
     }
-    verifyDataDirectory();
+    verifyDataDirectory(!archive.endsWith("pre-0.1.0.zip"));
   }
 
   @Test
@@ -91,7 +101,7 @@ class UpgradeFixtureTest {
     try (FileSystem zip = FileSystems.newFileSystem(archive, Map.of("create", "true"))) {
       copyContents(data, zip.getPath("/"));
     }
-    verifyDataDirectory();
+    verifyDataDirectory(true);
   }
 
   private static void populate(TestNode node) throws Exception {
@@ -118,7 +128,7 @@ class UpgradeFixtureTest {
           .get();
     }
     node.setPassword("ana", "secret");
-    for (String protocol : List.of("classic")) {
+    for (String protocol : List.of("classic", "consumer")) {
       try (KafkaConsumer<String, String> consumer =
           node.consumer(
               Map.of(
@@ -134,9 +144,74 @@ class UpgradeFixtureTest {
       }
     }
     assertThat(post(node, "/subjects/orders-value/versions", SCHEMA)).contains("\"id\":1");
+    populateQueue(node);
   }
 
-  private void verifyDataDirectory() throws Exception {
+  /** Leaves a share group that has accepted two jobs and released the one between them. */
+  private static void populateQueue(TestNode node) throws Exception {
+    try (Admin admin = node.admin();
+        KafkaProducer<String, String> producer = node.producer(Map.of())) {
+      admin.createTopics(List.of(new NewTopic("jobs", 1, (short) 1))).all().get();
+      AlterConfigOp earliest =
+          new AlterConfigOp(
+              new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+      admin
+          .incrementalAlterConfigs(
+              Map.of(new ConfigResource(ConfigResource.Type.GROUP, "workers"), List.of(earliest)))
+          .all()
+          .get();
+      for (String job : List.of("first", "released", "last")) {
+        producer.send(new ProducerRecord<>("jobs", job));
+      }
+    }
+    try (KafkaShareConsumer<String, String> worker = worker(node)) {
+      Set<String> accepted = new HashSet<>();
+      Await.until(
+          () -> {
+            for (ConsumerRecord<String, String> job : worker.poll(Duration.ofMillis(100))) {
+              if (job.value().equals("released")) {
+                worker.acknowledge(job, AcknowledgeType.RELEASE);
+              } else {
+                worker.acknowledge(job);
+                accepted.add(job.value());
+              }
+            }
+            return accepted.size() == 2;
+          },
+          "two accepted jobs");
+      assertThat(worker.commitSync().values()).containsOnly(Optional.empty());
+    }
+  }
+
+  private static void verifyQueue(TestNode node) throws Exception {
+    try (KafkaShareConsumer<String, String> worker = worker(node)) {
+      List<ConsumerRecord<String, String>> jobs = new ArrayList<>();
+      Await.until(
+          () -> {
+            worker.poll(Duration.ofMillis(100)).forEach(jobs::add);
+            return !jobs.isEmpty();
+          },
+          "the released job");
+      assertThat(jobs).extracting(ConsumerRecord::value).containsExactly("released");
+      assertThat(jobs.getFirst().deliveryCount().orElseThrow()).isGreaterThan((short) 1);
+    }
+  }
+
+  private static KafkaShareConsumer<String, String> worker(TestNode node) {
+    KafkaShareConsumer<String, String> worker =
+        new KafkaShareConsumer<>(
+            Map.of(
+                "bootstrap.servers", node.bootstrap(),
+                "group.id", "workers",
+                "share.acknowledgement.mode", "explicit"),
+            new StringDeserializer(),
+            new StringDeserializer());
+    worker.subscribe(List.of("jobs"));
+    return worker;
+  }
+
+  /** Verifies the data. Builds before 0.1.0 had only classic groups. */
+  private void verifyDataDirectory(boolean hasModernGroups) throws Exception {
     try (TestNode node = TestNode.start(data, SETTINGS);
         Admin admin = node.admin();
         KafkaConsumer<String, String> consumer =
@@ -156,7 +231,7 @@ class UpgradeFixtureTest {
       assertThat(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get())
           .isEqualTo(Map.of(ANA, Map.of("producer_byte_rate", 1e6)));
       assertThat(admin.describeUserScramCredentials().users().get()).containsExactly("ana");
-      for (String group : List.of("classic")) {
+      for (String group : hasModernGroups ? List.of("classic", "consumer") : List.of("classic")) {
         assertThat(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get())
             .containsEntry(ORDERS, new OffsetAndMetadata(4, "note"));
       }
@@ -172,6 +247,9 @@ class UpgradeFixtureTest {
       writeTransaction(node, "after upgrade", true);
       consumer.assign(List.of(ORDERS));
       assertThat(read(consumer, 2)).containsExactly("4=committed", "6=after upgrade");
+      if (hasModernGroups) {
+        verifyQueue(node);
+      }
     }
   }
 
