@@ -511,4 +511,16 @@ class ShareFetchTest {
           .containsExactly("a", "b");
     }
   }
+
+  @Test
+  void sessionOnANewConnectionReleasesTheLocksOfTheOldOne() throws Exception {
+    SharePartitionKey key = queue("reconnects");
+    try (Member old = new Member(key);
+        Member reconnected = new Member(key)) {
+      old.fetch(4);
+      reconnected.id = old.id;
+
+      assertThat(acquired(reconnected.fetch(10))).containsExactly("0-3 x2", "4-9 x1");
+    }
+  }
 }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.resource.ResourceType;
@@ -66,20 +67,37 @@ record ShareAccess(
       List<AcknowledgementBatch> batches,
       boolean mayRenew) {
     try {
-      replica(context, key);
+      ApiError notLeader = checkLeader(context, key);
       List<Acknowledgement> acknowledgements = AcknowledgementBatch.parse(batches, mayRenew);
       if (acknowledgements.isEmpty()) {
-        return CompletableFuture.completedFuture(ApiError.NONE);
+        return CompletableFuture.completedFuture(notLeader);
       }
       if (mayRenew) {
         sessions.onLocked(session, lockDurationMs(session));
       }
       return partitions
           .acknowledge(key, session.id.ownerId(), acknowledgements)
-          .handle(
-              (_, failure) -> failure == null ? ApiError.NONE : ApiError.fromThrowable(failure));
+          .handle((_, failure) ->
+              failure == null
+                  ? ApiError.NONE
+                  : notLeader.isFailure() ? notLeader : ApiError.fromThrowable(failure));
     } catch (ApiException rejection) {
       return CompletableFuture.completedFuture(ApiError.fromThrowable(rejection));
+    }
+  }
+
+  /**
+   * Like {@link #replica}, but returns NOT_LEADER_OR_FOLLOWER instead of throwing it. A node that
+   * is isolated from the metadata quorum reports that error although it may keep the partition and
+   * its locks. Clients never resend acknowledgements, so they are applied anyway. Their write is
+   * fenced if there is another leader.
+   */
+  private ApiError checkLeader(RequestContext context, SharePartitionKey key) {
+    try {
+      replica(context, key);
+      return ApiError.NONE;
+    } catch (NotLeaderOrFollowerException rejection) {
+      return ApiError.fromThrowable(rejection);
     }
   }
 

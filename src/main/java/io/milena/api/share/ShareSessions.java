@@ -71,7 +71,12 @@ final class ShareSessions {
         new ShareSession(id, context.clientId(), service, partitionBytes, clock.monotonicNanos());
     if (previous != null) {
       previous.connection().opened.remove(previous.session());
-      previous.session().handOverTo(session);
+      if (previous.connection().equals(connection)) {
+        previous.session().handOverTo(session);
+      } else {
+        // The client has given up its old connection, and with it any response that it missed.
+        previous.session().close(FailureCause.DISCONNECTED);
+      }
     }
     connection.opened.add(session);
     sessions.put(id, new Entry(session, connection));
