@@ -18,6 +18,9 @@ import org.awaitility.core.TerminalFailureException;
  */
 public final class NodeProcess implements AutoCloseable {
 
+  /** The default heap size. */
+  public static final int HEAP_MEGABYTES = 256;
+
   private static final Duration START_TIMEOUT = Duration.ofSeconds(120);
 
   /**
@@ -42,6 +45,7 @@ public final class NodeProcess implements AutoCloseable {
   private final Location location;
   private final Path output;
   private final List<String> settings;
+  private int heapMegabytes = HEAP_MEGABYTES;
   private Process process;
 
   /**
@@ -80,6 +84,11 @@ public final class NodeProcess implements AutoCloseable {
     settings.add(setting);
   }
 
+  /** Sets the heap size, which takes effect at the next start. */
+  public void heapMegabytes(int size) {
+    heapMegabytes = size;
+  }
+
   /** Starts or restarts the process and waits until it is ready. */
   public void start() throws Exception {
     launch();
@@ -100,7 +109,7 @@ public final class NodeProcess implements AutoCloseable {
     command.addAll(
         List.of(
             "@" + Path.of("config", "jvm.options").toAbsolutePath(),
-            "-Xmx256m",
+            "-Xmx" + heapMegabytes + "m",
             "-cp",
             NodeJvm.classPath(),
             "io.milena.node.Main",

@@ -1,20 +1,17 @@
 package io.milena.faults;
 
 import io.milena.ClientAccess;
-import io.milena.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A process that copies a topic exactly once, like {@link Copier}. Tests kill, pause and restart
  * it.
  */
-final class CopierProcess implements AutoCloseable {
+final class CopierProcess extends ClientProcess {
 
   /**
    * The client library of the copier. Each implementation takes the same arguments as {@link
@@ -53,23 +50,7 @@ final class CopierProcess implements AutoCloseable {
         case LIBRDKAFKA -> List.of(PYTHON, SCRIPTS.resolve("copier.py").toString());
       };
     }
-
-    private static List<String> java(Path directory, String classPath, String main) {
-      return List.of(
-          Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-          "-Xmx128m",
-          "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
-          "-Djava.io.tmpdir=" + directory.toAbsolutePath(),
-          "-cp",
-          classPath,
-          main);
-    }
   }
-
-  private final List<String> command;
-  private final Path output;
-  private Process process;
 
   /**
    * Starts the process.
@@ -79,39 +60,9 @@ final class CopierProcess implements AutoCloseable {
   CopierProcess(
       Client client, ClientAccess access, String from, String to, String name, Path output)
       throws IOException {
-    this.output = output;
-    command = new ArrayList<>(client.command(output.getParent()));
     Path settings = access.write(output.resolveSibling(name + ".properties"));
+    List<String> command = new ArrayList<>(client.command(output.getParent()));
     command.addAll(List.of(settings.toString(), from, to, name));
-    Files.deleteIfExists(output); // Left from an earlier run.
-    process = launch();
-  }
-
-  private Process launch() throws IOException {
-    return new ProcessBuilder(command)
-        .redirectErrorStream(true)
-        .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()))
-        .start();
-  }
-
-  /** Kills the process with SIGKILL and starts a new one. */
-  void killAndStart() throws Exception {
-    close();
-    process = launch();
-  }
-
-  /** Suspends the process with SIGSTOP for the given time, then resumes it. */
-  void pause(Duration howLong) throws Exception {
-    NodeProcess.signal(process, "STOP");
-    try {
-      TimeUnit.NANOSECONDS.sleep(howLong.toNanos());
-    } finally {
-      NodeProcess.signal(process, "CONT");
-    }
-  }
-
-  @Override
-  public void close() throws InterruptedException {
-    process.destroyForcibly().waitFor();
+    super(command, output);
   }
 }

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -24,8 +25,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -36,7 +40,9 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.internals.Topic;
 
 /**
  * A cluster of real node processes, numbered from 1, that can be killed, paused, isolated and
@@ -78,7 +84,7 @@ final class FaultCluster implements AutoCloseable {
    * @param hasHttp whether nodes have an HTTP port
    * @param isSecured whether the cluster is secured as by {@code bin/milena start --secure}
    */
-  record Kind(int size, Disks disks, boolean hasHttp, boolean isSecured) {}
+  record Kind(int size, Disks disks, boolean hasHttp, boolean isSecured, int heapMegabytes) {}
 
   private FaultCluster(Path directory, Path outputs, ClusterNetwork network, Kind kind)
       throws Exception {
@@ -108,6 +114,7 @@ final class FaultCluster implements AutoCloseable {
       }
       nodes.put(
           id, new NodeProcess(data, location, outputs.resolve("node-" + id + ".txt"), settings));
+      node(id).heapMegabytes(kind.heapMegabytes());
     }
   }
 
@@ -149,6 +156,9 @@ final class FaultCluster implements AutoCloseable {
     settings.add("min.insync.replicas=" + Math.min(size, 2));
     settings.add("offsets.topic.num.partitions=4");
     settings.add("transaction.state.log.num.partitions=4");
+    settings.add("share.coordinator.state.topic.num.partitions=4");
+    settings.add("group.share.min.session.timeout.ms=10000");
+    settings.add("group.consumer.min.session.timeout.ms=10000");
     if (isSecured) {
       settings.add("milena.secure=true");
       settings.add("sasl.enabled.mechanisms=SCRAM-SHA-512,PLAIN"); // The latter for copier.py.
@@ -312,6 +322,28 @@ final class FaultCluster implements AutoCloseable {
     await(() -> leadsOrIsElected(leader, name), "node " + leader + " leads " + name);
   }
 
+  /** Creates a topic whose leaders the cluster chooses, and waits for its replicas. */
+  void createTopic(String name, int partitions) throws Exception {
+    await(() -> isCreated(new NewTopic(name, partitions, (short) size())), "creation of " + name);
+    awaitHealed(name);
+  }
+
+  /** Changes the settings of a group. */
+  void configureGroup(String group, Map<String, String> settings) throws Exception {
+    List<AlterConfigOp> changes = new ArrayList<>();
+    settings.forEach((name, value) ->
+        changes.add(new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET)));
+    var request =
+        Map.<ConfigResource, Collection<AlterConfigOp>>of(
+            new ConfigResource(ConfigResource.Type.GROUP, group), changes);
+    await(
+        () -> {
+          admin.incrementalAlterConfigs(request).all().get(20, TimeUnit.SECONDS);
+          return true;
+        },
+        "the settings of " + group);
+  }
+
   private boolean isCreated(NewTopic topic) throws Exception {
     try {
       admin.createTopics(List.of(topic)).all().get(20, TimeUnit.SECONDS);
@@ -433,6 +465,20 @@ final class FaultCluster implements AutoCloseable {
     await(
         () -> describe(topic).partitions().stream().allMatch(partition -> isWhole(partition)),
         "all replicas of " + topic + " are in sync");
+  }
+
+  /** Waits until every replica of the coordinators' topics is in the ISR. */
+  void awaitInternalTopicsHealed() throws Exception {
+    List<String> topics = new ArrayList<>();
+    ListTopicsOptions options = new ListTopicsOptions().listInternal(true);
+    await(
+        () -> topics.addAll(admin.listTopics(options).names().get(20, TimeUnit.SECONDS)),
+        "the topics");
+    for (String topic : topics) {
+      if (Topic.isInternal(topic)) {
+        awaitHealed(topic);
+      }
+    }
   }
 
   private static boolean isWhole(TopicPartitionInfo partition) {

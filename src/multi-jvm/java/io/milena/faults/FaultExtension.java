@@ -3,6 +3,7 @@ package io.milena.faults;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.milena.NodeProcess;
 import io.milena.SmallDisk;
 import io.milena.faults.FaultCluster.Disks;
 import io.milena.faults.FaultCluster.Kind;
@@ -43,7 +44,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
    * @param http whether nodes have an HTTP port
    */
   FaultExtension(int size, Disks disks, boolean http) {
-    this(new Kind(size, disks, http, Boolean.getBoolean(SECURE)));
+    this(new Kind(size, disks, http, Boolean.getBoolean(SECURE), NodeProcess.HEAP_MEGABYTES));
   }
 
   private FaultExtension(Kind kind) {
@@ -56,7 +57,18 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
    */
   static FaultExtension secured(int size, Disks disks) {
     return new FaultExtension(
-        new Kind(size, disks, false, Boolean.parseBoolean(System.getProperty(SECURE, "true"))));
+        new Kind(
+            size,
+            disks,
+            false,
+            Boolean.parseBoolean(System.getProperty(SECURE, "true")),
+            NodeProcess.HEAP_MEGABYTES));
+  }
+
+  /** Returns an extension whose nodes have a larger heap. */
+  static FaultExtension large(int size, int heapMegabytes) {
+    return new FaultExtension(
+        new Kind(size, Disks.REAL, false, Boolean.getBoolean(SECURE), heapMegabytes));
   }
 
   FaultCluster cluster() {
