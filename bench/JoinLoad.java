@@ -23,6 +23,9 @@ public final class JoinLoad {
 
   private static final Duration POLL = Duration.ofMillis(500);
 
+  /** The time in which the JIT compilers of the server and of this process would cause gaps. */
+  private static final Duration WARMUP = Duration.ofSeconds(15);
+
   /** The time for which the group is observed before each join. It exceeds the minimum interval between two assignments. */
   private static final Duration STABLE = Duration.ofSeconds(2);
 
@@ -50,6 +53,7 @@ public final class JoinLoad {
         members.add(new Member());
       }
       awaitBalance(partitions);
+      Thread.sleep(WARMUP);
       for (int i = 0; i < joins; i++) {
         join(partitions);
       }

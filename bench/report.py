@@ -216,7 +216,7 @@ def _partitions_rows(results):
 
 
 def _group_figure(results, workload, side, figure, combine=statistics.median):
-    """Combines the values of the warm passes, or of the last pass of a shorter run. Of several fetch sizes, the best one counts."""
+    """Combines the values of the warm passes, or of the last pass of a shorter run. The best fetch size counts."""
     lines = [line for line in results.groups if (line['workload'], line['side']) == (workload, side)]
     first_pass = min(WARM_PASS, max((line['pass'] for line in lines), default=0))
     by_size = {}
