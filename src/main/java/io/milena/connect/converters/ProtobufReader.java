@@ -3,30 +3,21 @@ package io.milena.connect.converters;
 import static io.milena.connect.converters.ProtobufConverter.NAMESPACE;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.DescriptorProtos.DescriptorProto;
-import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
-import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.UnknownFieldSet;
 import io.milena.connect.converters.Mapping.Member;
 import io.milena.schema.type.InvalidSchemaException;
-import io.milena.schema.type.ParsedSchema;
+import io.milena.schema.type.ProtobufParameters;
 import io.milena.schema.type.ProtobufSchema;
-import io.milena.schema.type.ReferencedSchema;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalTime;
 import java.util.ArrayList;
-import java.util.Base64;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -45,11 +36,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProtobufReader {
 
-  /** The number of the {@code confluent.field_meta} option, and of {@code params} within it. */
-  private static final int FIELD_META = 1088;
-
-  private static final int PARAMS = 2;
-
   /** Rescaling a decimal takes time and memory in proportion to the difference in scale. */
   private static final int SCALE_MAX = 20_000;
 
@@ -57,52 +43,15 @@ final class ProtobufReader {
   private final Mapping.Structs structs = new Mapping.Structs();
 
   /** The {@code field_meta} parameters, by the full name of the field. */
-  private final Map<String, Map<String, String>> params = new HashMap<>();
+  private final Map<String, Map<String, String>> params;
 
   ProtobufReader(ConverterSettings settings, ProtobufSchema schema) {
     this.settings = settings;
-    List<ReferencedSchema> referred = schema.referred();
     try {
-      collectParams(schema);
-      for (int i = 0; i < referred.size(); i++) {
-        collectParams(
-            ParsedSchema.of("PROTOBUF", referred.get(i).text(), referred.subList(0, i), false));
-      }
-    } catch (InvalidSchemaException | InvalidProtocolBufferException failure) {
+      params = ProtobufParameters.of(schema);
+    } catch (InvalidSchemaException failure) {
       throw new DataException("The schema is invalid: " + failure.getMessage());
     }
-  }
-
-  /** Linked descriptors omit custom options, but the serialized form includes them. */
-  private void collectParams(ParsedSchema schema) throws InvalidProtocolBufferException {
-    FileDescriptorProto file =
-        FileDescriptorProto.parseFrom(Base64.getDecoder().decode(schema.text("serialized")));
-    collectParams(
-        file.getPackage().isEmpty() ? "" : file.getPackage() + ".", file.getMessageTypeList());
-  }
-
-  private void collectParams(String scope, List<DescriptorProto> messages)
-      throws InvalidProtocolBufferException {
-    for (DescriptorProto message : messages) {
-      String prefix = scope + message.getName() + ".";
-      for (FieldDescriptorProto field : message.getFieldList()) {
-        for (ByteString meta : values(field.getOptions().getUnknownFields(), FIELD_META)) {
-          for (ByteString bytes : values(UnknownFieldSet.parseFrom(meta), PARAMS)) {
-            UnknownFieldSet entry = UnknownFieldSet.parseFrom(bytes);
-            params
-                .computeIfAbsent(prefix + field.getName(), _ -> new LinkedHashMap<>())
-                .put(
-                    ByteString.copyFrom(values(entry, 1)).toStringUtf8(),
-                    ByteString.copyFrom(values(entry, 2)).toStringUtf8());
-          }
-        }
-      }
-      collectParams(prefix, message.getNestedTypeList());
-    }
-  }
-
-  private static List<ByteString> values(UnknownFieldSet fields, int number) {
-    return fields.getField(number).getLengthDelimitedList();
   }
 
   Mapping mapping(Descriptor type, @Nullable Integer version) {

@@ -1,23 +1,20 @@
 package io.milena.sql.format;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.UnknownFieldSet;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.AvroSchema;
 import io.milena.schema.type.InvalidSchemaException;
 import io.milena.schema.type.JsonSchema;
 import io.milena.schema.type.ParsedSchema;
+import io.milena.schema.type.ProtobufParameters;
 import io.milena.schema.type.ProtobufSchema;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -43,17 +40,16 @@ public final class SchemaTypes {
   /** The type of a decimal whose schema does not specify its digits. */
   private static final SqlType ANY_DECIMAL = new SqlType.Decimal(SqlType.Decimal.MAX_PRECISION, 10);
 
-  /** The number of the option {@code confluent.field_meta}, and of {@code params} within it. */
-  private static final int FIELD_META = 1088;
-
-  private static final int FIELD_META_PARAMS = 2;
-
   /** The records, messages or JSON schemas that enclose the current one. */
   private final Set<Object> enclosing = Collections.newSetFromMap(new IdentityHashMap<>());
 
+  private final Map<String, Map<String, String>> protobufParameters;
   private int count;
 
-  private SchemaTypes() {}
+  private SchemaTypes(ParsedSchema schema) throws InvalidSchemaException {
+    protobufParameters =
+        schema instanceof ProtobufSchema protobuf ? ProtobufParameters.of(protobuf) : Map.of();
+  }
 
   /**
    * Returns the type of a schema's values. For Protobuf, it is the type of the first message.
@@ -61,8 +57,8 @@ public final class SchemaTypes {
    * @throws InvalidPayloadException if the schema is too large or cannot be used
    */
   public static SqlType of(ParsedSchema schema) {
-    SchemaTypes types = new SchemaTypes();
     try {
+      SchemaTypes types = new SchemaTypes(schema);
       return switch (schema) {
         case AvroSchema avro -> types.avro(avro.schema());
         case ProtobufSchema protobuf ->
@@ -237,25 +233,8 @@ public final class SchemaTypes {
     };
   }
 
-  private static Map<String, String> parameters(FieldDescriptor field) {
-    Map<String, String> parameters = new HashMap<>();
-    try {
-      for (ByteString meta : values(field.getOptions().getUnknownFields(), FIELD_META)) {
-        for (ByteString parameter : values(UnknownFieldSet.parseFrom(meta), FIELD_META_PARAMS)) {
-          UnknownFieldSet entry = UnknownFieldSet.parseFrom(parameter);
-          parameters.put(
-              ByteString.copyFrom(values(entry, 1)).toStringUtf8(),
-              ByteString.copyFrom(values(entry, 2)).toStringUtf8());
-        }
-      }
-    } catch (InvalidProtocolBufferException _) {
-      return Map.of(); // Another option has the same number.
-    }
-    return parameters;
-  }
-
-  private static List<ByteString> values(UnknownFieldSet fields, int number) {
-    return fields.getField(number).getLengthDelimitedList();
+  private Map<String, String> parameters(FieldDescriptor field) {
+    return protobufParameters.getOrDefault(field.getFullName(), Map.of());
   }
 
   private SqlType json(JsonNode schema, Function<JsonNode, Optional<JsonNode>> references) {
