@@ -4,10 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
-import io.milena.notation.Utf8;
 import io.milena.sql.format.JsonValues;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -19,6 +19,7 @@ final class RowPrinter {
 
   private static final int PAGE_ROWS = 1_000;
   private static final int STREAMED_WIDTH_MIN = 12;
+  private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
   private static final String DELETED = "<deleted>";
 
   private final List<String> names;
@@ -66,9 +67,15 @@ final class RowPrinter {
     }
   }
 
-  /** Escapes control characters, with which a record could otherwise manipulate the terminal. */
   private static String text(JsonNode value) {
-    return Utf8.printable(value.isTextual() ? value.asText() : JsonValues.toText(value));
+    return printable(value.isTextual() ? value.asText() : JsonValues.toText(value));
+  }
+
+  /** Escapes control characters, with which a record could otherwise manipulate the terminal. */
+  static String printable(String text) {
+    return CONTROL
+        .matcher(text)
+        .replaceAll(match -> "\\\\x%02x".formatted((int) match.group().charAt(0)));
   }
 
   private void printStreamed(List<String> cells) {

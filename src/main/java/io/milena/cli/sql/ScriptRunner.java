@@ -111,7 +111,7 @@ final class ScriptRunner {
           if (message.has("row")) {
             printer.add(message.path("row"));
           } else if (message.has("warning")) {
-            output.warning(message.path("warning").asText());
+            output.warning(RowPrinter.printable(message.path("warning").asText()));
           }
         }
       } finally {
