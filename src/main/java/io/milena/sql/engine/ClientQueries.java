@@ -147,7 +147,7 @@ final class ClientQueries {
       Translation.Output output = translation.output();
       sink.header(
           id, output.columns().subList(0, output.visible()), translation.mode() == Mode.PUSH);
-      deliver(id, job, output, sink);
+      deliver(id, job, translation, sink);
     } finally {
       running.remove(id);
       if (job == null) {
@@ -195,8 +195,10 @@ final class ClientQueries {
     return new Offsets(isLatest ? request.cluster().endOffsets(partitions) : Map.of(), Map.of());
   }
 
-  private void deliver(String id, RunningJob job, Translation.Output output, RowSink sink)
+  private void deliver(String id, RunningJob job, Translation translation, RowSink sink)
       throws IOException, InterruptedException {
+    Translation.Output output = translation.output();
+    boolean isPush = translation.mode() == Mode.PUSH;
     BlockingQueue<JobContext.Change> results = job.context().results();
     job.end().thenRun(() -> results.offer(JobContext.Change.NONE));
     Set<String> warnings = new HashSet<>();
@@ -204,7 +206,7 @@ final class ClientQueries {
     while (remaining > 0 && isOpen(id) && !(job.end().isDone() && results.isEmpty())) {
       JobContext.Change change = results.poll();
       if (change == null) {
-        if (warnings.isEmpty()) {
+        if (isPush && warnings.isEmpty()) {
           warn(job.context(), warnings, sink);
         }
         sink.flush();

@@ -50,7 +50,8 @@ final class Definitions {
     this.persistent = persistent;
   }
 
-  synchronized ObjectNode change(Session session, String text, Statement statement) {
+  synchronized ObjectNode change(Session session, String text, Statement statement)
+      throws InterruptedException {
     // The definitions are read again, because another statement may have held the lock.
     Request request = new Request(session, text, session.stored(metastore));
     try {
@@ -147,7 +148,8 @@ final class Definitions {
         .orElse(List.of());
   }
 
-  private ObjectNode createAs(Request request, Statement.CreateAs create) {
+  private ObjectNode createAs(Request request, Statement.CreateAs create)
+      throws InterruptedException {
     StoredSource existing = request.stored().sources().get(create.name().name());
     if (existing != null
         && isKept(request, existing, create.ifExists(), create.kind(), create.name())) {
@@ -205,7 +207,8 @@ final class Definitions {
     return query.replacing(previous);
   }
 
-  private ObjectNode insertInto(Request request, Statement.InsertSelect insert) {
+  private ObjectNode insertInto(Request request, Statement.InsertSelect insert)
+      throws InterruptedException {
     Optional<StoredQuery> applied =
         request.queries().stream()
             .filter(query -> isApplied(request, query.statement()))
@@ -363,10 +366,11 @@ final class Definitions {
     }
   }
 
-  private void start(Request request, PersistentQueries.Prepared job) {
+  private void start(Request request, PersistentQueries.Prepared job) throws InterruptedException {
     if (request.session().isDryRun()) {
       request.stored().queries().put(job.query().id(), job.query());
     } else {
+      persistent.awaitJoinedTables(job.query());
       persistent.start(job);
     }
   }

@@ -3,6 +3,7 @@ package io.milena.sql.engine;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.catalog.Metastore;
+import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.flink.EmbeddedFlink;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.TableCache;
@@ -56,7 +57,8 @@ public final class Engine implements AutoCloseable {
   }
 
   /** Executes a statement that returns no rows, and returns its result, if it has one. */
-  public Optional<ObjectNode> execute(Session session, Script.Entry entry) {
+  public Optional<ObjectNode> execute(Session session, Script.Entry entry)
+      throws InterruptedException {
     Script.Entry substituted = Script.substitute(entry, session.variables());
     Request request = new Request(session, substituted.text(), session.stored(metastore));
     Statement statement = Parser.parse(substituted, request.stored().customTypes());
@@ -84,7 +86,8 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  private @Nullable ObjectNode execute(Request request, Statement statement) {
+  private @Nullable ObjectNode execute(Request request, Statement statement)
+      throws InterruptedException {
     return switch (statement) {
       case Statement.Select _, Statement.Print _ ->
           throw new SqlException(
@@ -118,10 +121,13 @@ public final class Engine implements AutoCloseable {
     };
   }
 
-  private void insert(Request request, Statement.InsertValues insert) {
+  private void insert(Request request, Statement.InsertValues insert) throws InterruptedException {
     Definition target = request.definition(insert.target());
     Definitions.requireWritable(request, target, insert.position());
     var _ = request.cluster().require(target.topic(), AclOperation.WRITE);
+    for (StoredQuery query : persistent.downstream(target.topic())) {
+      persistent.awaitJoinedTables(query);
+    }
     try {
       RowCodec codec = new RowCodec(target, request.cluster().schemas());
       request

@@ -14,12 +14,13 @@ import io.milena.sql.translate.Translation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -112,8 +113,7 @@ final class PersistentQueries implements AutoCloseable {
   }
 
   private QueryRun newRun(StoredQuery query) {
-    return new QueryRun(
-        query, new Checkpoints(directory.resolve(UUID.fromString(query.uuid()).toString())));
+    return new QueryRun(query, new Checkpoints(directory.resolve(query.uuid())));
   }
 
   /** Stores a query and starts it. If it fails, it is restarted like any other. */
@@ -206,7 +206,7 @@ final class PersistentQueries implements AutoCloseable {
     Map<String, StoredQuery> own =
         stored.queries().values().stream()
             .filter(query -> query.serverId().equals(serverId))
-            .collect(Collectors.toMap(StoredQuery::uuid, query -> query));
+            .collect(Collectors.toMap(StoredQuery::uuid, query -> query, (first, _) -> first));
     for (QueryRun run : List.copyOf(runs.values())) {
       // The checkpoints remain, because the topic may be missing only temporarily.
       if (!own.containsKey(run.query().uuid())) {
@@ -229,31 +229,53 @@ final class PersistentQueries implements AutoCloseable {
       } else if (run.job().isPresent() && !users.apply(query.owner()).exists().getAsBoolean()) {
         run.stop(); // The next start fails with the reason.
       }
-    } catch (IOException | RuntimeException failure) {
+    } catch (IOException
+        | RuntimeException
+        | AssertionError
+        | LinkageError
+        | StackOverflowError failure) {
       run.onFailure(failure);
     }
   }
 
   private void launch(QueryRun run, User owner, Translation translation, PlannedJob job) {
     var _ = run.start(owner, translation, job, flink);
-    markBehind(run, new HashSet<>());
+    behind.put(run.query().uuid(), new Object());
+    onWrite(run.query().sink().topic());
   }
 
   /** Notes that a statement has written to a topic. */
   void onWrite(String topic) {
-    markReaders(topic, new HashSet<>());
+    downstream(topic).forEach(query -> behind.put(query.uuid(), new Object()));
   }
 
-  private void markReaders(String topic, Set<QueryRun> visited) {
-    runs.values().stream()
-        .filter(run -> run.query().reads(topic))
-        .forEach(run -> markBehind(run, visited));
+  /** Returns the queries that a record of a topic reaches, directly or through other queries. */
+  List<StoredQuery> downstream(String topic) {
+    List<StoredQuery> found = new ArrayList<>();
+    for (Deque<String> topics = new ArrayDeque<>(List.of(topic)); !topics.isEmpty(); ) {
+      String next = topics.remove();
+      for (QueryRun run : runs.values()) {
+        StoredQuery query = run.query();
+        if (query.reads(next) && !found.contains(query)) {
+          found.add(query);
+          topics.add(query.sink().topic());
+        }
+      }
+    }
+    return found;
   }
 
-  private void markBehind(QueryRun run, Set<QueryRun> visited) {
-    if (visited.add(run)) {
-      behind.put(run.query().uuid(), new Object());
-      markReaders(run.query().sink().topic(), visited);
+  /**
+   * Waits until the tables that a query joins with a stream reflect the earlier statements. The
+   * query would otherwise join the records of a script with rows that are still being computed.
+   */
+  void awaitJoinedTables(StoredQuery query) throws InterruptedException {
+    if (query.sources().stream().anyMatch(source -> source.kind() == Definition.Kind.STREAM)) {
+      for (Definition source : query.sources()) {
+        if (source.kind() == Definition.Kind.TABLE) {
+          var _ = awaitWriters(source.topic());
+        }
+      }
     }
   }
 

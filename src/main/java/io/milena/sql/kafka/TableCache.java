@@ -37,8 +37,10 @@ public final class TableCache {
   public final class Lease implements AutoCloseable {
     private final Entry entry;
 
+    /** The caller must hold the lock of the cache. */
     private Lease(Entry entry) {
       this.entry = entry;
+      entry.leases++;
     }
 
     /** Returns the table, which the caller must refresh. */
@@ -83,7 +85,6 @@ public final class TableCache {
                   new Entry(
                       new MaterializedTable(
                           cluster, definition, topic, growth -> reserve(definition, growth))));
-      entry.leases++;
       return new Lease(entry);
     }
   }
@@ -115,19 +116,19 @@ public final class TableCache {
    * table that a quiet join uses would otherwise miss tombstones that compaction has removed.
    */
   public void maintain() {
-    List<MaterializedTable> remaining;
+    List<Lease> inUse;
     synchronized (this) {
       if (System.nanoTime() - maintainedNanos < MAINTENANCE_INTERVAL.toNanos()) {
         return;
       }
       maintainedNanos = System.nanoTime();
       evict(IDLE_MAX);
-      remaining =
-          entries.values().stream()
-              .filter(entry -> entry.leases > 0)
-              .map(entry -> entry.table)
-              .toList();
+      inUse = entries.values().stream().filter(entry -> entry.leases > 0).map(Lease::new).toList();
     }
-    remaining.forEach(MaterializedTable::refresh);
+    try {
+      inUse.forEach(lease -> lease.table().refresh());
+    } finally {
+      inUse.forEach(Lease::close);
+    }
   }
 }

@@ -130,7 +130,8 @@ final class RestApi implements HttpHandler {
   /**
    * Executes statements until one fails. The error then contains the results of those before it.
    */
-  private void execute(HttpExchange exchange, User user, JsonNode body) throws IOException {
+  private void execute(HttpExchange exchange, User user, JsonNode body)
+      throws IOException, InterruptedException {
     Session session = session(user, body);
     ArrayNode results = JSON.createArrayNode();
     for (Script.Entry entry : statements(body)) {
