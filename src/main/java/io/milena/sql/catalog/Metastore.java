@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.MaterializedTable;
+import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
@@ -44,6 +45,7 @@ public final class Metastore implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Metastore.class);
   private static final int VERSION = 0;
+  private static final int ENTRIES_MAX = 10_000;
   private static final String SOURCE = "source/";
   private static final String TYPE = "type/";
   private static final String QUERY = "query/";
@@ -181,7 +183,14 @@ public final class Metastore implements AutoCloseable {
     write(QUERY + id, query);
   }
 
-  private void write(String key, @Nullable Record value) {
+  private synchronized void write(String key, @Nullable Record value) {
+    if (value != null
+        && parsedRows.size() >= ENTRIES_MAX
+        && parsedRows.stream().noneMatch(row -> key.equals(row.getFirst()))) {
+      throw new StatementException(
+          "There are already %d streams, tables, types and queries, which is the maximum. DROP some first."
+              .formatted(ENTRIES_MAX));
+    }
     var _ =
         cluster.ensure(
             new NewTopic(definition.topic(), Optional.of(1), Optional.empty())

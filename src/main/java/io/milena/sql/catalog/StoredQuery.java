@@ -4,6 +4,9 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * A persistent query, with everything that is needed to translate it again after a restart.
@@ -11,8 +14,7 @@ import java.util.Map;
  * @param id the name that users see
  * @param uuid identifies the checkpoints and the transactions, because an ID can be reused
  * @param serverId identifies the data directory of the server that runs the query
- * @param owner the user whose permissions the query has, or an empty string in a cluster without
- *     authentication
+ * @param owner the user whose permissions the query has, or an empty string for the operator
  * @param definitions the definitions that the statement refers to, as they were at its creation
  * @param types the custom types at its creation
  * @param topicIds the IDs of the topics that the query reads, by their names
@@ -34,6 +36,24 @@ public record StoredQuery(
     Map<String, String> properties,
     Map<String, List<Long>> startOffsets,
     boolean isPaused) {
+
+  /** Rejects an incomplete entry of the metastore, and a UUID that is not safe as a file name. */
+  public StoredQuery {
+    Stream.of(
+            id,
+            serverId,
+            owner,
+            statement,
+            definitions,
+            types,
+            sink,
+            sources,
+            topicIds,
+            properties,
+            startOffsets)
+        .forEach(Objects::requireNonNull);
+    uuid = UUID.fromString(uuid).toString();
+  }
 
   /** Returns a copy that is paused or resumed. */
   public StoredQuery withPaused(boolean paused) {
