@@ -45,11 +45,7 @@ record ServerSettings(
             "'%s' is not a setting of the SQL server: see docs/guides/sql.md".formatted(name));
       }
     });
-    if (!client
-        .getOrDefault(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, "PLAINTEXT")
-        .equals("PLAINTEXT")) {
-      throw new ConfigException("the SQL server does not support secured clusters yet");
-    }
+
     String serviceId = given.getOrDefault(ServerDirectory.SERVICE_ID, "default");
     if (!serviceId.matches("[\\w.-]{1,100}")) {
       throw new ConfigException(

@@ -1,0 +1,301 @@
+package io.milena.sql;
+
+import static io.milena.sql.SqlServerProcess.rows;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.NodeProcess;
+import io.milena.node.Await;
+import io.milena.sql.client.ServerDirectory;
+import io.milena.sql.client.SqlClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeDelegationTokenOptions;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.assertj.core.api.Assertions;
+import org.assertj.core.api.ThrowableAssert;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks that statements have the permissions of their user, not those of the server. */
+@Tag("sql")
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+class SqlSecurityIT {
+
+  @TempDir static Path directory;
+
+  private static NodeProcess node;
+  private static Map<String, String> administrator;
+  private static Admin admin;
+  private static SqlServerProcess server;
+
+  @BeforeAll
+  static void start() throws Exception {
+    // Tokens and sessions are short, so that the tests outlive several of them.
+    node =
+        NodeProcess.start(
+            directory.resolve("node"),
+            "milena.secure=true",
+            "delegation.token.expiry.time.ms=30000",
+            "connections.max.reauth.ms=10000");
+    administrator = ServerDirectory.read(node.data().resolve("client.properties"));
+    administrator.put("bootstrap.servers", node.bootstrap());
+    admin = Admin.create(Map.<String, Object>copyOf(administrator));
+    server = new SqlServerProcess(directory.resolve("sql"), node.bootstrap());
+    startServer();
+    server
+        .client()
+        .execute(
+            """
+            CREATE STREAM secrets (v STRING) WITH (KAFKA_TOPIC = 'secrets', VALUE_FORMAT = 'AVRO', PARTITIONS = 1);
+            CREATE TABLE salaries (k STRING PRIMARY KEY, v INT) WITH (KAFKA_TOPIC = 'salaries', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+            INSERT INTO secrets VALUES ('classified');
+            INSERT INTO salaries VALUES ('ana', 1)\
+            """);
+  }
+
+  private static void startServer() throws Exception {
+    server.start("--command-config", node.data().resolve("client.properties").toString());
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    admin.close();
+    server.close();
+    node.close();
+  }
+
+  private static String password(String name) {
+    return name + "'s \"secret\\";
+  }
+
+  /** Creates a user who may do anything with the topics that begin with the user's name. */
+  private static SqlClient createUser(String name) throws Exception {
+    admin
+        .alterUserScramCredentials(
+            List.of(
+                new UserScramCredentialUpsertion(
+                    name,
+                    new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096),
+                    password(name))))
+        .all()
+        .get();
+    allow(name, AclOperation.ALL, ResourceType.TOPIC, name);
+    return client(name);
+  }
+
+  private static SqlClient client(String name) throws IOException {
+    return SqlClient.of(server.directory().readEndpoint().url(), name, password(name));
+  }
+
+  private static AclBinding allow(
+      String user, AclOperation operation, ResourceType type, String prefix) throws Exception {
+    AclBinding acl =
+        new AclBinding(
+            new ResourcePattern(type, prefix, PatternType.PREFIXED),
+            new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW));
+    admin.createAcls(List.of(acl)).all().get();
+    return acl;
+  }
+
+  private static void assertDenied(ThrowableAssert.ThrowingCallable call, String reason) {
+    assertThatThrownBy(call)
+        .isInstanceOf(SqlClient.RejectedException.class)
+        .hasMessageContaining(reason);
+  }
+
+  private static JsonNode query(String sink) throws IOException {
+    return server
+        .client()
+        .execute("SHOW QUERIES")
+        .at("/0/queries")
+        .valueStream()
+        .filter(query -> query.at("/sinks/0").asText().equals(sink))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static void awaitFailure(String sink, String reason) {
+    Await.await(sink + " fails")
+        .atMost(Duration.ofMinutes(2))
+        .pollInterval(Duration.ofMillis(250))
+        .until(() -> query(sink).at("/queryErrors/0/errorMessage").asText().contains(reason));
+  }
+
+  @Test
+  void userCanNeitherSeeNorReadNorWriteOtherTopics() throws Exception {
+    SqlClient ana = createUser("ana");
+
+    assertDenied(
+        () -> SqlClient.of(server.directory().readEndpoint().url(), "ana", "wrong").info(),
+        "credentials");
+    assertDenied(
+        () -> SqlClient.of(server.directory().readEndpoint().url(), "", "").info(), "credentials");
+    assertThat(ana.execute("SHOW ALL TOPICS; SHOW STREAMS; SHOW TABLES").findValuesAsText("name"))
+        .isEmpty();
+    assertDenied(() -> ana.execute("DESCRIBE secrets"), "authoriz");
+
+    allow("ana", AclOperation.DESCRIBE, ResourceType.TOPIC, "s");
+    assertDenied(() -> rows(ana, "SELECT * FROM secrets"), "not authorized to READ");
+    assertDenied(() -> rows(ana, "PRINT secrets FROM BEGINNING"), "not authorized to READ");
+    assertDenied(
+        () ->
+            ana.execute(
+                "CREATE STREAM copy WITH (KAFKA_TOPIC = 'ana-copy') AS SELECT * FROM secrets"),
+        "not authorized to READ");
+    assertDenied(() -> ana.execute("INSERT INTO secrets VALUES ('x')"), "not authorized to WRITE");
+    assertDenied(
+        () ->
+            ana.execute(
+                "CREATE STREAM x (v INT) WITH (KAFKA_TOPIC = 'x', VALUE_FORMAT = 'JSON', PARTITIONS"
+                    + " = 1)"),
+        "authoriz");
+    assertDenied(() -> ana.execute("DROP STREAM secrets"), "belongs to another user");
+
+    allow("ana", AclOperation.READ, ResourceType.TOPIC, "secrets");
+    assertThat(rows(ana, "SELECT * FROM secrets")).containsExactly("[\"classified\"]");
+  }
+
+  @Test
+  void cachedTableIsNotServedAfterThePermissionIsRevoked() throws Exception {
+    SqlClient bo = createUser("bo");
+    allow("bo", AclOperation.DESCRIBE, ResourceType.TOPIC, "salaries");
+    AclBinding read = allow("bo", AclOperation.READ, ResourceType.TOPIC, "salaries");
+    assertThat(rows(bo, "SELECT v FROM salaries")).containsExactly("[1]");
+
+    admin.deleteAcls(List.of(read.toFilter())).all().get();
+
+    assertDenied(() -> rows(bo, "SELECT v FROM salaries"), "not authorized to READ");
+  }
+
+  @Test
+  void persistentQueryKeepsItsOwnersPermissionsAcrossRestartsAndTokens() throws Exception {
+    SqlClient cy = createUser("cy");
+    allow("cy", AclOperation.ALL, ResourceType.TRANSACTIONAL_ID, "milena-sql-cy-");
+    AclBinding read = allow("cy", AclOperation.READ, ResourceType.TOPIC, "secrets");
+    cy.execute(
+        "SET 'processing.guarantee' = 'exactly_once_v2'; CREATE STREAM leak WITH (KAFKA_TOPIC ="
+            + " 'cy-leak') AS SELECT LEN(v) AS n FROM secrets");
+    assertThat(rows(cy, "SELECT * FROM leak")).containsExactly("[10]");
+    assertDenied(
+        () -> createUser("di").execute("TERMINATE " + query("LEAK").path("id").asText()),
+        "There is no query");
+    server.kill();
+    startServer();
+    long startedMs = System.currentTimeMillis();
+    DescribeDelegationTokenOptions tokens =
+        new DescribeDelegationTokenOptions().owners(List.of(new KafkaPrincipal("User", "cy")));
+
+    Await.await("the token was replaced")
+        .atMost(Duration.ofMinutes(2))
+        .pollInterval(Duration.ofMillis(500))
+        .until(() ->
+            admin.describeDelegationToken(tokens).delegationTokens().get().stream()
+                .anyMatch(token -> token.tokenInfo().issueTimestamp() > startedMs + 30_000));
+    assertThat(query("LEAK").path("state").asText()).isEqualTo("RUNNING");
+    admin.deleteAcls(List.of(read.toFilter())).all().get();
+
+    awaitFailure("LEAK", "authoriz");
+    assertThat(Files.readString(server.directory().log())).doesNotContain(password("cy"));
+  }
+
+  @Test
+  void queryOfDeletedUserStops() throws Exception {
+    createUser("ed")
+        .execute(
+            """
+            CREATE STREAM ed_in (v INT) WITH (KAFKA_TOPIC = 'ed-in', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+            CREATE STREAM ed_out WITH (KAFKA_TOPIC = 'ed-out') AS SELECT * FROM ed_in\
+            """);
+
+    admin
+        .alterUserScramCredentials(
+            List.of(new UserScramCredentialDeletion("ed", ScramMechanism.SCRAM_SHA_512)))
+        .all()
+        .get();
+
+    awaitFailure("ED_OUT", "no longer exists");
+    assertThat(query("ED_OUT").path("state").asText()).isEqualTo("ERROR");
+  }
+
+  @Test
+  void queryThatWasChangedInTheMetastoreDoesNotRun() throws Exception {
+    createUser("fy")
+        .execute(
+            """
+            CREATE STREAM fy_in (v INT) WITH (KAFKA_TOPIC = 'fy-in', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+            CREATE STREAM fy_out WITH (KAFKA_TOPIC = 'fy-out') AS SELECT * FROM fy_in\
+            """);
+    String stored;
+    try (Stream<Path> files = Files.list(server.directory().checkpoints())) {
+      stored =
+          files
+              .map(query -> Assertions.contentOf(query.resolve("query.json").toFile()))
+              .filter(json -> json.contains("fy-out"))
+              .findFirst()
+              .orElseThrow();
+    }
+
+    try (KafkaProducer<String, String> producer =
+        new KafkaProducer<>(
+            Map.<String, Object>copyOf(administrator),
+            new StringSerializer(),
+            new StringSerializer())) {
+      String key = "query/" + query("FY_OUT").path("id").asText();
+      producer
+          .send(
+              new ProducerRecord<>(
+                  "_milena-sql-default", key, stored.replace("\"owner\":\"fy\"", "\"owner\":\"\"")))
+          .get();
+    }
+
+    awaitFailure("FY_OUT", "another definition");
+  }
+
+  @Test
+  void commandUsesTheCallersCredentialsEvenIfItCanReadTheToken() throws Exception {
+    createUser("gus");
+    String jaas =
+        "sasl.jaas.config="
+            + ScramLoginModule.class.getName()
+            + " required username=\"gus\" password=\"gus's \\\"secret\\\\\";";
+
+    assertThat(
+            server.command(
+                1,
+                "sql --command-config " + node.data().resolve("client.properties"),
+                "-X",
+                jaas,
+                "-e",
+                "SELECT * FROM secrets"))
+        .contains("authoriz")
+        .doesNotContain("classified");
+  }
+}
