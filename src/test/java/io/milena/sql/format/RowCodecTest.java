@@ -1,0 +1,255 @@
+package io.milena.sql.format;
+
+import static io.milena.sql.format.InMemorySchemas.record;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.Format;
+import io.milena.sql.syntax.Parser;
+import io.milena.sql.syntax.Script;
+import io.milena.sql.syntax.Statement;
+import io.milena.sql.translate.Declarations;
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RowCodecTest {
+
+  private static final String SCALARS =
+      "b BOOLEAN, i INT, l BIGINT, d DOUBLE, s STRING, y BYTES, n DECIMAL(6, 2), dt DATE, tm TIME,"
+          + " ts TIMESTAMP";
+
+  private static final List<Object> SCALAR_VALUES =
+      List.of(
+          true,
+          -1,
+          Long.MAX_VALUE,
+          0.1,
+          "é, \"x\"",
+          ByteBuffer.wrap(new byte[] {0, -1}),
+          new BigDecimal("-10.50"),
+          LocalDate.of(2026, 1, 31),
+          LocalTime.of(12, 0, 0, 5_000_000),
+          Instant.parse("2026-01-31T12:00:00.123Z"));
+
+  private final InMemorySchemas schemas = new InMemorySchemas();
+
+  private static Definition define(String kind, String columns, String with) {
+    String sql = "CREATE %s t (%s) WITH (KAFKA_TOPIC = 't', %s)".formatted(kind, columns, with);
+    return Declarations.declare(
+            (Statement.Create) Parser.parse(Script.Entry.of(sql), Map.of()), (_, _, _) -> List.of())
+        .definition();
+  }
+
+  private static Definition json(String columns) {
+    return define("STREAM", columns, "VALUE_FORMAT = 'JSON'");
+  }
+
+  private ProducerRecord<byte[], byte[]> assertRoundTrip(Definition definition, List<?> values) {
+    RowCodec codec = new RowCodec(definition, schemas);
+    List<Object> row = new ArrayList<>(values);
+    row.add(3L);
+    ProducerRecord<byte[], byte[]> written = codec.encode(row, false);
+    assertThat(codec.decode(record(written.key(), written.value())).row().subList(0, row.size()))
+        .isEqualTo(row);
+    return written;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"JSON", "JSON_SR", "AVRO", "PROTOBUF", "DELIMITED"})
+  void preservesEveryScalarTypeAndNull(String format) {
+    Definition definition = define("STREAM", SCALARS, "VALUE_FORMAT = '" + format + "'");
+
+    assertRoundTrip(definition, SCALAR_VALUES);
+    assertRoundTrip(definition, Collections.nCopies(SCALAR_VALUES.size(), null));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"JSON_SR", "AVRO", "PROTOBUF"})
+  void registersSchemaFromWhichTheSameColumnsAreDerived(String format) {
+    Definition definition =
+        define(
+            "STREAM",
+            "order_id INT KEY, a ARRAY<STRUCT<x_y INT>>, m MAP<STRING, DECIMAL(4, 1)>, st STRUCT<"
+                + SCALARS
+                + ">",
+            "FORMAT = '" + format + "'");
+
+    assertRoundTrip(
+        definition,
+        List.of(7, List.of(List.of(1)), Map.of("k", new BigDecimal("1.5")), SCALAR_VALUES));
+
+    assertThat(SchemaTypes.columns(schemas.latest("t", false).orElseThrow(), false))
+        .isEqualTo(definition.columns(Column.Role.VALUE));
+  }
+
+  @Test
+  void writesWithTheLatestSchemaIfItHasAllColumns() {
+    String schema =
+        "{'type':'record','name':'Order','fields':[{'name':'unitPrice','type':'int'},{'name':'note','type':'string','default':''}]}";
+    SchemaLookup.Entry latest = schemas.register("t", false, "AVRO", schema.replace('\'', '"'));
+
+    byte[] value =
+        assertRoundTrip(define("STREAM", "unitprice INT", "VALUE_FORMAT = 'AVRO'"), List.of(5))
+            .value();
+
+    assertThat(schemas.count()).isEqualTo(1);
+    assertThat(new RecordText("t", schemas).of(record(null, value), false))
+        .isEqualTo("{\"unitPrice\":5,\"note\":\"\"}");
+    assertThat(latest.format()).isEqualTo(Format.AVRO);
+  }
+
+  @Test
+  void writesKeysAsKsqlDbDoes() {
+    assertThat(
+            assertRoundTrip(
+                    define("STREAM", "k INT KEY, v INT", "VALUE_FORMAT = 'JSON'"), List.of(1, 2))
+                .key())
+        .containsExactly(0, 0, 0, 1);
+    assertThat(
+            assertRoundTrip(
+                    define("STREAM", "k STRING KEY, v INT", "FORMAT = 'JSON'"), List.of("a", 2))
+                .key())
+        .asString(UTF_8)
+        .isEqualTo("\"a\"");
+    assertThat(
+            assertRoundTrip(
+                    define("STREAM", "k INT KEY, j INT KEY, v INT", "FORMAT = 'JSON'"),
+                    List.of(1, 2, 3))
+                .key())
+        .asString(UTF_8)
+        .isEqualTo("{\"K\":1,\"J\":2}");
+  }
+
+  @Test
+  void appendsWindowsToKeysAsKafkaStreamsDoes() {
+    Definition tumbling =
+        define(
+            "TABLE",
+            "k STRING PRIMARY KEY, v INT",
+            "VALUE_FORMAT = 'JSON', WINDOW_TYPE = 'TUMBLING', WINDOW_SIZE = '1 SECOND'");
+    Definition session =
+        define(
+            "TABLE",
+            "k STRING PRIMARY KEY, v INT",
+            "VALUE_FORMAT = 'JSON', WINDOW_TYPE = 'SESSION'");
+
+    assertThat(assertRoundTrip(tumbling, List.of("a", 1, 5L, 1005L)).key())
+        .asHexString()
+        .isEqualTo("610000000000000005");
+    assertThat(assertRoundTrip(session, List.of("a", 1, 5L, 9L)).key())
+        .asHexString()
+        .isEqualTo("6100000000000000090000000000000005");
+  }
+
+  @Test
+  void matchesFieldsExactlyAndOtherwiseIgnoringCase() {
+    Definition definition = json("a INT, b INT, c STRUCT<d INT>, missing INT");
+
+    assertThat(
+            schemas.decode(
+                definition,
+                record(null, "{\"A\":1,\"a\":2,\"b\":3,\"B\":4,\"other\":[{}],\"c\":{\"d\":5}}")))
+        .isEqualTo("{'A':1,'B':4,'C':{'D':5},'MISSING':null}");
+  }
+
+  @Test
+  void convertsJsonValuesIfNothingIsLost() {
+    Definition definition = json("i INT, j INT, s STRING, o STRING, t TIMESTAMP");
+
+    assertThat(
+            schemas.decode(
+                definition,
+                record(
+                    null,
+                    "{\"i\":\"1\",\"j\":2.0,\"s\":1.50,\"o\":[1.10,{}],\"t\":\"2026-01-31T13:00:00+01:00\"}")))
+        .isEqualTo("{'I':1,'J':2,'S':'1.50','O':'[1.10,{}]','T':'2026-01-31T12:00:00.000'}");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          INT           | {"v":1.5}          | v: '1.5' is not a value of type INTEGER
+          INT           | {"v":2147483648}   | is not a value of type INTEGER
+          BIGINT        | {"v":1e999999999}  | is not a value of type BIGINT
+          DECIMAL(3, 1) | {"v":1.25}         | is not a value of type DECIMAL(3, 1)
+          DECIMAL(3, 1) | {"v":100}          | is not a value of type DECIMAL(3, 1)
+          BOOLEAN       | {"v":"yes"}        | is not a value of type BOOLEAN
+          ARRAY<INT>    | {"v":{"a":1}}      | is not a value of type ARRAY<INTEGER>
+          ARRAY<INT>    | {"v":[1            | cannot be read as JSON
+          INT           | {"v":1} {}         | more text follows
+          INT           | 7                  | is not a value of type STRUCT
+          INT           | ` `                | it is empty
+          """)
+  void rejectsValuesThatWouldChangeOrBecomeNull(String type, String value, String reason) {
+    assertThatThrownBy(() -> schemas.decode(json("v " + type), record(null, value)))
+        .isInstanceOf(InvalidPayloadException.class)
+        .hasMessageContaining(reason);
+  }
+
+  @Test
+  void readsTombstonesButNoTableRowWithoutKey() {
+    Definition table = define("TABLE", "k STRING PRIMARY KEY, v INT", "VALUE_FORMAT = 'JSON'");
+
+    assertThat(schemas.decode(table, record("a", null))).isEqualTo("-{'K':'a','V':null}");
+    assertThatThrownBy(() -> schemas.decode(table, record(null, "{}")))
+        .hasMessageContaining("no key");
+  }
+
+  @Test
+  void takesTimeFromItsColumnAndReadsHeaders() {
+    Definition definition =
+        define("STREAM", "t BIGINT, h BYTES HEADER('a')", "VALUE_FORMAT = 'JSON', TIMESTAMP = 't'");
+    ConsumerRecord<byte[], byte[]> record = record(null, "{\"t\":99}");
+    record.headers().add("a", new byte[] {1}).add("a", new byte[] {2});
+
+    assertThat(new RowCodec(definition, schemas).decode(record).row())
+        .containsExactly(99L, ByteBuffer.wrap(new byte[] {2}), 99L, 1, 2L);
+    assertThatThrownBy(() -> schemas.decode(definition, record(null, "{}")))
+        .isInstanceOf(InvalidPayloadException.class)
+        .hasMessageContaining("timestamp");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"JSON", "JSON_SR", "AVRO", "PROTOBUF", "DELIMITED"})
+  void reportsEveryCorruptionAsInvalidPayload(String format) {
+    Definition definition = define("STREAM", SCALARS, "VALUE_FORMAT = '" + format + "'");
+    byte[] valid = assertRoundTrip(definition, SCALAR_VALUES).value();
+    RowCodec codec = new RowCodec(definition, schemas);
+    int rejected = 0;
+
+    for (int i = 0; i < valid.length; i++) {
+      for (byte replacement : new byte[] {0, -1, '"', '9', 'e'}) {
+        byte[] corrupt = Arrays.copyOf(valid, replacement == 0 ? i + 1 : valid.length);
+        corrupt[i] = replacement;
+        try {
+          codec.decode(record(null, corrupt));
+        } catch (InvalidPayloadException _) {
+          rejected++;
+        }
+      }
+    }
+
+    assertThat(rejected).isPositive();
+  }
+}

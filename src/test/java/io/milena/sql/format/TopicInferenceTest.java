@@ -1,0 +1,168 @@
+package io.milena.sql.format;
+
+import static io.milena.sql.format.InMemorySchemas.record;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.junit.jupiter.api.Test;
+
+class TopicInferenceTest {
+
+  private final InMemorySchemas schemas = new InMemorySchemas();
+
+  @SafeVarargs
+  private Definition infer(ConsumerRecord<byte[], byte[]>... sample) {
+    return TopicInference.infer("t", false, List.of(sample), schemas);
+  }
+
+  private static String columns(Definition definition) {
+    return definition.columns().stream()
+        .filter(column -> column.role() != Column.Role.SYSTEM)
+        .map(column ->
+            column.name()
+                + " "
+                + column.type().toString().replace("`", "")
+                + (column.role() == Column.Role.KEY ? " KEY" : ""))
+        .collect(joining(", "));
+  }
+
+  private static ConsumerRecord<byte[], byte[]> json(String key, String value) {
+    return record(key == null ? null : key.replace('\'', '"'), value.replace('\'', '"'));
+  }
+
+  @Test
+  void widensTheTypesOfJsonFieldsAndIgnoresFewMalformedRecords() {
+    Definition definition =
+        infer(
+            json("a", "{'id':1,'price':2,'mixed':1,'tags':[],'address':{'zip':1},'unknown':null}"),
+            json(null, "malformed"),
+            json(null, "{'id':2,'price':2.5,'mixed':'x','tags':[true],'address':{'city':'Oslo'}}"));
+
+    assertThat(definition.kind()).isEqualTo(Definition.Kind.STREAM);
+    assertThat(columns(definition))
+        .isEqualTo(
+            "ROWKEY STRING KEY, id BIGINT, price DOUBLE, mixed STRING, tags ARRAY<BOOLEAN>, address"
+                + " STRUCT<zip BIGINT, city STRING>, unknown STRING");
+  }
+
+  @Test
+  void readsOtherDataAsOneColumn() {
+    assertThat(columns(infer(record(new byte[] {0, 0, 0, 0, 0, 0, 0, 1}, "text".getBytes(UTF_8)))))
+        .isEqualTo("ROWKEY BIGINT KEY, ROWVALUE STRING");
+    assertThat(columns(infer(record(null, new byte[] {-2, 1})))).isEqualTo("ROWVALUE BYTES");
+    assertThat(columns(infer())).isEqualTo("ROWVALUE STRING");
+  }
+
+  @Test
+  void readsCompactedTopicAsTable() {
+    assertThat(TopicInference.infer("t", true, List.of(json("a", "{'v':1}")), schemas).kind())
+        .isEqualTo(Definition.Kind.TABLE);
+  }
+
+  @Test
+  void readsDebeziumEventsAsTheChangesOfTable() {
+    String key = "{'schema':{},'payload':{'id':7}}";
+    var update =
+        json(
+            key,
+            "{'schema':{},'payload':{'before':null,'after':{'id':7,'name':'ana'},'source':{},'op':'u'}}");
+    var delete =
+        json(key, "{'schema':{},'payload':{'before':{'id':7},'after':null,'source':{},'op':'d'}}");
+
+    Definition definition = infer(update, delete);
+
+    assertThat(definition.kind()).isEqualTo(Definition.Kind.TABLE);
+    assertThat(schemas.decode(definition, update)).isEqualTo("{'id':7,'name':'ana'}");
+    assertThat(schemas.decode(definition, delete)).isEqualTo("-{'id':7,'name':null}");
+    assertThat(RowCodec.isWritable(definition)).isFalse();
+  }
+
+  @Test
+  void derivesNestedAndLogicalTypesFromAvro() {
+    String schema =
+        """
+        {'type':'record','name':'Order','fields':[
+          {'name':'state','type':{'type':'enum','name':'State','symbols':['NEW']}},
+          {'name':'price','type':['null',{'type':'bytes','logicalType':'decimal','precision':5,'scale':2}]},
+          {'name':'at','type':{'type':'long','logicalType':'timestamp-micros'}},
+          {'name':'either','type':['int','string']},
+          {'name':'next','type':['null','Order']}]}\
+        """;
+    String value =
+        "{'state':'NEW','price':1.5,'at':'2026-01-31T12:00:00.123456Z','either':1,'next':null}";
+    var record =
+        record(null, schemas.value("AVRO", schema.replace('\'', '"'), value.replace('\'', '"')));
+
+    Definition definition = infer(record);
+
+    assertThat(columns(definition))
+        .isEqualTo("state STRING, price DECIMAL(5, 2), at TIMESTAMP, either STRING, next STRING");
+    assertThat(schemas.decode(definition, record))
+        .isEqualTo(
+            "{'state':'NEW','price':1.50,'at':'2026-01-31T12:00:00.123','either':'1','next':null}");
+  }
+
+  @Test
+  void readsProtobufFieldsByTheirDeclaredNames() {
+    String schema =
+        """
+        syntax = "proto3";
+        import "google/protobuf/wrappers.proto";
+        message Order {
+          uint64 order_id = 1 [json_name = "other"];
+          map<int32, string> notes = 2;
+          google.protobuf.Int32Value count = 3;
+          int64 absent = 4;
+        }\
+        """;
+    var record =
+        record(
+            null,
+            schemas.value(
+                "PROTOBUF",
+                schema,
+                "{\"order_id\":\"18446744073709551615\",\"notes\":{\"1\":\"a\"},\"count\":2}"));
+
+    Definition definition = infer(record);
+
+    assertThat(columns(definition))
+        .isEqualTo(
+            "order_id DECIMAL(20, 0), notes MAP<INTEGER, STRING>, count INTEGER, absent BIGINT");
+    assertThat(schemas.decode(definition, record))
+        .isEqualTo("{'order_id':18446744073709551615,'notes':{'1':'a'},'count':2,'absent':0}");
+  }
+
+  @Test
+  void followsReferencesInJsonSchema() {
+    String schema =
+        """
+        {'type':'object','definitions':{'address':{'properties':{'zip':{'type':'integer'}}}},
+         'properties':{'home':{'oneOf':[{'type':'null'},{'$ref':'#/definitions/address'}]},'parent':{'$ref':'#'}}}\
+        """;
+    schemas.register("t", false, "JSON", schema.replace('\'', '"'));
+
+    assertThat(columns(infer())).isEqualTo("home STRUCT<zip BIGINT>, parent STRING");
+  }
+
+  @Test
+  void rejectsSchemaThatExpandsExponentially() {
+    String schema = "\"int\"";
+    for (int i = 0; i < 20; i++) {
+      schema =
+          "{\"type\":\"record\",\"name\":\"R%d\",\"fields\":[{\"name\":\"a\",\"type\":%s},{\"name\":\"b\",\"type\":\"%s\"}]}"
+              .formatted(i, schema, i == 0 ? "int" : "R" + (i - 1));
+    }
+    schemas.register("t", false, "AVRO", schema);
+
+    assertThatThrownBy(this::infer)
+        .isInstanceOf(InvalidPayloadException.class)
+        .hasMessageContaining("nested types");
+  }
+}
