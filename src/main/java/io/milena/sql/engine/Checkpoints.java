@@ -37,7 +37,7 @@ record Checkpoints(Path directory) {
 
   /**
    * Returns whether this server has created the query. The metastore alone is not trusted, because
-   * whoever can write to its topic could run a query with another user's permissions.
+   * any writer of its topic could run a query with another user's permissions.
    */
   boolean isAssignedTo(StoredQuery query) {
     try {

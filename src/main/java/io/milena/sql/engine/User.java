@@ -13,7 +13,9 @@ import java.util.function.BooleanSupplier;
  */
 public record User(String name, Cluster cluster, BooleanSupplier exists) {
 
-  /** The name for whoever has the server's token, and therefore the server's own permissions. */
+  /**
+   * The name of the user who has the server's token, and therefore the server's own permissions.
+   */
   public static final String OPERATOR = "";
 
   /**
