@@ -32,6 +32,11 @@ public final class HeartbeatIntervals {
     return limited(config, Math.clamp(waitedMs / BACKOFF_DIVISOR, WAITING_MIN_MS, STABLE_MIN_MS));
   }
 
+  /** Returns the interval of a member for which nothing can change within the given time. */
+  public static int afterMs(MembershipConfig config, long delayMs) {
+    return limited(config, Math.clamp(delayMs, WAITING_MIN_MS, Integer.MAX_VALUE));
+  }
+
   private static int limited(MembershipConfig config, int intervalMs) {
     return config.isHeartbeatIntervalExplicit()
         ? config.heartbeatIntervalMs()

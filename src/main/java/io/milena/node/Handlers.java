@@ -147,7 +147,8 @@ final class Handlers {
     handlers.add(
         new MetadataHandler(
             metadata, identity, new TopicAutoCreation(policies.forAutoCreation(), identity)));
-    handlers.add(new CreateTopicsHandler(policies.forRequests(), identity));
+    ApiHandler createTopics = new CreateTopicsHandler(policies.forRequests(), identity);
+    handlers.add(createTopics);
     handlers.add(new DeleteTopicsHandler(metadata));
     handlers.add(new CreatePartitionsHandler(metadata));
     handlers.add(new ElectLeadersHandler(metadata));
@@ -168,6 +169,7 @@ final class Handlers {
     handlers.add(
         new FindCoordinatorHandler(groups.offsetsTopic(), transactions.coordinator().topic()));
     handlers.addAll(GroupHandlers.all(groups, metadata));
+    handlers.addAll(GroupHandlers.streams(groups, metadata, createTopics));
     handlers.addAll(
         ShareGroupHandler.all(
             groups,

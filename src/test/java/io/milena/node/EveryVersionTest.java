@@ -85,6 +85,8 @@ class EveryVersionTest {
           Map.entry(ApiKeys.LEAVE_GROUP, "0-5"),
           Map.entry(ApiKeys.CONSUMER_GROUP_HEARTBEAT, "0-1"),
           Map.entry(ApiKeys.CONSUMER_GROUP_DESCRIBE, "0-1"),
+          Map.entry(ApiKeys.STREAMS_GROUP_HEARTBEAT, "0-1"),
+          Map.entry(ApiKeys.STREAMS_GROUP_DESCRIBE, "0-1"),
           Map.entry(ApiKeys.DESCRIBE_GROUPS, "0-6"),
           Map.entry(ApiKeys.LIST_GROUPS, "0-5"),
           Map.entry(ApiKeys.DELETE_GROUPS, "0-3"),

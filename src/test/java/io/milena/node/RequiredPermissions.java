@@ -83,6 +83,8 @@ public record RequiredPermissions(
       LEAVE_GROUP                   |                                  | READ GROUP
       CONSUMER_GROUP_HEARTBEAT      |                                  | READ GROUP, DESCRIBE TOPIC
       CONSUMER_GROUP_DESCRIBE       |                                  | DESCRIBE GROUP
+      STREAMS_GROUP_HEARTBEAT       |                                  | READ GROUP, DESCRIBE TOPIC
+      STREAMS_GROUP_DESCRIBE        |                                  | DESCRIBE GROUP
       OFFSET_COMMIT                 |                                  | READ GROUP, READ TOPIC
       OFFSET_FETCH                  |                                  | DESCRIBE GROUP, DESCRIBE TOPIC
       OFFSET_FETCH 2-7              | topics=null                      | DESCRIBE GROUP, DESCRIBE TOPIC -> NOTHING

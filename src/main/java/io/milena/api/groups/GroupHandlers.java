@@ -10,7 +10,7 @@ public final class GroupHandlers {
 
   private GroupHandlers() {}
 
-  /** Returns the handlers of all group APIs except FindCoordinator. */
+  /** Returns the handlers of classic and consumer groups, except FindCoordinator. */
   public static List<ApiHandler> all(GroupCoordinator coordinator, MetadataService metadata) {
     return List.of(
         new JoinGroupHandler(coordinator),
@@ -25,5 +25,17 @@ public final class GroupHandlers {
         new DescribeGroupsHandler(coordinator),
         new ListGroupsHandler(coordinator),
         new DeleteGroupsHandler(coordinator));
+  }
+
+  /**
+   * Returns the handlers of streams groups.
+   *
+   * @param createTopics the handler of CreateTopics, which creates the groups' internal topics
+   */
+  public static List<ApiHandler> streams(
+      GroupCoordinator coordinator, MetadataService metadata, ApiHandler createTopics) {
+    return List.of(
+        new StreamsGroupHeartbeatHandler(coordinator, metadata, createTopics),
+        new StreamsGroupDescribeHandler(coordinator));
   }
 }

@@ -15,6 +15,7 @@ import io.milena.group.GroupStatus;
 import io.milena.group.classic.ClassicGroup;
 import io.milena.group.consumer.ConsumerGroup;
 import io.milena.group.share.ShareGroup;
+import io.milena.group.streams.StreamsGroup;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.replication.ReplicaDirectory;
@@ -36,7 +37,8 @@ public final class GroupCoordinator {
 
   /** The supported types of groups. */
   public static final List<GroupProtocol.Factory> TYPES =
-      List.of(ClassicGroup.FACTORY, ConsumerGroup.FACTORY, ShareGroup.FACTORY);
+      List.of(
+          ClassicGroup.FACTORY, ConsumerGroup.FACTORY, ShareGroup.FACTORY, StreamsGroup.FACTORY);
 
   private final GroupConfig config;
   private final Coordinator coordinator;

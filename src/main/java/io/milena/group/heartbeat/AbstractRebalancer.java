@@ -376,7 +376,12 @@ public abstract class AbstractRebalancer<M extends Member, T> {
   public final void restartRevocationTimeout(String memberId, Moment now) {
     sessions.cancelRebalanceTimeout(memberId);
     if (!state.assignment(memberId).revoking().isEmpty()) {
-      sessions.startRebalanceTimeout(memberId, state.member(memberId).rebalanceTimeoutMs(), now);
+      startRebalanceTimeout(memberId, now);
     }
+  }
+
+  /** Starts the member's rebalance timeout, unless it is running. */
+  protected final void startRebalanceTimeout(String memberId, Moment now) {
+    sessions.startRebalanceTimeout(memberId, state.member(memberId).rebalanceTimeoutMs(), now);
   }
 }

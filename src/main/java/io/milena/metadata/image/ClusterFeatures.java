@@ -46,12 +46,16 @@ public final class ClusterFeatures {
    */
   public static final String SHARE_VERSION = "share.version";
 
+  /** The feature that enables the streams group protocol (KIP-1071). */
+  public static final String STREAMS_VERSION = "streams.version";
+
   private static final List<Feature> SUPPORTED =
       List.of(
           new Feature(TRANSACTION_VERSION, (short) 0, TRANSACTION_VERSION_MAX, (short) 0),
           new Feature(GROUP_VERSION, (short) 0, (short) 1, (short) 0),
           new Feature(ELIGIBLE_LEADER_REPLICAS, (short) 0, (short) 1, (short) 1),
           new Feature(SHARE_VERSION, (short) 0, (short) 2, (short) 0),
+          new Feature(STREAMS_VERSION, (short) 0, (short) 1, (short) 0),
           new Feature(DYNAMIC_QUORUM, (short) 1, (short) 1, (short) 1),
           new Feature(
               FORMATS,

@@ -98,7 +98,8 @@ class UnsupportedNodeConfigsTest {
   private static boolean isReadWithPrefix(String name, StringBuilder sources) {
     String end =
         name.replaceFirst(
-            "^(share\\.coordinator|group\\.(consumer|share)(\\.(min|max)(?!\\.size))?)\\.", "");
+            "^(share\\.coordinator|group\\.(consumer|share|streams)(\\.(min|max)(?!\\.size))?)\\.",
+            "");
     return !end.equals(name) && sources.indexOf(end + '"') >= 0;
   }
 

@@ -1,0 +1,87 @@
+package io.milena.group.streams;
+
+import io.milena.group.GroupState;
+import io.milena.group.RecordType;
+import io.milena.group.RecordValue;
+import io.milena.group.heartbeat.CurrentAssignment;
+import io.milena.group.heartbeat.MemberTable;
+import io.milena.group.heartbeat.TargetEpoch;
+import io.milena.group.streams.StreamsRecords.Current;
+import io.milena.group.streams.StreamsRecords.GroupEpoch;
+import io.milena.group.streams.StreamsRecords.Target;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The durable state of a streams group, which only {@link #replay} changes. */
+final class StoredState extends MemberTable<MemberMetadata, Task> {
+
+  private static final GroupEpoch NO_GROUP_EPOCH = new GroupEpoch(FIRST_EPOCH, 0, -1, Map.of());
+
+  private GroupEpoch groupEpoch = NO_GROUP_EPOCH;
+  private Topology topology = Topology.NONE;
+
+  @Override
+  protected void apply(RecordType type, String name, @Nullable RecordValue value) {
+    if (type.equals(Current.TYPE)) {
+      putAssignment(name, value instanceof Current it ? it.assignment() : null);
+    } else if (type.equals(MemberMetadata.TYPE)) {
+      putMember(name, (MemberMetadata) value);
+    } else if (type.equals(Target.TYPE)) {
+      putTarget(name, value instanceof Target it ? it.tasks() : null);
+    } else if (type.equals(Topology.TYPE)) {
+      topology = value == null ? Topology.NONE : (Topology) value;
+    } else if (type.equals(GroupEpoch.TYPE)) {
+      groupEpoch = value == null ? NO_GROUP_EPOCH : (GroupEpoch) value;
+    } else {
+      putTargetEpoch((TargetEpoch) value);
+    }
+  }
+
+  GroupEpoch groupEpoch() {
+    return groupEpoch;
+  }
+
+  @Override
+  public int epoch() {
+    return groupEpoch.epoch();
+  }
+
+  Topology topology() {
+    return topology;
+  }
+
+  @Override
+  public GroupState groupState() {
+    return members().isEmpty() || groupEpoch.validatedTopologyEpoch() >= 0
+        ? super.groupState()
+        : GroupState.NOT_READY;
+  }
+
+  /** Returns whether a member runs an older topology than the group. */
+  boolean isStale(String memberId) {
+    return member(memberId).topologyEpoch() < topology.epoch();
+  }
+
+  /** Returns whether another member is running, as opposed to a static member that has left. */
+  boolean hasRunningMemberBesides(String memberId) {
+    return members().keySet().stream()
+        .anyMatch(other -> !other.equals(memberId) && !assignment(other).isAway());
+  }
+
+  /** Returns the tasks that the other threads of a member's process hold, in the active role. */
+  Set<Task> heldByOtherThreads(String memberId) {
+    String processId = member(memberId).processId();
+    Set<Task> held = new HashSet<>();
+    members()
+        .forEach((otherId, other) -> {
+          if (other.processId().equals(processId) && !otherId.equals(memberId)) {
+            CurrentAssignment<Task> assignment = assignment(otherId);
+            assignment.assigned().keySet().forEach(task -> held.add(task.asActive()));
+            assignment.revoking().keySet().forEach(task -> held.add(task.asActive()));
+          }
+        });
+    return held;
+  }
+}
