@@ -263,6 +263,12 @@ public final class KafkaApis {
     return leader == ReplicaSetImage.NO_LEADER ? OptionalInt.empty() : OptionalInt.of(leader);
   }
 
+  /** Returns whether a partition exists. */
+  public boolean isPartition(TopicPartition partition) {
+    TopicImage topic = metadata.image().topic(partition.topic());
+    return topic != null && topic.has(partition.partition());
+  }
+
   /** Returns whether a topic with this ID exists. */
   public boolean isTopic(Uuid topicId) {
     return metadata.image().topic(topicId) != null;

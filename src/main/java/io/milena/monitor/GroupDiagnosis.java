@@ -48,12 +48,31 @@ public record GroupDiagnosis(
   /** Returns the most urgent problem of a group in some topics, if it has one. */
   public Optional<Finding> of(GroupStatus whole, Predicate<String> topics) {
     GroupStatus group = whole.within(topics);
-    return slowRebalance(group)
+    return notReady(group)
+        .or(() -> slowRebalance(group))
         .or(() -> frequentRebalances(group))
         .or(() -> stalled(group))
         .or(() -> missedRecords(group))
         .or(() -> noMembers(group, topics))
         .or(() -> uncommitted(group, topics));
+  }
+
+  private Optional<Finding> notReady(GroupStatus group) {
+    if (group.state() != GroupState.NOT_READY
+        || snapshot.atMs() - group.sinceMs() < SLOW_REBALANCE_MS) {
+      return Optional.empty();
+    }
+    return finding(
+        Severity.CRITICAL,
+        group,
+        "is waiting for its topics",
+        "The application runs no tasks because %s."
+            .formatted(
+                group.rebalances().isEmpty()
+                    ? "topics are missing or have the wrong number of partitions"
+                    : group.rebalances().getFirst().what()),
+        "The application's log names the topics, and the reason if they cannot be created.",
+        group.sinceMs());
   }
 
   private Optional<Finding> slowRebalance(GroupStatus group) {

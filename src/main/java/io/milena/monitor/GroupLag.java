@@ -53,7 +53,10 @@ public record GroupLag(long known, int unknownPartitions) {
       ToIntFunction<String> partitionCount) {
     Set<TopicPartition> partitions = new HashSet<>(committed);
     partitions.addAll(assigned);
-    if (assigned.isEmpty() && protocolType.equals(ConsumerProtocol.PROTOCOL_TYPE)) {
+    boolean subscribes =
+        protocolType.equals(ConsumerProtocol.PROTOCOL_TYPE)
+            || protocolType.equals(GroupType.STREAMS.protocolName());
+    if (assigned.isEmpty() && subscribes) {
       for (String topic : committed.stream().map(TopicPartition::topic).distinct().toList()) {
         for (int number = partitionCount.applyAsInt(topic) - 1; number >= 0; number--) {
           partitions.add(new TopicPartition(topic, number));

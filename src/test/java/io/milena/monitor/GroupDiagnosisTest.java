@@ -50,6 +50,13 @@ class GroupDiagnosisTest {
   }
 
   @Test
+  void streamsGroupThatWaitsForTopicsIsReported() {
+    GroupStatus group = group(GroupState.NOT_READY, 1, 10, 0);
+    assertThat(at(9_999, group)).isEmpty();
+    assertThat(at(10_000, group)).startsWith("CRITICAL Group billing is waiting for its topics");
+  }
+
+  @Test
   void frequentRebalancesAreReportedTemporarily() {
     assertThat(at(1_000, group(GroupState.STABLE, 4, 1_214, 0))).isEmpty();
     assertThat(at(1_000, group(GroupState.STABLE, 5, 1_214, 0)))

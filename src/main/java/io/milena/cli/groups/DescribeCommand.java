@@ -101,6 +101,14 @@ final class DescribeCommand implements Callable<Integer> {
       GroupReport details = GroupReports.ofShareGroup(connection, admin, id);
       return report -> describeShare(share.get(), details, report);
     }
+    Optional<ConsumerGroupDescription> streams =
+        failure instanceof GroupIdNotFoundException
+            ? StreamsGroups.find(admin, id)
+                .map(it -> StreamsGroups.asConsumerGroup(it, topic -> partitionCount(admin, topic)))
+            : Optional.empty();
+    if (streams.isPresent()) {
+      return report -> describe(admin, streams.get(), report);
+    }
     // The admin client throws IllegalArgumentException if the group is not a consumer group.
     if (failure instanceof IllegalArgumentException) {
       ClassicGroupDescription group =

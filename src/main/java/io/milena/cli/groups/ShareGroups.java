@@ -11,8 +11,10 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ShareGroupDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.jspecify.annotations.Nullable;
 
 /** Looks up share groups, which the consumer group APIs report as not found. */
 final class ShareGroups {
@@ -21,8 +23,13 @@ final class ShareGroups {
 
   /** Returns the group with this ID if it is a share group. */
   static Optional<ShareGroupDescription> find(Admin admin, String id) {
+    return ifFound(admin.describeShareGroups(List.of(id)).describedGroups().get(id), id);
+  }
+
+  /** Waits for the description of a group, which is empty if the group has another type. */
+  static <D> Optional<D> ifFound(@Nullable KafkaFuture<D> description, String id) {
     try {
-      return Optional.of(describe(admin, id));
+      return Optional.of(Failures.await(description, "describe group '" + id + "'"));
     } catch (CliException e) {
       if (e.exitCode() == ExitCode.NOT_FOUND
           || e.getCause() instanceof UnsupportedVersionException) {
@@ -39,12 +46,6 @@ final class ShareGroups {
             new CliException(
                 ExitCode.NOT_FOUND,
                 "there is no share group '" + id + "': see 'bin/milena groups list'"));
-  }
-
-  private static ShareGroupDescription describe(Admin admin, String id) {
-    return Failures.await(
-        admin.describeShareGroups(List.of(id)).describedGroups().get(id),
-        "describe group '" + id + "'");
   }
 
   /** Returns the start offset of each partition for which the group has state. */

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
@@ -29,6 +30,8 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -79,7 +82,9 @@ public final class Groups {
         .thenCompose(listed ->
             describeClassicAt(node, idsOf(listed, GroupType.CLASSIC))
                 .thenCombine(
-                    describeConsumerAt(node, idsOf(listed, GroupType.CONSUMER)), Stream::concat))
+                    describeConsumerAt(node, idsOf(listed, GroupType.CONSUMER)), Stream::concat)
+                .thenCombine(
+                    describeStreamsAt(node, idsOf(listed, GroupType.STREAMS)), Stream::concat))
         .thenApply(described ->
             described
                 // Skip groups that were deleted or moved in the meantime.
@@ -115,6 +120,19 @@ public final class Groups {
                 new ConsumerGroupDescribeRequestData().setGroupIds(ids),
                 ConsumerGroupDescribeResponseData.class)
             .thenApply(response -> response.groups().stream().map(GroupDescription::ofConsumer));
+  }
+
+  private CompletionStage<Stream<GroupDescription>> describeStreamsAt(int node, List<String> ids) {
+    return ids.isEmpty()
+        ? CompletableFuture.completedFuture(Stream.empty())
+        : apis.callAt(
+                node,
+                ApiKeys.STREAMS_GROUP_DESCRIBE,
+                new StreamsGroupDescribeRequestData().setGroupIds(ids),
+                StreamsGroupDescribeResponseData.class)
+            .thenApply(response ->
+                response.groups().stream()
+                    .map(group -> GroupDescription.ofStreams(group, apis::isPartition)));
   }
 
   /** Lists the groups that this node coordinates. */
@@ -154,27 +172,26 @@ public final class Groups {
         .thenApply(found -> found.map(each -> each.group().members().size()).orElse(0));
   }
 
+  /** Tries each type of group in turn, because each has its own API. */
   private CompletionStage<Optional<GroupDescription>> find(String group) {
-    return apis.callCoordinator(
-            group,
-            ApiKeys.DESCRIBE_GROUPS,
-            new DescribeGroupsRequestData().setGroups(List.of(group)),
-            DescribeGroupsResponseData.class)
-        .thenApply(response -> ifFound(GroupDescription.ofClassic(response.groups().getFirst())))
-        .thenCompose(classic ->
-            classic.isPresent() ? CompletableFuture.completedFuture(classic) : findConsumer(group));
+    List<String> ids = List.of(group);
+    return apis.coordinator(group)
+        .thenCompose(node ->
+            describeClassicAt(node, ids)
+                .thenApply(Groups::ifFound)
+                .thenCompose(found -> orElse(found, () -> describeConsumerAt(node, ids)))
+                .thenCompose(found -> orElse(found, () -> describeStreamsAt(node, ids))));
   }
 
-  private CompletionStage<Optional<GroupDescription>> findConsumer(String group) {
-    return apis.callCoordinator(
-            group,
-            ApiKeys.CONSUMER_GROUP_DESCRIBE,
-            new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group)),
-            ConsumerGroupDescribeResponseData.class)
-        .thenApply(response -> ifFound(GroupDescription.ofConsumer(response.groups().getFirst())));
+  private static CompletionStage<Optional<GroupDescription>> orElse(
+      Optional<GroupDescription> found, Supplier<CompletionStage<Stream<GroupDescription>>> next) {
+    return found.isPresent()
+        ? CompletableFuture.completedFuture(found)
+        : next.get().thenApply(Groups::ifFound);
   }
 
-  private static Optional<GroupDescription> ifFound(GroupDescription description) {
+  private static Optional<GroupDescription> ifFound(Stream<GroupDescription> response) {
+    GroupDescription description = response.findFirst().orElseThrow();
     DescribedGroup described = description.group();
     Errors error = Errors.forCode(described.errorCode());
     if (error == Errors.GROUP_ID_NOT_FOUND || described.groupState().equals("Dead")) {
