@@ -1,5 +1,6 @@
 package io.milena.clients;
 
+import static org.apache.kafka.clients.admin.AlterConfigOp.OpType.SET;
 import static org.apache.kafka.common.acl.AclOperation.CREATE;
 import static org.apache.kafka.common.acl.AclOperation.DELETE;
 import static org.apache.kafka.common.acl.AclOperation.READ;
@@ -9,6 +10,7 @@ import static org.apache.kafka.common.resource.PatternType.PREFIXED;
 import static org.apache.kafka.common.resource.ResourceType.GROUP;
 import static org.apache.kafka.common.resource.ResourceType.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.ClientAccess;
@@ -26,19 +28,26 @@ import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.StreamsGroupDescription;
+import org.apache.kafka.clients.admin.StreamsGroupMemberAssignment;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -53,7 +62,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests Kafka Streams with at-least-once and exactly-once processing. It runs in a separate process
  * with the class path of its own release, because it requires the matching kafka-clients. The
- * applications are {@code clients/NamedOrders.java} and the {@code word-count} example.
+ * applications are {@code NamedOrders} and {@code StandbyCounter} in {@code clients}, and the
+ * {@code word-count} example.
  */
 @Timeout(240)
 class StreamsIT {
@@ -65,6 +75,9 @@ class StreamsIT {
 
   /** The application ID and user name of NamedOrders. */
   private static final String APPLICATION = "named-orders";
+
+  /** The application ID and user name of StandbyCounter. */
+  private static final String COUNTER = "counter";
 
   private static final String PASSWORD = "secret";
 
@@ -150,6 +163,106 @@ class StreamsIT {
     }
   }
 
+  /** Runs in a secured cluster, so that the node creates the topics with the user's permissions. */
+  @Test
+  @Tag("extended")
+  void streamsProtocolFailsOverToStandbysAndMigratesToClassic() throws Exception {
+    assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);
+    List<Process> instances = new ArrayList<>();
+    try (NodeProcess node =
+        NodeProcess.start(
+            directory.resolve("node"),
+            "group.initial.rebalance.delay.ms=0",
+            "group.streams.initial.rebalance.delay.ms=0",
+            "offsets.topic.num.partitions=4",
+            "transaction.state.log.num.partitions=4",
+            "milena.secure=true")) {
+      access = ClientAccess.administrator(node.bootstrap(), node.data());
+      createTopics("lines-test", "counts-test");
+      admitCounter();
+      admit("viewer", List.of(allow("viewer", AclOperation.DESCRIBE, GROUP, COUNTER, LITERAL)));
+      try (Admin admin = access.admin()) {
+        var group = new ConfigResource(ConfigResource.Type.GROUP, COUNTER);
+        var standbys = new ConfigEntry("streams.num.standby.replicas", "1");
+        admin
+            .incrementalAlterConfigs(Map.of(group, List.of(new AlterConfigOp(standbys, SET))))
+            .all()
+            .get();
+        instances.add(startCounter("first", "streams"));
+        awaitOutput("The member needs the CREATE permission on topic counter-");
+        assertThat(describeCounter(admin).groupState()).isEqualTo(GroupState.NOT_READY);
+        admin
+            .createAcls(List.of(allow(COUNTER, CREATE, TOPIC, COUNTER + "-", PREFIXED)))
+            .all()
+            .get();
+        produceLines();
+        awaitCounted(LINES);
+
+        instances.add(startCounter("second", "streams"));
+        produceLines();
+        awaitTasks(admin, 4, 2);
+        assertTopologyIsHiddenWithoutTopicPermissions();
+        awaitOutput("first sees 1 standby hosts");
+        awaitOutput("second sees 1 standby hosts");
+        produceLines();
+        stop(instances.getFirst());
+        awaitTasks(admin, 2, 0);
+        produceLines();
+        awaitCounted(4 * LINES);
+
+        stop(instances.getLast());
+        instances.add(startCounter("second", "classic"));
+        produceLines();
+        awaitCounted(5 * LINES);
+      } catch (AssertionError | ConditionTimeoutException failure) {
+        throw new AssertionError(failure.getMessage() + "\napplication:\n" + output(), failure);
+      } finally {
+        for (Process instance : instances) {
+          instance.destroyForcibly().waitFor();
+        }
+      }
+    }
+  }
+
+  private void assertTopologyIsHiddenWithoutTopicPermissions() {
+    try (Admin viewer = access.as("viewer", PASSWORD).admin()) {
+      assertThatThrownBy(() -> describeCounter(viewer))
+          .hasCauseInstanceOf(TopicAuthorizationException.class);
+    }
+  }
+
+  private static StreamsGroupDescription describeCounter(Admin admin) throws Exception {
+    return admin.describeStreamsGroups(List.of(COUNTER)).describedGroups().get(COUNTER).get();
+  }
+
+  /** Waits until the four active tasks of StandbyCounter are spread evenly over its threads. */
+  private static void awaitTasks(Admin admin, int threads, int standbys) {
+    Await.await("a stable group of " + threads)
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> {
+          StreamsGroupDescription group = describeCounter(admin);
+          assertThat(group.groupState()).isEqualTo(GroupState.STABLE);
+          assertThat(group.members())
+              .hasSize(threads)
+              .allMatch(it -> count(it.assignment().activeTasks()) == 4 / threads);
+          assertThat(
+                  group.members().stream()
+                      .mapToInt(it -> count(it.assignment().standbyTasks()))
+                      .sum())
+              .isEqualTo(standbys);
+        });
+  }
+
+  private static int count(List<StreamsGroupMemberAssignment.TaskIds> tasks) {
+    return tasks.stream().mapToInt(it -> it.partitions().size()).sum();
+  }
+
+  private void awaitOutput(String text) {
+    Await.await("the output " + text)
+        .atMost(TIMEOUT)
+        .until(() -> Files.readString(directory.resolve("out.txt")).contains(text));
+  }
+
   private void awaitCounted(int lines) {
     String count = Integer.toString(lines);
     awaitLatest(
@@ -182,17 +295,34 @@ class StreamsIT {
   private void admitNamedOrders() throws Exception {
     List<AclBinding> rules = new ArrayList<>();
     for (AclOperation operation : List.of(CREATE, READ, WRITE, DELETE)) {
-      rules.add(allow(operation, TOPIC, APPLICATION + "-", PREFIXED));
+      rules.add(allow(APPLICATION, operation, TOPIC, APPLICATION + "-", PREFIXED));
     }
-    Stream.of("orders", "names").forEach(input -> rules.add(allow(READ, TOPIC, input, LITERAL)));
+    Stream.of("orders", "names")
+        .forEach(input -> rules.add(allow(APPLICATION, READ, TOPIC, input, LITERAL)));
     Stream.of("joined", "counts")
-        .forEach(output -> rules.add(allow(WRITE, TOPIC, output, LITERAL)));
-    rules.add(allow(READ, GROUP, APPLICATION, LITERAL));
+        .forEach(output -> rules.add(allow(APPLICATION, WRITE, TOPIC, output, LITERAL)));
+    rules.add(allow(APPLICATION, READ, GROUP, APPLICATION, LITERAL));
+    admit(APPLICATION, rules);
+  }
+
+  private void admitCounter() throws Exception {
+    List<AclBinding> rules = new ArrayList<>();
+    for (AclOperation operation : List.of(READ, WRITE, DELETE)) {
+      rules.add(allow(COUNTER, operation, TOPIC, COUNTER + "-", PREFIXED));
+    }
+    rules.add(allow(COUNTER, READ, TOPIC, "lines-test", LITERAL));
+    rules.add(allow(COUNTER, WRITE, TOPIC, "counts-test", LITERAL));
+    rules.add(allow(COUNTER, READ, GROUP, COUNTER, LITERAL));
+    rules.add(allow(COUNTER, WRITE, ResourceType.TRANSACTIONAL_ID, COUNTER + "-", PREFIXED));
+    admit(COUNTER, rules);
+  }
+
+  private void admit(String user, List<AclBinding> rules) throws Exception {
     ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
     try (Admin admin = access.admin()) {
       admin
           .alterUserScramCredentials(
-              List.of(new UserScramCredentialUpsertion(APPLICATION, scram, PASSWORD)))
+              List.of(new UserScramCredentialUpsertion(user, scram, PASSWORD)))
           .all()
           .get();
       admin.createAcls(rules).all().get();
@@ -200,16 +330,26 @@ class StreamsIT {
   }
 
   private static AclBinding allow(
-      AclOperation operation, ResourceType type, String name, PatternType pattern) {
+      String user, AclOperation operation, ResourceType type, String name, PatternType pattern) {
     return new AclBinding(
         new ResourcePattern(type, name, pattern),
-        new AccessControlEntry("User:" + APPLICATION, "*", operation, AclPermissionType.ALLOW));
+        new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW));
   }
 
   private Process startNamedOrders() throws IOException {
     Path source = ForeignClient.SCRIPTS.resolve("NamedOrders.java");
     Path settings = access.as(APPLICATION, PASSWORD).write(directory.resolve("client.properties"));
     return start(source, settings.toString(), directory.resolve("state").toString());
+  }
+
+  private Process startCounter(String name, String protocol) throws IOException {
+    Path settings = access.as(COUNTER, PASSWORD).write(directory.resolve(name + ".properties"));
+    return start(
+        ForeignClient.SCRIPTS.resolve("StandbyCounter.java"),
+        settings.toString(),
+        directory.resolve(name).toString(),
+        name,
+        protocol);
   }
 
   private Process startWordCount() throws IOException {
