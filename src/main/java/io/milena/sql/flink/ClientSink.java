@@ -5,7 +5,6 @@ import org.apache.flink.api.connector.sink2.Sink;
 import org.apache.flink.api.connector.sink2.SinkWriter;
 import org.apache.flink.api.connector.sink2.WriterInitContext;
 import org.apache.flink.table.data.RowData;
-import org.junit.jupiter.params.shadow.com.univocity.parsers.common.Context;
 
 /** Hands rows to the thread that serves the query's client. Flink's own sink would open a port. */
 record ClientSink(String jobId, Rows rows) implements Sink<RowData> {

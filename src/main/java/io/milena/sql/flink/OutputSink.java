@@ -7,7 +7,6 @@ import org.apache.flink.table.connector.ChangelogMode;
 import org.apache.flink.table.connector.sink.DataStreamSinkProvider;
 import org.apache.flink.table.connector.sink.DynamicTableSink;
 import org.apache.flink.table.data.RowData;
-import org.junit.jupiter.params.shadow.com.univocity.parsers.common.Context;
 
 /** Passes the rows of a query to a Flink sink, as inserts or as upserts and deletes. */
 record OutputSink(Translation.Output output, Sink<RowData> sink) implements DynamicTableSink {
