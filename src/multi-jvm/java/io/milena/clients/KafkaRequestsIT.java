@@ -56,6 +56,9 @@ class KafkaRequestsIT {
           "ShareFetchAcknowledgeRequestTest",
           "ShareGroupDescribeRequestTest",
           "ShareGroupHeartbeatRequestTest",
+          "StreamsGroupDescribeRequestTest",
+          "StreamsGroupHeartbeatRequestTest",
+          "StreamsGroupTopologyDescriptionNoPluginRequestTest",
           "SyncGroupRequestTest",
           "TxnOffsetCommitRequestTest");
 
@@ -150,7 +153,10 @@ class KafkaRequestsIT {
           .filter(line -> !line.startsWith("#"))
           .map(line -> line.split(" +", 2))
           .forEach(fields -> {
-            String location = "(%s.scala:%s)".formatted(fields[0].split("\\.")[0], fields[1]);
+            String location =
+                fields[1].matches("\\d+")
+                    ? "(%s.scala:%s)".formatted(fields[0].split("\\.")[0], fields[1])
+                    : fields[1];
             differences.put(fields[0], new Difference(reason, location));
           });
     }
