@@ -234,6 +234,15 @@ public final class SchemaTypes {
   }
 
   private Map<String, String> parameters(FieldDescriptor field) {
+    Descriptor message = field.getContainingType();
+    if (message.getOptions().getMapEntry()) {
+      // The options of a map's values are on the map itself.
+      return message.getContainingType().getFields().stream()
+          .filter(outer -> outer.isMapField() && outer.getMessageType().equals(message))
+          .findFirst()
+          .map(this::parameters)
+          .orElse(Map.of());
+    }
     return protobufParameters.getOrDefault(field.getFullName(), Map.of());
   }
 
