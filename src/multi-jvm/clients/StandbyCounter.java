@@ -44,7 +44,13 @@ public final class StandbyCounter {
     Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
     streams.start();
     for (String printed = ""; streams.state().isRunningOrRebalancing(); Thread.sleep(100)) {
-      KeyQueryMetadata key = streams.queryMetadataForKey("counts", "all", new StringSerializer());
+      KeyQueryMetadata key;
+      try {
+        key = streams.queryMetadataForKey("counts", "all", new StringSerializer());
+      } catch (ArithmeticException _) {
+        // Streams counts only the assigned partitions, of which a rebalance may leave none.
+        continue;
+      }
       if (key != null && !key.equals(KeyQueryMetadata.NOT_AVAILABLE)) {
         String line = "%s sees %d standby hosts".formatted(name, key.standbyHosts().size());
         if (!line.equals(printed)) {

@@ -211,6 +211,8 @@ class StreamsIT {
         awaitCounted(4 * LINES);
 
         stop(instances.getLast());
+        Await.until(
+            () -> describeCounter(admin).groupState() == GroupState.EMPTY, "an empty group");
         instances.add(startCounter("second", "classic"));
         produceLines();
         awaitCounted(5 * LINES);
