@@ -89,22 +89,30 @@ public final class DeadLetterWriter implements DeadLetterSink {
   }
 
   @Override
-  public String problem(DeadLetterConfig config) {
+  public String problem(DeadLetterConfig config, String sourceTopic) {
     MetadataImage image = metadata.image();
-    TopicImage topic = image.topic(config.topic());
-    boolean isUsable =
-        topic == null
-            ? config.topic().isEmpty() || config.autoCreatesTopic()
-            : hasOptedIn(image, topic);
-    return isUsable ? "" : requirement(config);
+    boolean isCreatedOnDemand = config.autoCreatesTopic() && image.topic(config.topic()) == null;
+    return config.topic().isEmpty() || isCreatedOnDemand
+        ? ""
+        : problem(image, config.topic(), sourceTopic);
   }
 
-  private boolean hasOptedIn(MetadataImage image, TopicImage topic) {
-    return Boolean.parseBoolean(topicValue(image, topic, OPT_IN));
-  }
-
-  private static String requirement(DeadLetterConfig config) {
-    return "Topic %s must exist and have %s=true.".formatted(config.topic(), OPT_IN);
+  /** Returns why a topic cannot take the dead letters of a source topic, or an empty string. */
+  private String problem(MetadataImage image, String name, String sourceTopic) {
+    TopicImage topic = image.topic(name);
+    if (topic == null || !Boolean.parseBoolean(topicValue(image, topic, OPT_IN))) {
+      return "Topic %s must exist and have %s=true.".formatted(name, OPT_IN);
+    }
+    if (name.equals(sourceTopic)) {
+      return "The group consumes its own dead-letter topic %s, so a job could fail forever. Configure another topic."
+          .formatted(name);
+    }
+    if (topicValue(image, topic, TopicConfig.CLEANUP_POLICY_CONFIG)
+        .contains(TopicConfig.CLEANUP_POLICY_COMPACT)) {
+      return "Compaction would remove dead letters from topic %s. Set cleanup.policy=delete."
+          .formatted(name);
+    }
+    return "";
   }
 
   private CompletionStage<?> create(String topic) {
@@ -127,8 +135,9 @@ public final class DeadLetterWriter implements DeadLetterSink {
       String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters) {
     MetadataImage image = metadata.image();
     TopicImage topic = image.topic(config.topic());
-    if (topic == null || !hasOptedIn(image, topic)) {
-      throw Errors.INVALID_CONFIG.exception(requirement(config));
+    String problem = problem(image, config.topic(), source.topic());
+    if (topic == null || !problem.isEmpty()) {
+      throw Errors.INVALID_CONFIG.exception(problem);
     }
     boolean mayCopy = DeadLetterPermissions.mayCopy(authorizer, config, source.topic());
     int bytesMax = Integer.parseInt(topicValue(image, topic, TopicConfig.MAX_MESSAGE_BYTES_CONFIG));

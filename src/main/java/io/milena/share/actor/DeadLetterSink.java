@@ -28,5 +28,5 @@ public interface DeadLetterSink {
       String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters);
 
   /** Returns why a write with these settings would fail, or an empty string if none is known. */
-  String problem(DeadLetterConfig config);
+  String problem(DeadLetterConfig config, String sourceTopic);
 }

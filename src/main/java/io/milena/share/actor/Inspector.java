@@ -139,14 +139,17 @@ final class Inspector {
     }
     Inputs inputs = new Inputs(summary, config, view.log().logStartOffset(), totals);
     return cached(key, inputs, endOffset, () -> compute(key, replica, inputs))
-        .thenApply(preview -> withProblem(preview.statusAt(endOffset), config));
+        .thenApply(preview ->
+            withProblem(preview.statusAt(endOffset), config, replica.partition().topic()));
   }
 
   /** Explains why failed records are waiting, although nothing is trying to write them now. */
-  private SharePartitionStatus withProblem(SharePartitionStatus status, ShareGroupConfig config) {
+  private SharePartitionStatus withProblem(
+      SharePartitionStatus status, ShareGroupConfig config, String topic) {
     return status.counts().awaitingDeadLetter() == 0
         ? status
-        : status.withDeadLetterProblem(environment.deadLetters().problem(config.deadLetters()));
+        : status.withDeadLetterProblem(
+            environment.deadLetters().problem(config.deadLetters(), topic));
   }
 
   /** Returns the previous preview if it is still valid or in progress, and otherwise starts one. */
