@@ -60,6 +60,11 @@ public final class DeliveryHeaders {
       if (!isNumber(delay)) {
         throw invalid(DELIVER_AFTER_MS, "a number of milliseconds");
       }
+      if (timestampMs < 0) {
+        throw new IllegalArgumentException(
+            "The record has no timestamp from which to measure %s. Use %s instead."
+                .formatted(DELIVER_AFTER_MS, DELIVER_AT));
+      }
       dueAtMs = Math.max(dueAtMs, timestampMs + Long.parseLong(delay));
     }
     long delayMs = dueAtMs == 0 ? 0 : dueAtMs - timestampMs;

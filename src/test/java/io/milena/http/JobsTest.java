@@ -49,6 +49,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests HTTP workers and request/reply on one node. */
 @Timeout(180)
@@ -305,6 +307,49 @@ class JobsTest {
     assertThat(headersOf(Responses.JSON.readTree(letter)))
         .containsEntry("__dlq.errors.message", "no such customer")
         .containsEntry("__dlq.errors.cause", "rejected");
+  }
+
+  @Test
+  void releaseDelayBeyondRetentionIsRejected() throws Exception {
+    createTopic(new NewTopic("brief", 1, (short) 1).configs(Map.of("retention.ms", "3600000")));
+    TestWorker worker = new TestWorker(http, "brief", null);
+    worker.configure(admin, "share.auto.offset.reset", "earliest", LOCK_MS, "600000");
+    produce(worker, 0, "job");
+
+    assertThat(worker.send("release", worker.take(1), Map.of("delay_ms", 3_600_001)).body())
+        .contains("retention.ms");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "dlq.own, dlq.own, delete, own dead-letter topic",
+    "keyed, dlq.keyed, compact, cleanup.policy=delete"
+  })
+  void failedJobWaitsWhileTheDeadLetterTopicIsUnsafe(
+      String source, String target, String policy, String problem) throws Exception {
+    createTopic(
+        new NewTopic(target, 1, (short) 1)
+            .configs(
+                Map.of("errors.deadletterqueue.group.enable", "true", "cleanup.policy", policy)));
+    if (!source.equals(target)) {
+      createTopic(new NewTopic(source, 1, (short) 1));
+    }
+    TestWorker worker = new TestWorker(http, source, null);
+    worker.configure(
+        admin,
+        "share.auto.offset.reset",
+        "earliest",
+        LOCK_MS,
+        "600000",
+        "errors.deadletterqueue.topic.name",
+        target);
+    produce(worker, 0, "job");
+
+    worker.decide("reject", worker.take(1), Map.of());
+
+    Await.until(
+        () -> http.get("/live/groups/" + source + "?follow=false").body().contains(problem),
+        "the group reports the problem");
   }
 
   @Test

@@ -52,6 +52,13 @@ class DeliveryHeadersTest {
   }
 
   @Test
+  void relativeDelayRequiresTimestamp() {
+    Header[] headers = {new RecordHeader("deliver-after-ms", new byte[] {'5'})};
+    assertThat(DeliveryHeaders.termsOf(ENABLED, null, headers, -1, -1).problem())
+        .contains("no timestamp");
+  }
+
+  @Test
   void ignoresKeysAndHeadersByDefault() {
     assertThat(terms(EffectiveGroupConfig.DEFAULT.share(), "k", "deliver-at=x expires-at=1"))
         .isEqualTo(DeliveryTerms.NONE);

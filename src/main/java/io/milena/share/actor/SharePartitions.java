@@ -47,6 +47,11 @@ public final class SharePartitions {
     this.inspector = new Inspector(environment);
   }
 
+  /** Returns how long a topic keeps its records, or -1 if there is no time limit. */
+  public long retentionMs(String topic) {
+    return environment.retentionMs().applyAsLong(topic);
+  }
+
   /**
    * Locks and reads the records that are available now.
    *

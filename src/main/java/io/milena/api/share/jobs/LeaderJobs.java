@@ -82,8 +82,8 @@ final class LeaderJobs {
   private CompletableFuture<ApiError> acknowledge(JobRequest.Decision decision) {
     SharePartitionKey key = decision.partition();
     try {
-      environment.replica(key);
-      validate(decision.acknowledgement(), environment.configs().of(key.groupId()).share());
+      String topic = environment.replica(key).partition().topic();
+      validate(decision.acknowledgement(), environment.configs().of(key.groupId()).share(), topic);
       return environment
           .partitions()
           .acknowledge(key, OWNER_PREFIX + decision.holder(), List.of(decision.acknowledgement()))
@@ -95,10 +95,17 @@ final class LeaderJobs {
   }
 
   /** Rejects what the group does not allow, so that the worker knows that it still has its lock. */
-  private static void validate(Acknowledgement acknowledgement, ShareGroupConfig config) {
+  private void validate(Acknowledgement acknowledgement, ShareGroupConfig config, String topic) {
     if (acknowledgement.delayMs() > config.delayMaxMs()) {
       throw Errors.INVALID_REQUEST.exception(
           "The delay exceeds the group's share.delay.max.ms of %d.".formatted(config.delayMaxMs()));
+    }
+    long retentionMs =
+        acknowledgement.delayMs() > 0 ? environment.partitions().retentionMs(topic) : -1;
+    if (retentionMs >= 0 && acknowledgement.delayMs() > retentionMs) {
+      throw Errors.INVALID_REQUEST.exception(
+          "The delay exceeds the topic's retention.ms of %d, so the job would be deleted first."
+              .formatted(retentionMs));
     }
     if (acknowledgement.type() == Acknowledgement.Type.RENEW && !config.isRenewEnabled()) {
       throw Errors.INVALID_REQUEST.exception(
