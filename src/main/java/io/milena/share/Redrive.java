@@ -40,7 +40,7 @@ public final class Redrive {
     return baseSequence == BASE_SEQUENCE && producerId == RecordBatch.NO_PRODUCER_ID;
   }
 
-  /** Returns whether a group must skip a record of a marked batch. */
+  /** Returns whether a group must skip a record of a marked batch. Its filter does not apply. */
   public static boolean isForOtherGroup(Header[] headers, String groupId) {
     for (Header header : headers) {
       if (header.key().equals(GROUP_HEADER)) {

@@ -33,7 +33,7 @@ public final class Redriver {
   private static final int BATCH_BYTES = 16 * 1024;
 
   private static final String NO_PAYLOAD =
-      "it has no copy of the job (errors.deadletterorigin.copy.record.enable), and ";
+      "it has no copy of the job (see errors.deadletterqueue.copy.record.enable), and ";
 
   /**
    * Blocking access to the source partitions, with the user's permissions. A method that fails

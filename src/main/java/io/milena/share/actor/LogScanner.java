@@ -158,8 +158,9 @@ final class LogScanner {
           if (record.offset() < partition.cursor()) {
             return;
           }
-          if (filter.test(record)
-              && !(isRedrive && Redrive.isForOtherGroup(record.headers(), groupId))) {
+          if (isRedrive
+              ? !Redrive.isForOtherGroup(record.headers(), groupId)
+              : filter.test(record)) {
             DeliveryTerms terms = termsOf(record, config, retentionMs);
             partition.onRecord(record.offset(), record.sizeInBytes(), startsBatch[0], terms, now);
             startsBatch[0] = false;
