@@ -100,6 +100,8 @@ final class Grouping {
             List.of(Windows.millis(Term.of(end))),
             a -> a.bigint(0) - excess);
     select(bounds.slots(), List.of(Windows.millis(Term.of(start)), lastMs));
+    // Kafka Streams has no windows that start before the epoch.
+    stage.filter(plan.sql(bounds.start()) + " >= 0");
   }
 
   private String windowFunction(WindowClause window) {

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the name of the table in the generated SQL, which is unique in its statement
  * @param watermarkDelayMs null if the query needs no watermarks. Otherwise the table also has the
- *     column {@link #EVENT_TIME}, whose watermark follows each record by this many milliseconds and
- *     ignores idle partitions.
+ *     column {@link #EVENT_TIME}, whose watermark admits records that are this many milliseconds
+ *     late, and ignores idle partitions.
  */
 public record Scan(String name, Definition definition, Kind kind, @Nullable Long watermarkDelayMs) {
 

@@ -61,8 +61,8 @@ final class Windows {
 
   /** Returns the watermark delay with which Flink closes a window when Kafka Streams would. */
   static long watermarkDelayMs(WindowClause window, Mode mode) {
-    // Flink fires at the last millisecond of a window, and a session includes the end of its gap.
-    return graceMs(window, Query.Emit.FINAL, mode) + (window.type() == Window.Type.SESSION ? 2 : 1);
+    // A record at the very end of the gap still extends a session.
+    return graceMs(window, Query.Emit.FINAL, mode) + (window.type() == Window.Type.SESSION ? 1 : 0);
   }
 
   static long stateTtlMs(WindowClause window, long graceMs) {
