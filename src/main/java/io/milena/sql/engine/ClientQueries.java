@@ -1,5 +1,6 @@
 package io.milena.sql.engine;
 
+import io.milena.sql.bridge.FlinkDialect;
 import io.milena.sql.flink.EmbeddedFlink;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.JobPlanner;
@@ -17,6 +18,7 @@ import io.milena.sql.kafka.Topic;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.DirectQuery;
 import io.milena.sql.translate.Mode;
@@ -80,6 +82,21 @@ final class ClientQueries {
   boolean close(User user, String queryId) {
     User owner = running.get(queryId);
     return owner != null && user.owns(owner.name()) && running.remove(queryId) != null;
+  }
+
+  void selectInFlinkDialect(Request request, Script.Entry entry, RowSink sink)
+      throws IOException, InterruptedException {
+    boolean isBatch = Setting.RUNTIME_MODE.in(request.session().settings()).equals("batch");
+    JobContext unused =
+        new JobContext(
+            request.cluster(), tables, new SkippedRecords(request.cluster().deadLetters(), false));
+    Translation translation =
+        FlinkDialect.translate(
+            entry,
+            isBatch ? Mode.ONE_SHOT : Mode.PUSH,
+            request.catalog(),
+            draft -> JobPlanner.schema(draft, unused));
+    select(request, translation, sink);
   }
 
   void select(Request request, Translation translation, RowSink sink)

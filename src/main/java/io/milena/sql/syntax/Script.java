@@ -54,6 +54,12 @@ public final class Script {
     return tokens.size() == 1 || tokens.get(tokens.size() - 2).is(";");
   }
 
+  /** Returns whether a statement starts like a query in either dialect. */
+  public static boolean isQuery(Entry entry) {
+    Token first = Lexer.tokenize(entry.text(), entry.start()).getFirst();
+    return first.is("SELECT") || first.is("WITH") || first.is("VALUES") || first.is("(");
+  }
+
   /**
    * Replaces each {@code ${name}} with the value of the variable, whose name is case-insensitive. A
    * value cannot change the structure of the statement: in quotes it is escaped, and elsewhere it
