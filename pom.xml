@@ -562,6 +562,13 @@
       <version>2.5</version>
       <scope>test</scope>
     </dependency>
+    <!-- The reference for the results of random SQL queries. -->
+    <dependency>
+      <groupId>com.h2database</groupId>
+      <artifactId>h2</artifactId>
+      <version>2.3.232</version>
+      <scope>test</scope>
+    </dependency>
     <!-- Used by FormatTest and bin/format. Spotless is not an option: it would run on Maven's JDK 17, which cannot parse Java 25. -->
     <dependency>
       <groupId>com.google.googlejavaformat</groupId>

@@ -1,0 +1,185 @@
+package io.milena.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.milena.Seeds;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Compares random filters, aggregates and joins with H2. The sources are a stream and two tables
+ * with updates and deletions, each with three partitions.
+ */
+@Tag("sql")
+@Timeout(300)
+class RandomQueriesIT {
+  private static final long SEED = Seeds.single();
+  private static final int ROWS = 40;
+
+  private static SqlSession session;
+  private static Connection reference;
+
+  @BeforeAll
+  static void insertTheSameRowsIntoBoth() throws Exception {
+    session = new SqlSession();
+    reference = RandomQueries.reference();
+    RandomQueries random = new RandomQueries(SEED);
+    for (String name : List.of("rq_stream", "rq_left", "rq_right")) {
+      boolean isStream = name.equals("rq_stream");
+      session.run(
+          "CREATE %s %s (id VARCHAR %s, %s) WITH (KAFKA_TOPIC = '%2$s', PARTITIONS = 3, VALUE_FORMAT = 'JSON')"
+              .formatted(
+                  isStream ? "STREAM" : "TABLE",
+                  name,
+                  isStream ? "KEY" : "PRIMARY KEY",
+                  RandomQueries.VALUE_COLUMNS),
+          0);
+      update("CREATE TABLE " + name + " (id VARCHAR, " + RandomQueries.VALUE_COLUMNS + ")");
+      for (int i = 0; i < ROWS; i++) {
+        write(name, isStream, random);
+      }
+    }
+  }
+
+  private static void write(String name, boolean isStream, RandomQueries random) throws Exception {
+    String id = "k" + random.below(ROWS / 2);
+    if (!isStream) {
+      update("DELETE FROM " + name + " WHERE id = '" + id + "'");
+    }
+    if (!isStream && random.below(5) == 0) {
+      session.produce(name, System.currentTimeMillis(), id, null);
+    } else {
+      String insert =
+          "INSERT INTO "
+              + name
+              + " VALUES ('"
+              + id
+              + "', "
+              + String.join(", ", random.values())
+              + ")";
+      session.run(insert, 0);
+      update(insert);
+    }
+  }
+
+  @AfterAll
+  static void close() throws Exception {
+    reference.close();
+    session.close();
+  }
+
+  @RepeatedTest(6)
+  void aOneShotFilterMatches(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 1);
+    compare(
+        "SELECT id, %s, %s FROM rq_stream WHERE %s"
+            .formatted(r.number(2, ""), r.text(2, ""), r.condition(1, "")));
+  }
+
+  @RepeatedTest(8)
+  void aOneShotAggregateMatches(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 2);
+    compare(aggregate(r, r.oneOf("rq_stream x", "rq_left x"), "x."));
+  }
+
+  @RepeatedTest(10)
+  void aOneShotJoinMatches(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 3);
+    // H2 has no FULL JOIN.
+    String from = join(r, r.oneOf("rq_stream", "rq_left"), r.oneOf("INNER", "LEFT", "RIGHT"));
+    compare(
+        r.below(3) == 0
+            ? aggregate(r, from, "x.", "y.")
+            : "SELECT x.id, y.id, " + r.number(1, "x.", "y.") + " FROM " + from);
+  }
+
+  @RepeatedTest(8)
+  void aPersistentAggregateMatches(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 4);
+    String from =
+        r.below(2) == 0
+            ? r.oneOf("rq_stream x", "rq_left x")
+            : join(r, r.oneOf("rq_stream", "rq_left"), r.oneOf("INNER", "LEFT"));
+    comparePersistent(
+        "TABLE", from.contains("JOIN") ? aggregate(r, from, "x.", "y.") : aggregate(r, from, "x."));
+  }
+
+  @RepeatedTest(8)
+  void aPersistentJoinMatches(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 5);
+    boolean isStream = r.below(3) == 0;
+    String from =
+        isStream
+            ? join(r, "rq_stream", r.oneOf("INNER", "LEFT"))
+            : join(r, "rq_left", r.oneOf("INNER", "LEFT", "RIGHT"));
+    // A selected key column has the value of the key even in an outer join, so these are copies.
+    comparePersistent(
+        isStream ? "STREAM" : "TABLE",
+        "SELECT x.id || '' AS c0, y.id || '' AS c1, %s AS c2 FROM %s"
+            .formatted(r.number(1, "x.", "y."), from));
+  }
+
+  private static RandomQueries random(RepetitionInfo repetition, int test) {
+    return new RandomQueries(
+        new SplittableRandom(SEED + 100L * test + repetition.getCurrentRepetition()).nextLong());
+  }
+
+  private static String join(RandomQueries r, String left, String type) {
+    String equality =
+        r.oneOf(
+            "x.id = y.id", "x.id = y.id", "x.a = y.b", "x.b + 1 = y.a", "x.s = y.s AND x.a = y.a");
+    String more = r.below(2) == 0 ? "" : " AND " + r.condition(0, "x.", "y.");
+    return "%s x %s JOIN rq_right y ON %s%s".formatted(left, type, equality, more);
+  }
+
+  /** The key is never NULL, because a continuous query drops such rows. */
+  private static String aggregate(RandomQueries r, String from, String... tables) {
+    String key =
+        r.oneOf("COALESCE(%sa, 9)", "CONCAT(%ss, '!')", "(%sd IS NULL)").formatted(r.oneOf(tables));
+    return "SELECT %s AS c0, %s AS c1, %s AS c2 FROM %s WHERE %s GROUP BY %1$s%s"
+        .formatted(
+            key,
+            r.aggregate(tables),
+            r.aggregate(tables),
+            from,
+            r.condition(1, tables),
+            r.oneOf("", " HAVING COUNT(*) > 2"));
+  }
+
+  private static void comparePersistent(String kind, String query) throws Exception {
+    try (SqlSession temporary = new SqlSession()) {
+      temporary.run("CREATE " + kind + " rq_result AS " + query, 0);
+      compare("SELECT c0, c1, c2 FROM rq_result", query);
+    }
+  }
+
+  private static void compare(String query) throws Exception {
+    compare(query, query);
+  }
+
+  private static void compare(String query, String referenceQuery) throws Exception {
+    List<String> actual = new ArrayList<>();
+    for (String row : session.run(query, 0)) {
+      actual.add(RandomQueries.normalize(JsonMapper.builder().build().readValue(row, List.class)));
+    }
+    assertThat(actual)
+        .as("seed %d: %s", SEED, referenceQuery)
+        .containsExactlyInAnyOrderElementsOf(
+            RandomQueries.expected(reference, referenceQuery).stream()
+                .map(RandomQueries::normalize)
+                .toList());
+  }
+
+  private static void update(String sql) throws Exception {
+    reference.createStatement().execute(sql);
+  }
+}

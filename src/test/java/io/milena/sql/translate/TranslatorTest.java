@@ -1,0 +1,205 @@
+package io.milena.sql.translate;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.sql.TestCatalog;
+import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
+import io.milena.sql.model.Format;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.model.Window;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks the names, keys and errors of queries. DialectIT checks their rows. */
+class TranslatorTest {
+  private static final TestCatalog CATALOG =
+      new TestCatalog(
+          """
+          CREATE STREAM s (n INT, id INT KEY, c INT, a ARRAY<INT>) WITH (KAFKA_TOPIC = 's', VALUE_FORMAT = 'AVRO');
+          CREATE STREAM p (id INT KEY, `paid` INT) WITH (KAFKA_TOPIC = 'p', VALUE_FORMAT = 'JSON');
+          CREATE TABLE t (id INT PRIMARY KEY, r INT) WITH (KAFKA_TOPIC = 't', VALUE_FORMAT = 'JSON');
+          CREATE TABLE u (k INT PRIMARY KEY, v STRUCT<x INT, y INT>) WITH (KAFKA_TOPIC = 'u', VALUE_FORMAT = 'JSON');
+          CREATE TABLE w AS SELECT c, COUNT(*) AS n FROM s WINDOW TUMBLING (SIZE 1 HOUR) GROUP BY c\
+          """);
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      textBlock =
+          """
+          SELECT * FROM s                                        # ID N C A
+          SELECT * FROM w                                        # C WINDOWSTART WINDOWEND N
+          SELECT paid, n + 1, c AS KSQL_COL_1, -n, n FROM s JOIN p ON n = paid # paid KSQL_COL_0 KSQL_COL_1 KSQL_COL_2 N
+          SELECT x.id, r, x.ROWTIME, t.* FROM s x JOIN t ON c = t.id          # X_ID R X_ROWTIME T_ID T_R
+          SELECT v->x, v->* FROM u                               # X X_1 Y
+          SELECT * FROM t FULL JOIN u ON id = k EMIT CHANGES     # ROWKEY T_ID T_R U_K U_V
+          SELECT * FROM (SELECT c, SUM(n) total FROM s GROUP BY c) # C TOTAL
+          """)
+  void columnsHaveTheNamesThatKsqlDbGives(String query, String names) {
+    Translation.Output output = CATALOG.translate(query).output();
+    assertThat(output.columns().subList(0, output.visible()))
+        .map(Column::name)
+        .containsExactly(names.split(" "));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      textBlock =
+          """
+          STREAM x AS SELECT n, id AS k FROM s                                   # K | N
+          STREAM x AS SELECT n FROM s                                            # ID | N
+          STREAM x AS SELECT id, AS_VALUE(id) AS copy FROM s                     # ID | COPY
+          STREAM x AS SELECT id, c FROM s PARTITION BY c                         # C | ID
+          STREAM x AS SELECT id, c + 1 AS d FROM s PARTITION BY c + 1            # D | ID
+          STREAM x AS SELECT id, c FROM s PARTITION BY NULL                      # | ID C
+          STREAM x AS SELECT s.id, t.id, r FROM s LEFT JOIN t ON c = t.id        # T_ID | S_ID R
+          STREAM x AS SELECT t.id, c FROM s JOIN t ON c = t.id                   # C | T_ID
+          STREAM x AS SELECT t.id, n FROM s JOIN t ON c = t.id JOIN u ON c = k   # T_ID | N
+          STREAM x AS SELECT n FROM s JOIN p WITHIN 1 DAY ON n + 1 = paid + 1    # ROWKEY | N
+          STREAM x AS SELECT k, m FROM (SELECT id AS k, n AS m FROM s)           # K | M
+          TABLE x AS SELECT COUNT(*) AS m, n, c FROM s GROUP BY c, n             # C N | M
+          TABLE x AS SELECT 'all' AS k, COUNT(*) AS m FROM s GROUP BY 'all'      # K | M
+          TABLE x AS SELECT k, r FROM t JOIN u ON id = k                         # K | R
+          TABLE x AS SELECT id, k FROM t JOIN u ON r = k                         # ID | K
+          TABLE x AS SELECT id, k, r FROM t JOIN u ON r = v->x                   # ID K | R
+          TABLE x AS SELECT * FROM w                                             # C | N
+          """)
+  void theKeyOfAResultFollowsFromItsQuery(String statement, String columns) {
+    Definition sink = CATALOG.translate("CREATE " + statement).sink().definition();
+    assertThat((names(sink, Column.Role.KEY) + " | " + names(sink, Column.Role.VALUE)).strip())
+        .isEqualTo(columns);
+  }
+
+  @Test
+  void aSinkInheritsTheFormatsThatCanHoldItsColumns() {
+    String query = " AS SELECT c, n, COUNT(*) FROM s WINDOW SESSION (1 HOUR) GROUP BY c, n";
+    Definition sink = CATALOG.translate("CREATE TABLE x" + query).sink().definition();
+    assertThat(sink.topic()).isEqualTo("X");
+    assertThat(List.of(sink.keyFormat(), sink.valueFormat()))
+        .containsExactly(Format.JSON, Format.AVRO);
+    assertThat(sink.window()).isEqualTo(new Window(Window.Type.SESSION, 0));
+    assertThatThrownBy(
+            () -> CATALOG.translate("CREATE TABLE x WITH (KEY_FORMAT = 'KAFKA')" + query))
+        .hasMessageContaining("cannot hold the key columns");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      textBlock =
+          """
+          SELECT n FROM s JOIN t ON c = r                          # RECORDS SNAPSHOT
+          SELECT n FROM s JOIN t ON c = r EMIT CHANGES             # RECORDS LOOKUP
+          SELECT r FROM t JOIN u ON id = k EMIT CHANGES            # CHANGELOG CHANGELOG
+          SELECT n FROM s WHERE c IN (SELECT id FROM t)            # RECORDS SNAPSHOT
+          """)
+  void theModeDeterminesHowATableIsRead(String query, String kinds) {
+    assertThat(CATALOG.translate(query).scans())
+        .map(scan -> scan.kind().name())
+        .containsExactly(kinds.split(" "));
+  }
+
+  @Test
+  void anUpdatingResultIncludesItsKey() {
+    Translation.Output output =
+        CATALOG.translate("SELECT SUM(n), c FROM s GROUP BY id, c EMIT CHANGES").output();
+    assertThat(output.updating()).isTrue();
+    assertThat(output.visible()).isEqualTo(2);
+    assertThat(output.key())
+        .map(index -> output.columns().get(index).name())
+        .containsExactly("ID", "C");
+  }
+
+  @Test
+  void aPullQueryNeedsNoJob() {
+    assertThat(CATALOG.translate("SELECT r FROM t WHERE r > 1 AND 5.0 = id").direct().key())
+        .containsExactly(5);
+    assertThat(CATALOG.translate("SELECT r FROM t WHERE id = 5 OR r > 1").direct().key()).isNull();
+    assertThat(CATALOG.translate("SELECT r FROM t WHERE id = 5.5").direct().key()).isNull();
+    assertThat(CATALOG.translate("SELECT r FROM t ORDER BY r").direct()).isNull();
+    assertThat(CATALOG.translate("SELECT r FROM t WHERE id = (SELECT MAX(c) FROM s)").direct())
+        .isNull();
+    assertThat(CATALOG.translate("SELECT n FROM s WHERE id = 5").direct()).isNull();
+  }
+
+  @Test
+  void theSqlHasNoLiteralAndIsReproducible() {
+    String query =
+        "SELECT 'secret', COUNT(*) FROM s WHERE CAST(n AS STRING) <> 'secret' GROUP BY 'secret'"
+            + " EMIT CHANGES";
+    assertThat(CATALOG.translate(query).sql())
+        .doesNotContain("secret")
+        .isEqualTo(CATALOG.translate(query).sql());
+  }
+
+  /** The character ^ marks the position of the error. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      quoteCharacter = '~',
+      textBlock =
+          """
+          SELECT n FROM ^ss                                                # Did you mean `S`?
+          SELECT ^payd FROM p                                              # Did you mean `paid`?
+          SELECT ^`PAID` FROM p                                            # Did you mean `paid`?
+          SELECT n FROM s WHERE n = ^"seven"                               # single quotes
+          SELECT ^id FROM s JOIN t ON c = r                                # Write S.`ID` or T.`ID`
+          SELECT ^v.x FROM u                                               # Use ->
+          SELECT ^NULL FROM s                                              # CAST(NULL AS STRING)
+          SELECT n FROM s WHERE ^n                                         # Expected a condition
+          SELECT ^n, COUNT(*) FROM s GROUP BY c                            # Add it to GROUP BY
+          SELECT ^* FROM s GROUP BY c                                      # Add it to GROUP BY
+          SELECT n FROM s WHERE ^SUM(n) > 1                                # not allowed here
+          SELECT SUM(^MAX(n)) FROM s                                       # not allowed here
+          SELECT ^TOPK(n, c) FROM s                                        # Use a constant
+          SELECT ^LATEST_BY_OFFSET(r) FROM t GROUP BY id EMIT CHANGES      # Declare the topic as a stream
+          SELECT ^EXPLODE(a), COUNT(*) FROM s GROUP BY c                   # subquery
+          SELECT ^EXPLODE(ARRAY[r]) FROM t EMIT CHANGES                    # same key
+          SELECT ^WINDOWSTART FROM s                                       # does not exist
+          SELECT n FROM s ^WINDOW TUMBLING (SIZE 1 HOUR)                   # Add GROUP BY
+          SELECT COUNT(*) FROM s ^WINDOW HOPPING (SIZE 1 HOUR, ADVANCE BY 2 HOURS) # not larger
+          SELECT COUNT(*) FROM s ^WINDOW HOPPING (SIZE 1 DAY, ADVANCE BY 1 SECOND) # larger ADVANCE BY
+          SELECT COUNT(*) FROM t ^WINDOW SESSION (1 HOUR) EMIT CHANGES     # as a stream
+          ^SELECT COUNT(*) FROM s GROUP BY c EMIT FINAL                    # Add a WINDOW
+          SELECT n FROM s ORDER BY ^n EMIT CHANGES                         # TOPK
+          SELECT n FROM s ORDER BY ^2                                      # No selected column
+          ^SELECT DISTINCT n FROM s EMIT CHANGES                           # HAVING COUNT(*) = 1
+          SELECT n FROM s WHERE c ^IN (SELECT id FROM t) EMIT CHANGES      # Use a JOIN
+          SELECT n FROM s ^JOIN p ON n = paid EMIT CHANGES                 # WITHIN 1 HOUR
+          SELECT n FROM s ^JOIN t WITHIN 1 HOUR ON n = r                   # only to a join of two streams
+          SELECT n FROM s ^JOIN t ON n > r EMIT CHANGES                    # needs an equality
+          SELECT n FROM s ^JOIN t ON n = r + 1 EMIT CHANGES                # plain column
+          SELECT n FROM s ^FULL JOIN t ON n = r EMIT CHANGES               # LEFT JOIN
+          SELECT n FROM t ^JOIN s ON n = r EMIT CHANGES                    # Put the stream first
+          SELECT r FROM t ^JOIN w ON id = c EMIT CHANGES                   # windowed
+          SELECT 1 FROM s ^JOIN s ON n = c                                 # its own alias
+          ^CREATE STREAM x AS SELECT c, COUNT(*) FROM s GROUP BY c         # Use CREATE TABLE
+          ^CREATE TABLE x AS SELECT * FROM s                               # Use CREATE STREAM
+          CREATE TABLE x AS ^SELECT COUNT(*) FROM s                        # Add GROUP BY
+          CREATE TABLE x AS ^SELECT * FROM t PARTITION BY r                # Use GROUP BY
+          CREATE STREAM x AS ^SELECT id FROM s                             # AS_VALUE
+          CREATE STREAM x AS ^SELECT * FROM s LIMIT 1                      # Remove the LIMIT
+          CREATE STREAM x AS SELECT n, ^ROWTIME FROM s                     # is reserved
+          CREATE STREAM x AS SELECT n, ^c AS n FROM s                      # used twice
+          INSERT INTO ^t SELECT id, n AS r FROM s                          # CREATE TABLE AS
+          INSERT INTO p ^SELECT id, n FROM s                               # no value for the column `paid`
+          INSERT INTO p SELECT id, n AS paid, ^c FROM s                    # has no column `C`
+          INSERT INTO p SELECT id, ^a AS paid FROM s                       # Expected INTEGER
+          """)
+  void aRejectedStatementHasAPositionAndASuggestion(String marked, String advice) {
+    assertThatThrownBy(() -> CATALOG.translate(marked.replace("^", "")), marked)
+        .isInstanceOf(SqlException.class)
+        .hasMessageStartingWith("line 1:" + (marked.indexOf('^') + 1) + ": ")
+        .hasMessageContaining(advice);
+  }
+
+  private static String names(Definition definition, Column.Role role) {
+    return definition.columns(role).stream().map(Column::name).collect(joining(" "));
+  }
+}

@@ -1,0 +1,25 @@
+-- Updates and tombstones of a table.
+CREATE TABLE tb_users (id STRING PRIMARY KEY, team STRING, age INT) WITH (KAFKA_TOPIC = 'tb_users', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+> tb_users 1 ana {"team": "red", "age": 30}
+> tb_users 2 bo {"team": "red", "age": 10}
+> tb_users 3 ana {"team": "red", "age": 31}
+> tb_users 4 cy {"team": "blue", "age": 40}
+> tb_users 5 ana {"team": "blue", "age": 3}
+> tb_users 6 bo null
+> tb_users 7 di {"team": "blue", "age": 50}
+SELECT * FROM tb_users;
+~ ["ana","blue",3]
+~ ["cy","blue",40]
+~ ["di","blue",50]
+SELECT id, age FROM tb_users WHERE age >= 18 EMIT CHANGES;
+< ["ana",30]
+< ["ana",31]
+< ["cy",40]
+< -["ana",null]
+< ["di",50]
+CREATE TABLE tb_teams AS SELECT team, COUNT(*) AS n, SUM(age) AS years, MAX(age) AS oldest, ARRAY_SORT(COLLECT_LIST(id)) AS ids, HISTOGRAM(team) AS h
+  FROM tb_users GROUP BY team;
+SELECT * FROM tb_teams;
+< ["blue",3,93,50,["ana","cy","di"],{"blue":3}]
+SELECT team, LATEST_BY_OFFSET(id) FROM tb_users GROUP BY team;
+< ["blue","di"]
