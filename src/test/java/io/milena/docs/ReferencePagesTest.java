@@ -31,6 +31,11 @@ class ReferencePagesTest {
     check("docs/reference/metrics.md", MetricsPage.generate(directory));
   }
 
+  @Test
+  void theSqlFunctionReferenceIsCurrent() throws IOException {
+    check("docs/reference/sql-functions.md", SqlFunctionsPage.generate());
+  }
+
   private static void check(String page, Markdown generated) throws IOException {
     String expected =
         "<!-- Generated from the code. Do not edit; run: " + COMMAND + " -->\n\n" + generated;

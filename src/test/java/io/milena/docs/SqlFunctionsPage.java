@@ -1,0 +1,53 @@
+package io.milena.docs;
+
+import io.milena.sql.bridge.FlinkAllowlist;
+import io.milena.sql.function.Functions;
+import io.milena.sql.function.SqlFunction;
+import java.util.List;
+
+/** Generates the reference of the SQL functions from the table that the translator uses. */
+final class SqlFunctionsPage {
+  private SqlFunctionsPage() {}
+
+  static Markdown generate() {
+    Markdown page =
+        new Markdown()
+            .block("# SQL functions")
+            .block(
+                """
+                These are all functions of [the SQL dialect](sql.md). `SHOW FUNCTIONS` and `DESCRIBE FUNCTION name` print the same information.
+                A function returns NULL if an argument is NULL, and an aggregate function ignores NULL, unless its description says otherwise.
+
+                In a signature, brackets mark an optional argument, and `...` one that can repeat. `N` is any numeric type, `C` is any type but
+                an array, a map or a struct, and the other single letters are any type. `(T)=>R` is a lambda, and a `UNIT` has no quotes.\
+                """);
+    for (SqlFunction.Category category : SqlFunction.Category.values()) {
+      List<List<String>> rows =
+          Functions.all().stream()
+              .filter(function -> function.category() == category)
+              .map(function -> List.of("`" + function + "`", function.description()))
+              .toList();
+      page.block("## " + heading(category)).table(rows, "Signature", "Description");
+    }
+    return page.block("## Flink's dialect")
+        .block(
+            "A query in [Flink's dialect](sql.md#flinks-dialect) can instead call these functions,"
+                + " which Flink documents:")
+        .block(
+            String.join(", ", FlinkAllowlist.FUNCTIONS)
+                .replaceAll("(.{1,130})( |$)", "$1\n")
+                .strip());
+  }
+
+  private static String heading(SqlFunction.Category category) {
+    return switch (category) {
+      case AGGREGATE -> "Aggregates";
+      case NUMBER -> "Numbers";
+      case STRING -> "Strings, bytes and URLs";
+      case JSON -> "JSON";
+      case TIME -> "Dates and times";
+      case COLLECTION -> "Arrays and maps";
+      case GENERAL -> "Any type";
+    };
+  }
+}
