@@ -42,7 +42,7 @@ class DialectIT {
       Pattern.compile("(?m)^([A-Z>?].*(?:\n .*)*)((?:\n[<~=!] .*)*)");
 
   static List<Path> cases() throws IOException {
-    String selected = System.getProperty("milena.sql.cases", ".*") + "\\.sql";
+    String selected = "(" + System.getProperty("milena.sql.cases", ".*") + ")\\.sql";
     try (Stream<Path> files = Files.list(Path.of("src/test/resources/sql/cases"))) {
       return files
           .filter(file -> file.getFileName().toString().matches(selected))

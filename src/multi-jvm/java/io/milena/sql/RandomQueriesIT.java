@@ -121,6 +121,10 @@ class RandomQueriesIT {
         isStream
             ? join(r, "rq_stream", r.oneOf("INNER", "LEFT"))
             : join(r, "rq_left", r.oneOf("INNER", "LEFT", "RIGHT"));
+    if (!isStream && !from.contains("x.id = y.id")) {
+      // A table cannot store an outer join on other columns, because its key could be NULL.
+      from = from.replaceFirst("LEFT|RIGHT", "INNER");
+    }
     // A selected key column has the value of the key even in an outer join, so these are copies.
     comparePersistent(
         isStream ? "STREAM" : "TABLE",

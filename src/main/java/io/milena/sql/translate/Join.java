@@ -74,6 +74,11 @@ final class Join {
             : List.of();
     Time time = lookup == null ? time() : left.time();
     boolean isTable = left.isTable() && right.isTable();
+    if (isTable
+        && clause.type() != JoinType.INNER
+        && keys.equals(concat(left.keys(), right.keys()))) {
+      plan.markNullable(keys.stream().map(KeyColumn::slot).toList());
+    }
     Definition.Kind kind = isTable ? Definition.Kind.TABLE : Definition.Kind.STREAM;
     return new Relation(stage, kind, fields(keys, bounds, time), keys, bounds, time);
   }

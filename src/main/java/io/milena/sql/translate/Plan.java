@@ -14,10 +14,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,7 @@ final class Plan {
   private final Map<String, Routine> routines = new LinkedHashMap<>();
   private final Map<String, String> settings = new TreeMap<>();
   private final Map<Slot, String> definitions = new HashMap<>();
+  private final Set<Slot> nullableKeys = new HashSet<>();
   private int slots;
   private boolean stateful;
 
@@ -81,6 +84,15 @@ final class Plan {
 
   void set(String flinkOption, String value) {
     settings.put(flinkOption, value);
+  }
+
+  /** Records the key columns of a table that an outer join can leave NULL. */
+  void markNullable(List<Slot> keys) {
+    nullableKeys.addAll(keys);
+  }
+
+  boolean isNullableKey(Slot key) {
+    return nullableKeys.contains(key);
   }
 
   void markStateful() {

@@ -118,6 +118,11 @@ public final class Translator {
     } else if (rows.isTable() && rows.keys().isEmpty()) {
       throw new SqlException(
           query.position(), "A table needs a key.", "Add GROUP BY, with a constant if necessary.");
+    } else if (rows.identity().stream().anyMatch(plan::isNullableKey)) {
+      throw new SqlException(
+          query.position(),
+          "The key of this outer join can be NULL, so a table cannot store its rows.",
+          "Join on the PRIMARY KEY of the optional side, or use an inner join.");
     }
     List<Item> items = storedItems();
     List<Column> columns = new ArrayList<>();

@@ -181,6 +181,7 @@ class TranslatorTest {
           SELECT 1 FROM s ^JOIN s ON n = c                                 # its own alias
           ^CREATE STREAM x AS SELECT c, COUNT(*) FROM s GROUP BY c         # Use CREATE TABLE
           ^CREATE TABLE x AS SELECT * FROM s                               # Use CREATE STREAM
+          CREATE TABLE x AS ^SELECT r FROM t LEFT JOIN u ON r = v->x       # can be NULL
           CREATE TABLE x AS ^SELECT COUNT(*) FROM s                        # Add GROUP BY
           CREATE TABLE x AS ^SELECT * FROM t PARTITION BY r                # Use GROUP BY
           CREATE STREAM x AS ^SELECT id FROM s                             # AS_VALUE
