@@ -16,7 +16,7 @@ final class SqlFunctionsPage {
             .block(
                 """
                 These are all functions of [the SQL dialect](sql.md). `SHOW FUNCTIONS` and `DESCRIBE FUNCTION name` print the same information.
-                A function returns NULL if an argument is NULL, and an aggregate function ignores NULL, unless its description says otherwise.
+                A function returns NULL if an argument is NULL, and an aggregate function ignores NULL, unless its description states otherwise.
 
                 In a signature, brackets mark an optional argument, and `...` one that can repeat. `N` is any numeric type, `C` is any type but
                 an array, a map or a struct, and the other single letters are any type. `(T)=>R` is a lambda, and a `UNIT` has no quotes.\
