@@ -17,6 +17,12 @@ CREATE TABLE ag_players AS SELECT player, SUM(points) AS total, AVG(points) AS m
 < 5000 bo {"TOTAL":0,"MEAN":0.0}
 SELECT total FROM ag_players WHERE player = 'ana';
 < [5]
+SELECT total FROM ag_players EMIT CHANGES;
+< [4]
+< [9]
+< [5]
+< [5]
+< [0]
 
 -- Only a row that leaves the result is a tombstone, with HAVING and with a constant key.
 CREATE TABLE ag_leaders AS SELECT player, SUM(points) AS total FROM ag_scores GROUP BY player HAVING SUM(points) > 4;

@@ -86,8 +86,10 @@ public final class Translator {
         int index = items.stream().map(item -> item.term().slot()).toList().indexOf(slot);
         key.add(index >= 0 ? index : append(items, query.position(), slot.name(), Term.of(slot)));
       }
-      // Selecting the rowtime makes an aggregation emit a row for each record.
+      // Flink omits an update that changes no selected column, but ksqlDB emits one for each
+      // record.
       append(items, query.position(), Column.ROWTIME.name(), Term.of(rows.time().rowtime()));
+      append(items, query.position(), Column.ROWOFFSET.name(), Term.of(rows.time().offset()));
     }
     List<Column> columns =
         items.stream().map(i -> Column.value(i.name(), i.term().type())).toList();
