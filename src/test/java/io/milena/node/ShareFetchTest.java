@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.network.WireClient;
 import io.milena.share.state.SharePartitionKey;
+import io.milena.share.state.ShareStateWriter;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -377,6 +378,40 @@ class ShareFetchTest {
       assertThat(Errors.forCode(deleted.get().errorCode()))
           .isIn(Errors.UNKNOWN_TOPIC_ID, Errors.NOT_LEADER_OR_FOLLOWER);
     }
+  }
+
+  @Test
+  void slowConsumerDoesNotStarveAPartitionWhoseLeaseHasExpired() throws Exception {
+    Uuid topicId =
+        admin.createTopics(List.of(new NewTopic("slow", 2, (short) 1))).topicId("slow").get();
+    SharePartitionKey busy = new SharePartitionKey("slow", topicId, 0);
+    node.node().shareState().initialize(busy, 1, 0).get();
+    node.node().shareState().initialize(new SharePartitionKey("slow", topicId, 1), 1, 0).get();
+    try (Member slow = new Member(busy);
+        Member other = new Member(busy);
+        var producer = node.producer(Map.of())) {
+      slow.partitions = 2;
+      producer.send(new ProducerRecord<>("slow", 1, null, "loads the state")).get();
+      producer.send(new ProducerRecord<>("slow", 1, null, "starved")).get();
+      assertThat(acquired(fetchOne(slow, 1))).containsExactly("0-0 x1");
+      IntStream.range(0, 500)
+          .forEach(_ -> producer.send(new ProducerRecord<>("slow", 0, null, "backlog")));
+      producer.flush();
+
+      Await.until(
+          () -> {
+            long leaseEnd = System.nanoTime() + ShareStateWriter.LEASE_MS * 1_100_000L;
+            Await.until(() -> System.nanoTime() - leaseEnd > 0, "the leases to expire");
+            other.fetch(1); // This renews only the lease of the busy partition.
+            return !acquired(fetchOne(slow, 1)).isEmpty();
+          },
+          "a record of the quiet partition");
+    }
+  }
+
+  /** Fetches one record from any partition, and returns the response of the given one. */
+  private static PartitionData fetchOne(Member member, int partition) throws Exception {
+    return member.send(1, 60_000).responses().iterator().next().partitions().get(partition);
   }
 
   @Test

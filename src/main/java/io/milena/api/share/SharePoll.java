@@ -31,6 +31,13 @@ final class SharePoll implements Waiter {
   record Result(
       Map<SharePartitionKey, Delivery> deliveries, Map<SharePartitionKey, ApiError> errors) {}
 
+  /**
+   * How long the request waits for a partition that is renewing its lease before it visits the
+   * others. Without this wait, a slow consumer would always find the lease of a rarely used
+   * partition expired, and would fetch from another one for as long as that has records.
+   */
+  private static final int LEASE_WAIT_MS = 250;
+
   private final ShareAccess access;
   private final RequestContext context;
   private final ShareSession session;
@@ -44,6 +51,11 @@ final class SharePoll implements Waiter {
   private final MinBytes minBytes;
   private AcquireLimits limits;
   private ConnectionContext.@Nullable TimerTask timer;
+
+  /** Ends the wait for a lease. No partition is visited while it is set. */
+  private ConnectionContext.@Nullable TimerTask leaseTimer;
+
+  private boolean mayAwaitLease = true;
   private boolean isVisiting;
   private boolean mayWait;
 
@@ -91,8 +103,12 @@ final class SharePoll implements Waiter {
         access.partitions().wakeNext(key);
       } else {
         woken.add(key);
-        unvisited.add(key);
-        proceed();
+        if (leaseTimer == null) {
+          unvisited.add(key);
+        } else {
+          unvisited.addFirst(key);
+        }
+        stopAwaitingLease();
       }
     });
   }
@@ -100,6 +116,15 @@ final class SharePoll implements Waiter {
   private void stopWaiting() {
     mayWait = false;
     minBytes.waive();
+    stopAwaitingLease();
+  }
+
+  private void stopAwaitingLease() {
+    mayAwaitLease = false;
+    if (leaseTimer != null) {
+      leaseTimer.cancel();
+      leaseTimer = null;
+    }
     proceed();
   }
 
@@ -139,6 +164,9 @@ final class SharePoll implements Waiter {
                   result.errors().put(key, ApiError.fromThrowable(failure));
                 } else if (!delivered.ranges().isEmpty()) {
                   add(key, replica, delivered);
+                } else if (delivered.renewsLease() && shouldAwaitLease()) {
+                  leaseTimer = context.schedule(LEASE_WAIT_MS, this::stopAwaitingLease);
+                  return;
                 }
                 proceed();
               },
@@ -146,6 +174,10 @@ final class SharePoll implements Waiter {
     } catch (ApiException failure) {
       result.errors().put(key, ApiError.fromThrowable(failure));
     }
+  }
+
+  private boolean shouldAwaitLease() {
+    return mayAwaitLease && mayWait && limits.isFirst() && !unvisited.isEmpty();
   }
 
   private void add(SharePartitionKey key, Replica replica, Delivery delivery) {

@@ -133,6 +133,7 @@ final class ActivePartition {
     boolean isScanning =
         scan(view, Math.min(limits.maxRecords(), config.maxRecordsPerFetch()), now);
     boolean hadRecords = partition.hasReadyRecords();
+    boolean awaitedLease = partition.awaitsLease();
     Acquisition acquisition = partition.acquire(request.owner(), limits, now);
     if (!acquisition.ranges().isEmpty()) {
       try {
@@ -145,7 +146,9 @@ final class ActivePartition {
         onReadFailure(acquisition.ranges().getFirst().firstOffset(), failure, now);
       }
     }
-    if (readError == Errors.NONE) {
+    if (readError == Errors.NONE && !awaitedLease && partition.awaitsLease()) {
+      request.result().complete(Delivery.afterLeaseRenewal(limits));
+    } else if (readError == Errors.NONE) {
       boolean haveAllExpired = hadRecords && !partition.hasReadyRecords();
       boolean isPending = isScanning || haveAllExpired || partition.awaitsLease();
       request.result().complete(Delivery.none(limits, isPending));
