@@ -87,7 +87,7 @@ final class ShareStateRecordCodec {
     return skipped.equals(SkipCounts.NONE) ? 0 : 3 * Long.BYTES;
   }
 
-  /** Writes the optional end of the tagged field, which release 0.1.0 ignores. */
+  /** Writes the optional end of the tagged field. */
   private static RecordWriter write(RecordWriter out, SkipCounts skipped) {
     return sizeOf(skipped) == 0
         ? out
