@@ -2,6 +2,7 @@ package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
 import io.milena.api.peer.PeerCalls;
+import io.milena.api.share.jobs.JobApi;
 import io.milena.api.share.state.ShareStateClient;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
@@ -79,6 +80,7 @@ public final class Node {
       Replication replication,
       PeerCalls peers,
       ShareStateClient shareState,
+      JobApi jobs,
       SchemaRegistry schemas,
       List<ApiHandler> apis,
       KafkaServer server,
@@ -110,6 +112,11 @@ public final class Node {
   /** Returns the store of share-partition state. */
   ShareStateClient shareState() {
     return parts.shareState();
+  }
+
+  /** Returns the API through which HTTP workers take jobs. */
+  JobApi jobs() {
+    return parts.jobs();
   }
 
   private Node(NodeConfig config, DataDirectory data, Parts parts) {

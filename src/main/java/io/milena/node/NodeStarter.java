@@ -358,6 +358,7 @@ final class NodeStarter {
           services.replication(),
           services.transactions().peers(),
           services.shareState(),
+          jobs,
           services.schemas(),
           apis,
           server,

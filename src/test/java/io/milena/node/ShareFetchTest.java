@@ -2,10 +2,16 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.api.share.jobs.JobApi;
+import io.milena.api.share.jobs.JobRequest;
+import io.milena.api.share.jobs.QueueId;
+import io.milena.api.share.jobs.TakeResult;
 import io.milena.network.WireClient;
+import io.milena.share.AcquireLimits;
 import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareStateWriter;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -13,8 +19,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -377,6 +386,44 @@ class ShareFetchTest {
       admin.deleteTopics(List.of("waits")).all().get();
       assertThat(Errors.forCode(deleted.get().errorCode()))
           .isIn(Errors.UNKNOWN_TOPIC_ID, Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+  }
+
+  /** No HTTP request is involved, so its periodic poll cannot hide a missing callback. */
+  @Test
+  void leaderCallsBackWhenAJobArrivesAfterAnEmptyTake() throws Exception {
+    Uuid topicId =
+        admin.createTopics(List.of(new NewTopic("woken", 1, (short) 1))).topicId("woken").get();
+    QueueId queue = new QueueId("woken", topicId);
+    JobApi jobs = node.node().jobs();
+    int nodeId = node.node().nodeId();
+    BlockingQueue<SharePartitionKey> wakes = new LinkedBlockingQueue<>();
+    jobs.onWake(wakes::add);
+    JobRequest.Take take =
+        new JobRequest.Take(
+            queue,
+            List.of(0),
+            "holder",
+            AcquireLimits.of(10, Integer.MAX_VALUE, true),
+            nodeId,
+            "user",
+            InetAddress.getLoopbackAddress());
+
+    try (var producer = node.producer(Map.of())) {
+      // The attempt is repeated if the group is not ready, or if the leader's watch has expired.
+      Await.until(
+          () -> {
+            TakeResult result = jobs.take(nodeId, take).toCompletableFuture().get();
+            if (result.error().isFailure() || !result.partitions().isEmpty()) {
+              return false;
+            }
+            wakes.clear();
+            producer.send(new ProducerRecord<>("woken", "job")).get();
+            return queue
+                .partition(0)
+                .equals(wakes.poll(JobApi.WATCH.toMillis(), TimeUnit.MILLISECONDS));
+          },
+          "the leader's callback");
     }
   }
 
