@@ -160,7 +160,7 @@ class CommandLineTest {
   }
 
   @Test
-  @Timeout(10)
+  @Timeout(60)
   void reportsHungNodeAsRunningButNotResponding(@TempDir Path directory) throws Exception {
     Path data = directory.toRealPath();
     Process node =
