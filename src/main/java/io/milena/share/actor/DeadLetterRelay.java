@@ -29,6 +29,7 @@ final class DeadLetterRelay {
   private static final Logger LOG = LoggerFactory.getLogger(DeadLetterRelay.class);
   private static final int LETTERS_MAX = 500;
   private static final int BYTES_MAX = 1024 * 1024;
+  private static final int DECODED_BYTES_MAX = 4 * 1024 * 1024;
   private static final long RETRY_MS = 1_000;
   private static final long LOG_INTERVAL_MS = 60_000;
 
@@ -109,7 +110,12 @@ final class DeadLetterRelay {
       throws IOException {
     List<DeadLetterSink.Letter> letters = new ArrayList<>();
     long sizeBytes = 0;
-    for (int i = 0; i < failures.size() && sizeBytes < BYTES_MAX; i++) {
+    // Small records in many large batches are expensive too, and this runs on a network loop.
+    long decodedBytes = 0;
+    long previousBatch = -1;
+    for (int i = 0;
+        i < failures.size() && sizeBytes < BYTES_MAX && decodedBytes < DECODED_BYTES_MAX;
+        i++) {
       FailedRecord failure = failures.get(i);
       StoredBatch batch =
           failure.cause() == FailureCause.DELETED || failure.offset() < view.log().logStartOffset()
@@ -118,6 +124,8 @@ final class DeadLetterRelay {
       List<Record> match = new ArrayList<>(1);
       if (batch != null) {
         decoder.forEach(batch, failure.offset(), failure.offset(), match::add);
+        decodedBytes += batch.baseOffset() == previousBatch ? 0 : batch.sizeBytes();
+        previousBatch = batch.baseOffset();
       }
       Record original = match.isEmpty() ? null : match.getFirst();
       sizeBytes += original == null ? 0 : original.sizeInBytes();
