@@ -9,6 +9,7 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * Appends the jobs of dead letters to their source partitions again, in the format of {@link
  * Redrive}. The jobs of a partition keep their order. If a letter has no payload, the job is read
  * from the source partition.
+ *
+ * <p>Anyone who may write to a dead-letter topic can forge a letter, so a job is sent only to a
+ * partition that its group consumes.
  */
 public final class Redriver {
 
@@ -43,6 +47,12 @@ public final class Redriver {
 
     /** Checks that a partition exists, and returns the ID of its topic. */
     Uuid topicId(TopicPartition partition);
+
+    /** Returns whether the {@code cleanup.policy} of an existing topic includes compaction. */
+    boolean isCompacted(String topic);
+
+    /** Returns the partitions for which a share group has state. */
+    Set<TopicPartition> consumedBy(String group);
 
     /** Passes the records that exist at the given offsets to a reader, in order. */
     void read(
@@ -108,13 +118,14 @@ public final class Redriver {
       owner.waiting.put(letter.offset(), letter);
       owners.add(owner);
     }
-    byOrigin.forEach((origin, owner) -> owner.run(origin));
+    Map<String, Set<TopicPartition>> consumedByGroup = new HashMap<>();
+    byOrigin.forEach((origin, owner) -> owner.run(origin, consumedByGroup));
     return IntStream.range(0, letters.size())
         .mapToObj(i -> Objects.requireNonNull(owners.get(i).outcomes.get(letters.get(i).offset())))
         .toList();
   }
 
-  private void run(Origin origin) {
+  private void run(Origin origin, Map<String, Set<TopicPartition>> consumedByGroup) {
     if (origin.isLoss()) {
       failAll(
           waiting,
@@ -123,6 +134,7 @@ public final class Redriver {
     }
     try {
       boolean isSameTopic = partitions.topicId(source).toString().equals(origin.topicId());
+      checkTarget(origin.group(), consumedByGroup);
       String reason =
           isSameTopic
               ? readOriginals()
@@ -131,6 +143,20 @@ public final class Redriver {
       flush();
     } catch (ApiException failure) {
       failAll(waiting, String.valueOf(failure.getMessage()));
+    }
+  }
+
+  /** Throws an {@link ApiException} if the group's jobs must not be sent to the partition. */
+  private void checkTarget(String group, Map<String, Set<TopicPartition>> consumedByGroup) {
+    if (!consumedByGroup.computeIfAbsent(group, partitions::consumedBy).contains(source)) {
+      throw new ApiException(
+          "share group %s does not consume %s: the letter is forged, or the group's offsets or the topic were deleted"
+              .formatted(group, source));
+    }
+    if (partitions.isCompacted(source.topic())) {
+      throw new ApiException(
+          "topic %s is compacted, so the copy would replace the latest job of its key, which other groups would then lose: produce a new job instead"
+              .formatted(source.topic()));
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
@@ -37,12 +38,24 @@ class RedriverTest {
     final Map<Long, SimpleRecord> originals = new TreeMap<>();
     final List<Record> appended = new ArrayList<>();
     Uuid topicId = TOPIC_ID;
+    boolean isCompacted;
+    Map<String, Set<TopicPartition>> consumed = Map.of("g", Set.of(new TopicPartition("jobs", 0)));
     Errors readError = Errors.NONE;
     final Deque<Errors> appendErrors = new ArrayDeque<>();
 
     @Override
     public Uuid topicId(TopicPartition partition) {
       return topicId;
+    }
+
+    @Override
+    public boolean isCompacted(String topic) {
+      return isCompacted;
+    }
+
+    @Override
+    public Set<TopicPartition> consumedBy(String group) {
+      return consumed.getOrDefault(group, Set.of());
     }
 
     @Override
@@ -145,6 +158,25 @@ class RedriverTest {
     assertThat(outcomes.get(2).error()).contains("may or may not");
     assertThat(outcomes.get(3).error()).contains("was not sent");
     assertThat(log.appended).hasSize(1);
+  }
+
+  @Test
+  void rejectsACompactedSourceTopic() {
+    log.isCompacted = true;
+    assertThat(errorOf(letter(0, "job", "rejected"))).contains("jobs is compacted");
+    assertThat(log.appended).isEmpty();
+  }
+
+  @Test
+  void rejectsAPartitionThatTheGroupDoesNotConsume() {
+    log.consumed =
+        Map.of(
+            "g",
+            Set.of(new TopicPartition("other", 0)),
+            "h",
+            Set.of(new TopicPartition("jobs", 0)));
+    assertThat(errorOf(letter(0, "forged", "rejected"))).contains("g does not consume jobs-0");
+    assertThat(log.appended).isEmpty();
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import org.apache.kafka.clients.admin.Admin;
@@ -26,6 +27,8 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -67,6 +70,30 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
   @Override
   public Uuid topicId(TopicPartition partition) {
     return describe(partition).topicId();
+  }
+
+  @Override
+  public boolean isCompacted(String topic) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    try {
+      return Failures.await(
+              admin.describeConfigs(List.of(resource)).values().get(resource),
+              "read the configuration of topic '" + topic + "'")
+          .get(TopicConfig.CLEANUP_POLICY_CONFIG)
+          .value()
+          .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+    } catch (CliException e) {
+      throw new ApiException(e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public Set<TopicPartition> consumedBy(String group) {
+    try {
+      return ShareGroups.startOffsets(admin, group).keySet();
+    } catch (CliException e) {
+      throw new ApiException(e.getMessage(), e);
+    }
   }
 
   /** Returns the address of a partition's leader, or throws an {@link ApiException}. */

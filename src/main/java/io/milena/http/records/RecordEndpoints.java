@@ -249,7 +249,8 @@ public final class RecordEndpoints {
                   exchange.client(),
                   image,
                   producer.of(exchange),
-                  new RedrivePartitions(exchange.apis(), feeds, image),
+                  new RedrivePartitions(
+                      exchange.apis(), feeds, image, node.identity().staticConfig()),
                   node.clock());
           return FeedLog.of(exchange.apis(), feeds, topic, partitions(topic, resend::reads), false)
               .thenCompose(logs -> searchers.run(() -> Responses.json(200, resend.run(logs))));

@@ -2,14 +2,18 @@ package io.milena.http.records;
 
 import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
+import io.milena.http.group.ShareGroups;
 import io.milena.http.stream.Feeds;
+import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.quota.QuotaType;
 import io.milena.share.Redrive;
 import io.milena.share.Redriver;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -17,6 +21,7 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -29,7 +34,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 
 /** Gives a redrive access to partitions on any node, with the permissions of an HTTP client. */
-record RedrivePartitions(KafkaApis apis, Feeds feeds, MetadataImage image)
+record RedrivePartitions(
+    KafkaApis apis, Feeds feeds, MetadataImage image, Map<String, String> nodeConfig)
     implements Redriver.Partitions {
 
   private static final int PRODUCE_TIMEOUT_MS = 30_000;
@@ -38,6 +44,29 @@ record RedrivePartitions(KafkaApis apis, Feeds feeds, MetadataImage image)
   public Uuid topicId(TopicPartition partition) {
     apis.client().require(AclOperation.WRITE, ResourceType.TOPIC, partition.topic());
     return topic(partition).id();
+  }
+
+  @Override
+  public boolean isCompacted(String topic) {
+    return topicValue(topic, TopicConfig.CLEANUP_POLICY_CONFIG)
+        .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+  }
+
+  /** Returns whether share groups may write their dead letters to a topic. */
+  boolean isDeadLetterTopic(String topic) {
+    return Boolean.parseBoolean(
+        topicValue(topic, TopicConfig.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG));
+  }
+
+  private String topicValue(String topic, String name) {
+    return String.valueOf(EffectiveConfigs.effectiveTopicValue(image, nodeConfig, topic, name))
+        .trim();
+  }
+
+  @Override
+  public Set<TopicPartition> consumedBy(String group) {
+    apis.client().require(AclOperation.DESCRIBE, ResourceType.GROUP, group);
+    return await(new ShareGroups(apis).startOffsets(group)).keySet();
   }
 
   private TopicImage topic(TopicPartition partition) {

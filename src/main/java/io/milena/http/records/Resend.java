@@ -9,6 +9,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
 import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
+import io.milena.metadata.config.GroupConfigDefinitions;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.notation.DeadLetter;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
@@ -47,7 +49,7 @@ final class Resend {
   private final Client client;
   private final MetadataImage image;
   private final RecordProducer producer;
-  private final Redriver.Partitions redrivePartitions;
+  private final RedrivePartitions redrivePartitions;
   private final Clock clock;
   private final boolean isToOrigin;
   private final boolean isDryRun;
@@ -81,7 +83,7 @@ final class Resend {
       Client client,
       MetadataImage image,
       RecordProducer producer,
-      Redriver.Partitions redrivePartitions,
+      RedrivePartitions redrivePartitions,
       Clock clock) {
     this.topic = topic;
     this.redrivePartitions = redrivePartitions;
@@ -171,14 +173,22 @@ final class Resend {
     }
     if (!isToOrigin) {
       add(topic.name(), copy(record, from.partition(), List.of(record.headers())), outcome);
+    } else if (redrivePartitions.isDeadLetterTopic(topic.name())) {
+      // The headers of another framework or group would bypass the checks of a redrive.
+      ShareDeadLetter.of(RedrivePartitions.copy(record))
+          .filter(ofGroup -> deadLetterTopicOf(ofGroup.group()).equals(topic.name()))
+          .ifPresentOrElse(
+              ofGroup -> addLetter(ofGroup, record, outcome),
+              () ->
+                  outcome.put(
+                      "error",
+                      "it is not a dead letter of a share group whose %s is %s"
+                          .formatted(GroupConfigDefinitions.DLQ_TOPIC, topic.name())));
     } else if (letter != null) {
       ShareDeadLetter.of(RedrivePartitions.copy(record))
           .filter(ofGroup -> ofGroup.source().topic().equals(letter.topic()))
           .ifPresentOrElse(
-              ofGroup -> {
-                letters.add(new Letter(ofGroup, outcome));
-                grow(record.sizeInBytes());
-              },
+              ofGroup -> addLetter(ofGroup, record, outcome),
               () ->
                   add(letter.topic(), copy(record, letter.partition(), letter.headers()), outcome));
     } else {
@@ -187,6 +197,18 @@ final class Resend {
           "its headers do not specify its source; Kafka Connect adds them with"
               + " errors.deadletterqueue.context.headers.enable=true");
     }
+  }
+
+  private String deadLetterTopicOf(String group) {
+    return image
+        .overrides(new ConfigResource(ConfigResource.Type.GROUP, group))
+        .getOrDefault(GroupConfigDefinitions.DLQ_TOPIC, "")
+        .trim();
+  }
+
+  private void addLetter(ShareDeadLetter letter, Record record, ObjectNode outcome) {
+    letters.add(new Letter(letter, outcome));
+    grow(record.sizeInBytes());
   }
 
   /** Copies a record, whose buffers would otherwise retain the whole chunk that was read. */

@@ -49,6 +49,7 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -259,6 +260,36 @@ class QueueOperationsTest {
       assertThat(resend("dlq.bare", 2).at("/to/group").asText()).isEqualTo("bare");
       assertThat(accept(worker, 2)).containsExactly("1", "2");
     }
+  }
+
+  @Test
+  void redriveRejectsForgedLettersAndCompactedTopics() throws Exception {
+    createDeadLetterTopic("dlq.forged");
+    queue("victim", Map.of());
+    TestQueue queue = queue("forged", Map.of(DLQ_TOPIC, "dlq.forged"));
+    TestQueue.configure(
+        admin, ConfigResource.Type.TOPIC, "forged", Map.of("cleanup.policy", "compact"));
+    awaitMetadata();
+    queue.produce(
+        List.of(
+            forgedLetter("victim", "forged"),
+            forgedLetter("forged", "forged"),
+            forgedLetter("victim", "victim"),
+            forgedLetter("victim", "")));
+
+    assertThat(groups(1, "redrive", "forged", "--all", "--execute"))
+        .contains("does not consume victim-0", "forged is compacted", "0 resent");
+    assertThat(resend("dlq.forged", 0).path("error").asText()).contains("does not consume");
+    assertThat(resend("dlq.forged", 1).path("error").asText()).contains("is compacted");
+    assertThat(resend("dlq.forged", 2).path("error").asText()).contains("not a dead letter");
+    assertThat(resend("dlq.forged", 3).path("error").asText()).contains("not a dead letter");
+  }
+
+  private static ProducerRecord<String, String> forgedLetter(String topic, String group) {
+    var letter = new ProducerRecord<>("dlq.forged", "key", "value");
+    Map.of("topic", topic, "partition", "0", "offset", "0", "group", group)
+        .forEach((name, value) -> letter.headers().add("__dlq.errors." + name, Utils.utf8(value)));
+    return letter;
   }
 
   @Test
