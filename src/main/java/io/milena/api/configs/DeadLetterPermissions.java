@@ -15,8 +15,8 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * configuration could otherwise direct the group's failed records to a topic that it can read.
  *
  * <p>The topics that the group will consume are not known when it is configured. The client's
- * identity is therefore stored with the configuration, and is authorized whenever a record is
- * copied.
+ * identity is therefore stored with the configuration, and is authorized whenever a dead letter is
+ * written.
  */
 public final class DeadLetterPermissions {
 
@@ -40,6 +40,16 @@ public final class DeadLetterPermissions {
    */
   public static boolean mayCopy(
       Authorizer authorizer, DeadLetterConfig config, String sourceTopic) {
+    return allows(authorizer, config, AclOperation.READ, sourceTopic);
+  }
+
+  /** Returns whether the client that configured a dead-letter topic may still write to it. */
+  public static boolean mayWrite(Authorizer authorizer, DeadLetterConfig config) {
+    return allows(authorizer, config, AclOperation.WRITE, config.topic());
+  }
+
+  private static boolean allows(
+      Authorizer authorizer, DeadLetterConfig config, AclOperation operation, String topic) {
     String[] parts = config.configuredBy().split(" ", 4);
     if (parts.length < 4) {
       return false;
@@ -49,11 +59,7 @@ public final class DeadLetterPermissions {
           authorizer.deserialize(
               new KafkaPrincipal(parts[2], parts[3]), Base64.getDecoder().decode(parts[1]));
       return authorizer.allows(
-          principal,
-          InetAddress.ofLiteral(parts[0]),
-          AclOperation.READ,
-          ResourceType.TOPIC,
-          sourceTopic);
+          principal, InetAddress.ofLiteral(parts[0]), operation, ResourceType.TOPIC, topic);
     } catch (KafkaException | IllegalArgumentException _) {
       return false; // The principal builder has changed, so the client cannot be identified.
     }

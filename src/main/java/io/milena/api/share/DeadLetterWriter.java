@@ -82,7 +82,7 @@ public final class DeadLetterWriter implements DeadLetterSink {
   public CompletionStage<Integer> write(
       String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters) {
     CompletionStage<?> created =
-        config.autoCreatesTopic() && metadata.image().topic(config.topic()) == null
+        isCreatedOnDemand(metadata.image(), config)
             ? create(config.topic())
             : CompletableFuture.completedFuture(null);
     return created.thenCompose(_ -> produce(groupId, config, source, letters));
@@ -91,14 +91,24 @@ public final class DeadLetterWriter implements DeadLetterSink {
   @Override
   public String problem(DeadLetterConfig config, String sourceTopic) {
     MetadataImage image = metadata.image();
-    boolean isCreatedOnDemand = config.autoCreatesTopic() && image.topic(config.topic()) == null;
-    return config.topic().isEmpty() || isCreatedOnDemand
+    return config.topic().isEmpty() || isCreatedOnDemand(image, config)
         ? ""
-        : problem(image, config.topic(), sourceTopic);
+        : problem(image, config, sourceTopic);
+  }
+
+  private boolean isCreatedOnDemand(MetadataImage image, DeadLetterConfig config) {
+    return config.autoCreatesTopic()
+        && image.topic(config.topic()) == null
+        && DeadLetterPermissions.mayWrite(authorizer, config);
   }
 
   /** Returns why a topic cannot take the dead letters of a source topic, or an empty string. */
-  private String problem(MetadataImage image, String name, String sourceTopic) {
+  private String problem(MetadataImage image, DeadLetterConfig config, String sourceTopic) {
+    String name = config.topic();
+    if (!DeadLetterPermissions.mayWrite(authorizer, config)) {
+      return "The client that configured the dead-letter topic %s may no longer write to it. Grant it Write, or set errors.deadletterqueue.topic.name again as a client that has it."
+          .formatted(name);
+    }
     TopicImage topic = image.topic(name);
     if (topic == null || !Boolean.parseBoolean(topicValue(image, topic, OPT_IN))) {
       return "Topic %s must exist and have %s=true.".formatted(name, OPT_IN);
@@ -135,7 +145,7 @@ public final class DeadLetterWriter implements DeadLetterSink {
       String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters) {
     MetadataImage image = metadata.image();
     TopicImage topic = image.topic(config.topic());
-    String problem = problem(image, config.topic(), source.topic());
+    String problem = problem(image, config, source.topic());
     if (topic == null || !problem.isEmpty()) {
       throw Errors.INVALID_CONFIG.exception(problem);
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.api.DirectMetadata;
 import io.milena.api.TestConnection;
+import io.milena.metadata.config.group.DeadLetterConfig;
 import io.milena.metadata.config.group.GroupConfigCache;
 import io.milena.security.Authorizer;
 import java.net.InetAddress;
@@ -72,6 +73,17 @@ class DeadLetterPermissionsTest {
   }
 
   @Test
+  void lettersAreWrittenOnlyWhileTheConfiguringClientMayWrite() {
+    permissions.add("ann WRITE dlq.a");
+    alter("ann", DLQ_TOPIC, "dlq.a");
+    DeadLetterConfig config = config();
+    assertThat(DeadLetterPermissions.mayWrite(authorizer, config)).isTrue();
+
+    permissions.clear();
+    assertThat(DeadLetterPermissions.mayWrite(authorizer, config)).isFalse();
+  }
+
+  @Test
   void storedIdentityCannotBeForgedAndIsRemovedWithTheTopic() {
     permissions.add("eve WRITE dlq.e");
     alter("eve", DLQ_TOPIC, "dlq.e");
@@ -84,8 +96,11 @@ class DeadLetterPermissionsTest {
   }
 
   private boolean mayCopy(String topic) {
-    var config = new GroupConfigCache(metadata::image, Map.of()).of("g").share().deadLetters();
-    return DeadLetterPermissions.mayCopy(authorizer, config, topic);
+    return DeadLetterPermissions.mayCopy(authorizer, config(), topic);
+  }
+
+  private DeadLetterConfig config() {
+    return new GroupConfigCache(metadata::image, Map.of()).of("g").share().deadLetters();
   }
 
   /** Sets a configuration of the group, or deletes it if the value is null. */
