@@ -16,4 +16,7 @@ public record Unblock(@Nullable ByteBuffer key, long offset, boolean retries) {
 
   /** The result if no failed record matches. */
   public static final long NOT_FOUND = -1;
+
+  /** The result if the failed record cannot be retried because it has expired. Nothing changes. */
+  public static final long EXPIRED = -2;
 }

@@ -130,7 +130,7 @@ public final class UnblockKeyApi extends SingleVersionApi {
                 ? CompletableFuture.completedFuture(Unblock.NOT_FOUND)
                 : partitions.unblock(key, replica, request.unblock()))
         .thenApply(offset -> {
-          if (offset != Unblock.NOT_FOUND) {
+          if (offset >= 0) {
             LOG.info(
                 "{} unblocked a key of share group {} by {} offset {} of {}",
                 caller.principal(),

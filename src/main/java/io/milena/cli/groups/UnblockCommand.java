@@ -170,6 +170,12 @@ final class UnblockCommand implements Callable<Integer> {
           status != null && (status.counts().blockingKeys() > 0 || !status.isExact());
       long found =
           mayBeBlocked ? send(each.topicPartition(), request, partitions) : Unblock.NOT_FOUND;
+      if (found == Unblock.EXPIRED) {
+        throw new CliException(
+            ExitCode.FAILURE,
+            "the failed job in %s has expired, so its key remains blocked: skip the job by omitting --retry, or set share.expiry.enable=false and retry"
+                .formatted(each.topicPartition()));
+      }
       if (found != Unblock.NOT_FOUND) {
         rows.addObject()
             .put("topic", each.topic())

@@ -191,7 +191,9 @@ final class ActivePartition {
   void unblock(ShareCommand.UnblockKey command, ReplicaView view, Moment now) {
     boolean isReading = partition.isRestoring() && scan(view, Integer.MAX_VALUE, now);
     long offset = partition.unblock(command.request(), now);
-    if (offset != Unblock.NOT_FOUND) {
+    if (offset == Unblock.EXPIRED) {
+      command.result().complete(offset);
+    } else if (offset != Unblock.NOT_FOUND) {
       CompletableFuture<Void> written = new CompletableFuture<>();
       confirmations.add(written, now);
       var _ =

@@ -87,7 +87,7 @@ public final class SharePartitions {
    * Unblocks a key, and completes when that is replicated. It fails with
    * COORDINATOR_LOAD_IN_PROGRESS while the state is being loaded, and must then be called again.
    *
-   * @return the offset of the failed record, or {@link Unblock#NOT_FOUND}
+   * @return the offset of the failed record, {@link Unblock#NOT_FOUND} or {@link Unblock#EXPIRED}
    */
   public CompletableFuture<Long> unblock(SharePartitionKey key, Replica replica, Unblock request) {
     CompletableFuture<Long> result = new CompletableFuture<>();

@@ -283,7 +283,8 @@ public final class SharePartition {
 
   /**
    * Gives up the records that retention or DeleteRecords has removed. A locked record can still be
-   * accepted, and counts as lost only if its attempt fails.
+   * accepted, and counts as lost only if its attempt fails. A failed record that blocks its key
+   * counts as lost, because it can no longer be retried and its key continues.
    */
   public void onLogStart(long offset) {
     if (offset <= logStartOffset) {
@@ -295,13 +296,12 @@ public final class SharePartition {
     boolean hasDropped = false;
     for (int i = table.first(); i >= 0 && table.offset(i) < offset; i = table.next(i)) {
       switch (table.state(i)) {
-        case DELAYED, BLOCKED, READY -> {
+        case DELAYED, BLOCKED, READY, HELD -> {
           firstLost = Math.min(firstLost, table.offset(i));
           lost++;
           hasDropped = true;
           complete(i);
         }
-        case HELD -> complete(i);
         case LOCKED, COMPLETING, FAILED, REMOVED -> {}
       }
     }
@@ -319,6 +319,9 @@ public final class SharePartition {
     String message =
         "Up to %d unprocessed records at offsets %d to %d were deleted by retention or DeleteRecords."
             .formatted(count, firstOffset, lastOffset);
+    if (config.blocksKeyOnFailure()) {
+      message += " Any keys that they blocked are now unblocked.";
+    }
     enqueue(new FailedRecord(firstOffset, 0, FailureCause.DELETED, message, ""));
   }
 
@@ -346,8 +349,7 @@ public final class SharePartition {
   }
 
   private boolean take(int index, Selection selection, Lock lock, Moment now) {
-    long expiresAtMs = table.expiresAtMs(index);
-    if (expiresAtMs != 0 && expiresAtMs <= now.wallClockMs()) {
+    if (hasExpired(index, now)) {
       totals.expired++;
       fail(index, FailureCause.EXPIRED, "The record expired before it was processed.", "");
       return true;
@@ -359,6 +361,11 @@ public final class SharePartition {
     table.setDeliveryCount(index, table.deliveryCount(index) + 1);
     locks.lock(index, lock);
     return true;
+  }
+
+  private boolean hasExpired(int index, Moment now) {
+    long expiresAtMs = table.expiresAtMs(index);
+    return expiresAtMs != 0 && expiresAtMs <= now.wallClockMs();
   }
 
   /** Completes a record that was just acquired, but that compaction has removed from the log. */
@@ -579,7 +586,8 @@ public final class SharePartition {
   /**
    * Unblocks one key.
    *
-   * @return the offset of the failed record that blocked it, or {@link Unblock#NOT_FOUND}
+   * @return the offset of the failed record that blocked it, {@link Unblock#NOT_FOUND} or {@link
+   *     Unblock#EXPIRED}
    */
   public long unblock(Unblock request, Moment now) {
     ByteBuffer key = request.key();
@@ -593,6 +601,9 @@ public final class SharePartition {
       return Unblock.NOT_FOUND;
     }
     if (request.retries()) {
+      if (hasExpired(index, now)) {
+        return Unblock.EXPIRED;
+      }
       table.setDeliveryCount(index, 0);
       store(index, DeliveryState.AVAILABLE, 0);
       // After a leader change, the record may be queued behind a delayed one that has become due.

@@ -147,6 +147,34 @@ class SharePartitionTest {
   }
 
   @Test
+  void expiredRecordCanBeSkippedButNotRetried() {
+    partition = create(Map.of("share.order", "key", "share.order.on.failure", "block"));
+    read(1, new DeliveryTerms(7, 0, 1, ""));
+    now = new Moment(1, 1);
+    assertThat(acquire(1)).isEmpty();
+    partition.onDeadLettered(1);
+
+    assertThat(partition.unblock(new Unblock(null, 0, true), now)).isEqualTo(Unblock.EXPIRED);
+    assertThat(partition.status(1, "").heldOffsets()).containsExactly(0L);
+    assertThat(partition.unblock(new Unblock(null, 0, false), now)).isZero();
+  }
+
+  @Test
+  void reportsTheDeletionOfARecordThatBlocksItsKey() {
+    partition = create(Map.of("share.order", "key", "share.order.on.failure", "block"));
+    read(2, new DeliveryTerms(7, 0, 0, ""));
+    finish(acquire(2), Type.REJECT);
+    partition.onDeadLettered(1);
+
+    partition.onLogStart(1);
+
+    assertThat(partition.totals().lost()).isEqualTo(1);
+    assertThat(partition.deadLetters(1).getFirst().message()).contains("now unblocked");
+    write();
+    assertThat(acquire(2)).containsExactly(new AcquiredRange(1, 1, 1));
+  }
+
+  @Test
   void addsSkippedRecordsToTheStoredCounts() {
     partition = create(Map.of(), new ShareState(0, 0, List.of(), new SkipCounts(10, 20, 30)));
     partition.onLogStart(3);
