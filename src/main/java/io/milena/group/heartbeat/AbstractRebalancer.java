@@ -333,7 +333,8 @@ public abstract class AbstractRebalancer<M extends Member, T> {
       }
     });
     context.write(records.targetEpoch().key(), new TargetEpoch(state.epoch(), now.wallClockMs()));
-    partitionCounts.forEach((topicId, count) -> commitStartOfAddedPartitions(topicId, count, now));
+    // The previous counts also cover the topics whose last subscriber has just left.
+    assignedCounts.forEach((topicId, count) -> commitStartOfAddedPartitions(topicId, count, now));
     assignedCounts = partitionCounts;
   }
 
@@ -342,14 +343,14 @@ public abstract class AbstractRebalancer<M extends Member, T> {
    * With {@code auto.offset.reset=latest}, their owners would otherwise skip the records that were
    * produced before the assignment reached them.
    */
-  private void commitStartOfAddedPartitions(Uuid topicId, int count, Moment now) {
+  private void commitStartOfAddedPartitions(Uuid topicId, int assignedCount, Moment now) {
     TopicImage topic = context.metadata().topic(topicId);
     Map<Integer, CommittedOffset> committed =
         topic == null ? null : context.offsets().get(topic.name());
     if (topic == null || committed == null) {
       return;
     }
-    for (int index = assignedCounts.getOrDefault(topicId, count); index < count; index++) {
+    for (int index = assignedCount; index < topic.partitions().size(); index++) {
       if (!committed.containsKey(index)) {
         context.writeOffset(
             new TopicPartition(topic.name(), index),

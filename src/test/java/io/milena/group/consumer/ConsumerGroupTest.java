@@ -283,6 +283,19 @@ class ConsumerGroupTest {
   }
 
   @Test
+  void addedPartitionStartsAtOffsetZeroIfTheLastMemberLeavesFirst() {
+    send(join("a"));
+    commit("a", 2, 0);
+    driver.topic("t", 3);
+
+    send(heartbeat("a", -1, null));
+    send(join("b"));
+
+    assertThat(status().committed(new TopicPartition("t", 2)).offset()).isZero();
+    assertThat(status().committed(new TopicPartition("t", 1))).isNull();
+  }
+
+  @Test
   void retentionStartsWhenTheGroupBecomesEmpty() {
     long retentionMs = GroupConfig.DEFAULT.offsetsRetentionMs();
     send(join("a"));
