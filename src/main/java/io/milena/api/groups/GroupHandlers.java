@@ -36,6 +36,6 @@ public final class GroupHandlers {
       GroupCoordinator coordinator, MetadataService metadata, ApiHandler createTopics) {
     return List.of(
         new StreamsGroupHeartbeatHandler(coordinator, metadata, createTopics),
-        new StreamsGroupDescribeHandler(coordinator));
+        new StreamsGroupDescribeHandler(coordinator, metadata));
   }
 }

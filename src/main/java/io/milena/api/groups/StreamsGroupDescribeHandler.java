@@ -4,6 +4,8 @@ import io.milena.api.AuthorizedOperations;
 import io.milena.api.Stages;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.group.streams.StreamsRequest;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.List;
@@ -21,18 +23,17 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * Handles StreamsGroupDescribe (KIP-1071). It does not depend on {@code streams.version}, so that
- * existing groups remain visible if the feature is disabled.
- */
+/** Handles StreamsGroupDescribe (KIP-1071), which requires the feature {@code streams.version}. */
 final class StreamsGroupDescribeHandler implements ApiHandler {
 
   /** Kafka also returns this status unless a plugin stores topology descriptions (KIP-1331). */
   private static final byte TOPOLOGY_DESCRIPTION_NOT_STORED = 1;
 
   private final GroupCoordinator coordinator;
+  private final MetadataService metadata;
 
-  StreamsGroupDescribeHandler(GroupCoordinator coordinator) {
+  StreamsGroupDescribeHandler(GroupCoordinator coordinator, MetadataService metadata) {
+    this.metadata = metadata;
     this.coordinator = coordinator;
   }
 
@@ -64,6 +65,10 @@ final class StreamsGroupDescribeHandler implements ApiHandler {
 
   private CompletionStage<DescribedGroup> describe(
       RequestContext context, String groupId, StreamsGroupDescribeRequestData data) {
+    if (!ClusterFeatures.isEnabled(metadata.image(), ClusterFeatures.STREAMS_VERSION)) {
+      return CompletableFuture.completedFuture(
+          new DescribedGroup().setGroupId(groupId).setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+    }
     StreamsRequest.Describe request = new StreamsRequest.Describe(groupId);
     Errors error = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, groupId);
     if (error != Errors.NONE) {

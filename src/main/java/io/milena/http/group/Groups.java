@@ -194,7 +194,10 @@ public final class Groups {
     GroupDescription description = response.findFirst().orElseThrow();
     DescribedGroup described = description.group();
     Errors error = Errors.forCode(described.errorCode());
-    if (error == Errors.GROUP_ID_NOT_FOUND || described.groupState().equals("Dead")) {
+    boolean isTypeDisabled = error == Errors.UNSUPPORTED_VERSION;
+    if (error == Errors.GROUP_ID_NOT_FOUND
+        || isTypeDisabled
+        || described.groupState().equals("Dead")) {
       return Optional.empty();
     }
     check(error, described.errorMessage() == null ? "" : described.errorMessage());

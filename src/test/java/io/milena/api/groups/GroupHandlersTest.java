@@ -46,6 +46,8 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
 import org.apache.kafka.common.message.SyncGroupResponseData;
@@ -82,6 +84,9 @@ class GroupHandlersTest {
         ApiKeys.FIND_COORDINATOR,
         new FindCoordinatorHandler(
             fixture.coordinator.offsetsTopic(), fixture.coordinator.offsetsTopic()));
+    handlers.put(
+        ApiKeys.STREAMS_GROUP_DESCRIBE,
+        new StreamsGroupDescribeHandler(fixture.coordinator, fixture.metadata));
   }
 
   @AfterAll
@@ -113,11 +118,23 @@ class GroupHandlersTest {
 
   @Test
   void everyVersionKafkaKnowsIsServed() {
-    assertThat(handlers).hasSize(13);
+    assertThat(handlers).hasSize(14);
     handlers.forEach((api, handler) -> {
       assertThat(handler.minVersion()).as("%s", api).isEqualTo(api.oldestVersion());
       assertThat(handler.maxVersion()).as("%s", api).isEqualTo(api.latestVersion());
     });
+  }
+
+  @Test
+  void streamsGroupsAreNotDescribedWhileTheirFeatureIsDisabled() {
+    StreamsGroupDescribeResponseData response =
+        roundTrip(
+            StreamsGroupDescribeResponseData.class,
+            ApiKeys.STREAMS_GROUP_DESCRIBE,
+            0,
+            new StreamsGroupDescribeRequestData().setGroupIds(List.of("streams")));
+    assertThat(response.groups().getFirst().errorCode())
+        .isEqualTo(Errors.UNSUPPORTED_VERSION.code());
   }
 
   @Test
