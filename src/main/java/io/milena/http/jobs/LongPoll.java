@@ -168,7 +168,7 @@ final class LongPoll implements WaitingTakes.Take {
         ? new HttpFailure(
             409,
             NOT_A_SHARE_GROUP,
-            "%s is not a share group: use another name, or delete that group"
+            "%s is not a share group: use another name, or delete that group. Resetting the offsets of a group that does not exist creates a consumer group."
                 .formatted(queue.groupId()))
         : HttpFailure.of(error.error(), error.messageWithFallback());
   }
