@@ -952,9 +952,8 @@
 
   <profiles>
     <profile>
-      <!-- Error Prone and NullAway take most of the build time, so they are skipped when bin/milena builds only to run. -->
+      <!-- mvn clean compile -Panalysis: runs Error Prone and NullAway, which take longer than the compiler itself. CI does this first. -->
       <id>analysis</id>
-      <activation><property><name>!maven.test.skip</name></property></activation>
       <build>
         <plugins>
           <plugin>
