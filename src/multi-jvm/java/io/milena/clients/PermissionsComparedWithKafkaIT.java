@@ -12,6 +12,7 @@ import io.milena.node.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.resource.PatternType;
@@ -64,6 +66,8 @@ class PermissionsComparedWithKafkaIT {
 
   private static final String ADMINISTRATOR = "admin";
   private static final String PASSWORD = "secret";
+  private static final Set<ApiKeys> CHANGE_SHARE_OFFSETS =
+      Set.of(ApiKeys.ALTER_SHARE_GROUP_OFFSETS, ApiKeys.DELETE_SHARE_GROUP_OFFSETS);
 
   /** The permissions of each user. A user's name is its index. */
   private static final List<Set<String>> USERS =
@@ -106,17 +110,22 @@ class PermissionsComparedWithKafkaIT {
         Stream.concat(Stream.of(ADMINISTRATOR), IntStream.range(0, USERS.size()).boxed())
             .map(user -> " user_%s=\"%s\"".formatted(user, PASSWORD))
             .collect(Collectors.joining());
-    return Map.of(
-        "listeners", "SASL_PLAINTEXT://127.0.0.1:" + port,
-        "security.inter.broker.protocol", "SASL_PLAINTEXT",
-        "sasl.enabled.mechanisms", "PLAIN",
-        "sasl.mechanism.inter.broker.protocol", "PLAIN",
-        "listener.name.sasl_plaintext.plain.sasl.jaas.config", jaas(users),
-        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        "super.users",
-            "User:ANONYMOUS;User:" + ADMINISTRATOR, // The first is Kafka at its controller.
-        "offsets.topic.num.partitions", "1",
-        "transaction.state.log.num.partitions", "1");
+    Map<String, String> settings = new HashMap<>();
+    settings.put("listeners", "SASL_PLAINTEXT://127.0.0.1:" + port);
+    settings.put("security.inter.broker.protocol", "SASL_PLAINTEXT");
+    settings.put("sasl.enabled.mechanisms", "PLAIN");
+    settings.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
+    settings.put("listener.name.sasl_plaintext.plain.sasl.jaas.config", jaas(users));
+    settings.put(
+        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    // Kafka's broker is anonymous at its controller.
+    settings.put("super.users", "User:ANONYMOUS;User:" + ADMINISTRATOR);
+    settings.put("offsets.topic.num.partitions", "1");
+    settings.put("transaction.state.log.num.partitions", "1");
+    settings.put("share.coordinator.state.topic.num.partitions", "1");
+    settings.put("share.coordinator.state.topic.replication.factor", "1");
+    settings.put("share.coordinator.state.topic.min.isr", "1");
+    return settings;
   }
 
   private static String jaas(String more) {
@@ -146,6 +155,13 @@ class PermissionsComparedWithKafkaIT {
       for (Set<String> permissions : principals(row)) {
         AbstractResponse ours = milena.roundTrip(permissions, row, version);
         AbstractResponse theirs = kafka.roundTrip(permissions, row, version);
+        if (CHANGE_SHARE_OFFSETS.contains(row.api())
+            && theirs.errorCounts().containsKey(Errors.GROUP_ID_NOT_FOUND)) {
+          // The group is not a share group, and that error replaces Kafka's errors for the topics.
+          assertThat(RequiredPermissions.authorizationErrors(ours))
+              .doesNotContain(Errors.GROUP_AUTHORIZATION_FAILED);
+          continue;
+        }
         String description =
             "%s version %d with %s:%n%s%n%s".formatted(row, version, permissions, ours, theirs);
         assertThat(RequiredPermissions.authorizationErrors(ours))
