@@ -19,6 +19,12 @@ final class CompleteSbom {
       String[] library = arguments[i].split("=", 2);
       add(sbom, "library", library[0], library[1]);
     }
+    for (JsonNode component : sbom.path("components")) {
+      if (component.path("group").asText().matches("org\\.apache\\.flink|org\\.apiguardian")) {
+        // Milena is compiled against these libraries, but the archives do not contain them.
+        ((ObjectNode) component).put("scope", "excluded");
+      }
+    }
     String version = System.getProperty("java.runtime.version");
     add(
             sbom,
