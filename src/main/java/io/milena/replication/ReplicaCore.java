@@ -472,6 +472,7 @@ public final class ReplicaCore {
   }
 
   private FollowerAppendResult continueOrRebuild(LeaderResponse response, long nowMs) {
+    dropEpochUnknownToLeader(response);
     long end = log.logEndOffset();
     if (!CompactedCopy.mustRebuild(
         log.view().compaction(), end, response.compaction(), leaderEpoch)) {
@@ -572,6 +573,24 @@ public final class ReplicaCore {
     return changed
         ? FollowerAppendResult.Applied.APPLIED
         : FollowerAppendResult.Unchanged.UNCHANGED;
+  }
+
+  /**
+   * Restarts a log that ends at the leader's log start offset in a later epoch than the leader's
+   * first batch. The leader does not check such a position for divergence. If the epoch stayed in
+   * the history, the next fetch would truncate the new records, which may be committed by then.
+   */
+  private void dropEpochUnknownToLeader(LeaderResponse response) {
+    long end = log.logEndOffset();
+    if (end != response.logStartOffset()) {
+      return;
+    }
+    var batches = response.records().batches().iterator();
+    if (batches.hasNext()
+        && batches.next().partitionLeaderEpoch() < log.view().latestLeaderEpoch()) {
+      log.truncateFullyAndStartAt(end);
+      setHighWatermark(end);
+    }
   }
 
   /**

@@ -104,6 +104,23 @@ class ReplicaCoreTest {
     assertThat(core.highWatermark()).isEqualTo(5);
   }
 
+  /** The leader does not check a position at its log start offset for divergence. */
+  @Test
+  void followerWithLaterEpochAtLeadersLogStartKeepsTheRecordsThatItCopies() {
+    append(log, 8, 3);
+    core = core(Map.of(), 0);
+    append(leaderLog, 7, 6);
+    leaderLog.advanceLogStartOffset(3);
+    core.follow(9, 2);
+
+    core.onLeaderResponse(response(9, 6), 0);
+
+    assertThat(log.latestLeaderEpoch()).isEqualTo(7);
+    assertThat(core.onLeaderResponse(response(9, 6), 0))
+        .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
+    assertThat(core.highWatermark()).isEqualTo(6);
+  }
+
   /**
    * All records were deleted, and the new leader joined later and has none. In simulation seed
    * 1564, an in-sync follower truncated to offset 0 and would have reused offsets.
