@@ -414,6 +414,7 @@ class ConsoleIT {
       worker.acknowledge(
           worker.poll(Duration.ofMinutes(1)).iterator().next(), AcknowledgeType.REJECT);
       worker.commitSync();
+      visitor.open("/groups", "mailer");
       visitor.open(
           "/groups/mailer",
           "share group, epoch",
@@ -557,6 +558,8 @@ class ConsoleIT {
             Map.of(new TopicPartition("events", 0), new OffsetAndMetadata(Long.MAX_VALUE - 1)))
         .all()
         .get();
+    // The views share a snapshot that may be older than the group.
+    visitor.open("/groups", "replay");
     visitor.open("/groups/replay", "9,223,372,036,854,775,806");
     visitor.press("Reset offsets");
     visitor.type("To", "2026-07-01 14:00");
