@@ -35,11 +35,15 @@ import org.apache.kafka.common.config.ConfigResource;
  * <p>Version 1 supported a single node. Version 2 added reassignments, version 3 offline replicas,
  * version 4 leaders placed by load, version 5 the features and default durability of nodes, and
  * version 6 security metadata and heap sizes. Version 7 added {@link RemovedReplicas} to snapshots.
+ * Version 8 covers all formats that release 0.2.0 added.
  */
 public final class MetadataRecordCodec {
 
   /** The newest version that this release supports. */
-  public static final short NEWEST = 7;
+  public static final short NEWEST = 8;
+
+  /** The first version with the formats of release 0.2.0, which release 0.1.0 cannot read. */
+  public static final short RELEASE_0_2 = 8;
 
   /** The first version whose snapshots include recent topic deletions and replica moves. */
   private static final short WITH_REMOVED_REPLICAS = 7;

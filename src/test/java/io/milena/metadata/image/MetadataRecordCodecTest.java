@@ -313,8 +313,8 @@ class MetadataRecordCodecTest {
     bytes[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decode(bytes))
         .isInstanceOf(UnreadableBytesException.class)
-        .hasMessageContaining("version 8")
-        .hasMessageContaining("versions up to 7");
+        .hasMessageContaining("version 9")
+        .hasMessageContaining("versions up to 8");
     byte[] image = MetadataRecordCodec.encodeImage(MetadataImage.EMPTY);
     image[0] = 9;
     assertThatThrownBy(() -> MetadataRecordCodec.decodeImage(image))
