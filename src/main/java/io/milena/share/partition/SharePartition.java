@@ -18,7 +18,6 @@ import io.milena.share.SharePartitionStatus;
 import io.milena.share.Unblock;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.ShareState;
-import io.milena.share.state.ShareStateWriter;
 import io.milena.share.state.SkipCounts;
 import io.milena.share.state.StateRange;
 import java.nio.ByteBuffer;
@@ -65,6 +64,7 @@ public final class SharePartition {
   private final ArrayDeque<FailedRecord> failures = new ArrayDeque<>();
   private final Backlog backlog;
   private final Cursor cursor;
+  private final Lease lease;
   private final Limits bounds;
   private final SkipCounts skippedBeforeLoad;
   private final ShareGroupConfig initialConfig;
@@ -79,14 +79,6 @@ public final class SharePartition {
   /** The number of records that the write in flight completes, or -1 if there is no such write. */
   private int completingInFlight = -1;
 
-  /**
-   * The time until which records may be delivered; see {@link ShareStateWriter#LEASE_MS}. It counts
-   * from the start of a write, because this process may be paused before it sees the response.
-   */
-  private long leaseEndMs;
-
-  private long writeStartMs;
-  private boolean needsLease;
   private long logStartOffset;
   private long failureBytes;
   private boolean isMemoryExhausted;
@@ -104,7 +96,7 @@ public final class SharePartition {
     this.config = config;
     this.bounds = bounds;
     this.skippedBeforeLoad = state.skipped();
-    this.leaseEndMs = requestedAt.monotonicMs() + ShareStateWriter.LEASE_MS;
+    this.lease = new Lease(requestedAt);
   }
 
   /** Applies new settings. Existing locks and due times do not change. */
@@ -330,11 +322,7 @@ public final class SharePartition {
   /** Locks ready records. It locks none while the lease has to be renewed by a write. */
   public Acquisition acquire(LockOwner owner, AcquireLimits limits, Moment now) {
     advance(now);
-    if (isOutdated || table.count(RecordState.READY) == 0) {
-      return new Acquisition(List.of(), limits);
-    }
-    if (now.monotonicMs() >= leaseEndMs) {
-      needsLease = true;
+    if (isOutdated || table.count(RecordState.READY) == 0 || !lease.checkOrRenew(now)) {
       return new Acquisition(List.of(), limits);
     }
     Selection selection = new Selection(table, config, limits, freeLocks());
@@ -640,8 +628,7 @@ public final class SharePartition {
 
   /** Ends the lease and requests a write, which fails if the stored state has been reset. */
   public void verify(Moment now) {
-    leaseEndMs = now.monotonicMs();
-    needsLease = true;
+    lease.revoke(now);
   }
 
   /**
@@ -649,11 +636,11 @@ public final class SharePartition {
    * in flight. The acknowledgements that arrive during one write therefore share the next one.
    */
   public @Nullable StateWrite nextWrite(Moment now) {
-    if (completingInFlight >= 0 || (changes.isEmpty() && !needsLease)) {
+    if (completingInFlight >= 0 || (changes.isEmpty() && !lease.needsRenewal())) {
       return null;
     }
     completingInFlight = completing.size();
-    writeStartMs = now.monotonicMs();
+    lease.onWriteStarted(now);
     return changes.drain(startOffset());
   }
 
@@ -663,8 +650,7 @@ public final class SharePartition {
       backlog.remove(table.indexOf(completing.poll()), now.wallClockMs());
     }
     completingInFlight = -1;
-    leaseEndMs = writeStartMs + ShareStateWriter.LEASE_MS;
-    needsLease = false;
+    lease.onWritten();
     table.trim();
   }
 
@@ -727,7 +713,7 @@ public final class SharePartition {
 
   /** Returns whether deliveries wait for a write that proves that this state is still valid. */
   public boolean awaitsLease() {
-    return needsLease;
+    return lease.needsRenewal();
   }
 
   /** Returns whether discarding this object would lose no lock, change or dead letter. */

@@ -106,6 +106,20 @@ class SharePartitionTest {
   }
 
   @Test
+  void writeThatStartedBeforeAVerificationDoesNotPassIt() {
+    read(2, DeliveryTerms.NONE);
+    finish(
+        partition.acquire(WORKER, AcquireLimits.of(1, 1 << 20, true), now).ranges(), Type.ACCEPT);
+    assertThat(partition.nextWrite(now)).isNotNull();
+    partition.verify(now);
+    partition.onWritten(now);
+
+    assertThat(acquire(1)).isEmpty();
+    write();
+    assertThat(acquire(1)).hasSize(1);
+  }
+
+  @Test
   void failedRecordBlocksItsKeyAcrossALeaderChangeUntilUnblocked() {
     Map<String, String> settings = Map.of("share.order", "key", "share.order.on.failure", "block");
     DeliveryTerms keyed = new DeliveryTerms(7, 0, 0, "");
