@@ -10,6 +10,7 @@ import io.milena.share.DeliveryTerms;
 import io.milena.share.Redrive;
 import io.milena.share.partition.SharePartition;
 import java.io.IOException;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.record.internal.Record;
@@ -34,6 +35,10 @@ final class LogScanner {
   private final ShareEnvironment environment;
   private final String groupId;
   private final String topic;
+
+  /** The work of the current pass over the log, including the bytes that it has decompressed. */
+  private long scannedBytes;
+
   private String filterText = "";
   private Predicate<Record> filter = _ -> true;
 
@@ -67,7 +72,7 @@ final class LogScanner {
       throws IOException {
     BatchFinder batches = null;
     long previousOffset = Long.MAX_VALUE;
-    long scannedBytes = 0;
+    scannedBytes = 0;
     for (long offset = partition.nextReread(now); offset >= 0; offset = partition.nextReread(now)) {
       if (scannedBytes >= SCAN_BYTES_MAX) {
         return true;
@@ -82,7 +87,7 @@ final class LogScanner {
       }
       scannedBytes += batch.sizeBytes() + RECORD_COST_BYTES * batch.recordCount();
       long retentionMs = retentionMs(config);
-      decoder.forEach(
+      decode(
           batch,
           record ->
               partition.onReread(
@@ -109,7 +114,7 @@ final class LogScanner {
     }
     long retentionMs = retentionMs(config);
     BatchFinder batches = new BatchFinder(view.log(), endOffset, true);
-    long scannedBytes = 0;
+    scannedBytes = 0;
     while (partition.needsRecords(requested) > 0) {
       if (scannedBytes >= SCAN_BYTES_MAX) {
         return true;
@@ -152,7 +157,7 @@ final class LogScanner {
       return;
     }
     boolean[] startsBatch = {true};
-    decoder.forEach(
+    decode(
         batch,
         record -> {
           if (record.offset() < partition.cursor()) {
@@ -167,6 +172,16 @@ final class LogScanner {
           } else {
             partition.onFiltered(record.offset());
           }
+        });
+  }
+
+  private void decode(StoredBatch batch, Consumer<Record> action) throws IOException {
+    boolean isCompressed = batch.has(BatchLayout.COMPRESSION_MASK);
+    decoder.forEach(
+        batch,
+        record -> {
+          scannedBytes += isCompressed ? record.sizeInBytes() : 0;
+          action.accept(record);
         });
   }
 
