@@ -34,8 +34,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActor.Command> {
 
-  /** The time without requests after which the actor of a dormant entity is retired. */
-  static final Duration IDLE_TIMEOUT = Duration.ofSeconds(10);
+  /**
+   * The actor of a dormant entity is retired after one such interval without requests. A periodic
+   * check is cheaper than Akka's receive timeout, which is rescheduled for every message.
+   */
+  static final Duration IDLE_CHECK_INTERVAL = Duration.ofSeconds(10);
 
   /**
    * How long a retired actor stays alive to reject requests that were already on their way to it.
@@ -110,6 +113,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
   private final Map<Long, CompletableFuture<Errors>> appends = new HashMap<>();
   private final Map<CoordinatorTask, CompletableFuture<?>> tasks = new HashMap<>(0);
   private long nextRequestId;
+  private boolean hasRunSinceIdleCheck;
   private long armedForMs = Long.MAX_VALUE;
 
   /**
@@ -131,7 +135,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
         Behaviors.withTimers(timers -> {
           StateMachineActor actor =
               new StateMachineActor(context, owned, log, listing, partition, timers);
-          context.setReceiveTimeout(IDLE_TIMEOUT, Idle.INSTANCE);
+          timers.startTimerWithFixedDelay(Idle.INSTANCE, IDLE_CHECK_INTERVAL);
           if (resuming) {
             actor.run(owned.resume(log.now()));
           }
@@ -215,6 +219,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
   }
 
   private Behavior<Command> run(Effects effects) {
+    hasRunSinceIdleCheck = true;
     ActorRef<Command> self = getContext().getSelf();
     for (Effects.Append append : effects.appends()) {
       CompletableFuture<Errors> written = log.append(append);
@@ -259,9 +264,10 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
   }
 
   private Behavior<Command> onIdle() {
-    if (stateMachine.isDormant()) {
+    if (!hasRunSinceIdleCheck && stateMachine.isDormant()) {
       partition.tell(new PartitionActor.Idle(stateMachine.key(), getContext().getSelf()));
     }
+    hasRunSinceIdleCheck = false;
     return this;
   }
 
@@ -279,7 +285,6 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
    * period.
    */
   private Behavior<Command> retired(Errors error) {
-    getContext().cancelReceiveTimeout();
     timers.cancelAll();
     tasks.values().forEach(task -> task.cancel(false));
     timers.startSingleTimer(GraceExpired.INSTANCE, GraceExpired.INSTANCE, RETIRED_GRACE);
