@@ -1,13 +1,14 @@
 package io.milena.coordinator;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the primitive types of Kafka's protocol into a growing buffer. */
@@ -15,35 +16,31 @@ public final class RecordWriter {
 
   private static final int SMALL_RECORD_BYTES = 128;
 
-  private final ByteArrayOutputStream out = new ByteArrayOutputStream(SMALL_RECORD_BYTES);
+  private ByteBuffer out = ByteBuffer.allocate(SMALL_RECORD_BYTES);
 
   public RecordWriter int8(int value) {
-    out.write(value);
+    reserve(Byte.BYTES).put((byte) value);
     return this;
   }
 
   public RecordWriter int16(int value) {
-    out.write(value >>> 8);
-    out.write(value);
+    reserve(Short.BYTES).putShort((short) value);
     return this;
   }
 
   public RecordWriter int32(int value) {
-    return int16(value >>> 16).int16(value);
+    reserve(Integer.BYTES).putInt(value);
+    return this;
   }
 
   public RecordWriter int64(long value) {
-    return int32((int) (value >>> 32)).int32((int) value);
+    reserve(Long.BYTES).putLong(value);
+    return this;
   }
 
   /** Writes an unsigned varint: seven bits per byte, least significant first. */
   public RecordWriter varint(int value) {
-    int rest = value;
-    while ((rest & ~0x7f) != 0) {
-      out.write((rest & 0x7f) | 0x80);
-      rest >>>= 7;
-    }
-    out.write(rest);
+    ByteUtils.writeUnsignedVarint(value, reserve(ByteUtils.sizeOfUnsignedVarint(value)));
     return this;
   }
 
@@ -55,7 +52,7 @@ public final class RecordWriter {
           "A string of " + utf8.length + " bytes is too long for an int16 length");
     }
     int16(utf8.length);
-    out.writeBytes(utf8);
+    reserve(utf8.length).put(utf8);
     return this;
   }
 
@@ -68,14 +65,14 @@ public final class RecordWriter {
   public RecordWriter compactString(String value) {
     byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
     varint(utf8.length + 1);
-    out.writeBytes(utf8);
+    reserve(utf8.length).put(utf8);
     return this;
   }
 
   /** Writes the length as an int32, followed by the bytes. */
   public RecordWriter bytes(byte[] value) {
     int32(value.length);
-    out.writeBytes(value);
+    reserve(value.length).put(value);
     return this;
   }
 
@@ -87,7 +84,7 @@ public final class RecordWriter {
   /** Writes the length plus one as a varint, followed by the bytes. */
   public RecordWriter compactBytes(byte[] value) {
     varint(value.length + 1);
-    out.writeBytes(value);
+    reserve(value.length).put(value);
     return this;
   }
 
@@ -122,8 +119,8 @@ public final class RecordWriter {
         .forEach((tag, field) -> {
           RecordWriter content = new RecordWriter();
           field.accept(content);
-          varint(tag).varint(content.out.size());
-          out.writeBytes(content.out.toByteArray());
+          ByteBuffer bytes = content.toBuffer();
+          varint(tag).varint(bytes.remaining()).reserve(bytes.remaining()).put(bytes);
         });
     return this;
   }
@@ -134,6 +131,15 @@ public final class RecordWriter {
   }
 
   public ByteBuffer toBuffer() {
-    return ByteBuffer.wrap(out.toByteArray());
+    return ByteBuffer.wrap(Arrays.copyOf(out.array(), out.position()));
+  }
+
+  /** Returns the buffer, after enlarging it if it has no room for a number of bytes. */
+  private ByteBuffer reserve(int bytes) {
+    if (out.remaining() < bytes) {
+      out =
+          ByteBuffer.allocate(Math.max(2 * out.capacity(), out.position() + bytes)).put(out.flip());
+    }
+    return out;
   }
 }
