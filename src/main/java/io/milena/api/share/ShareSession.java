@@ -93,6 +93,9 @@ final class ShareSession {
     if (isClosed) {
       return List.of();
     }
+    if (forgotten.isEmpty() && partitions.containsAll(added)) {
+      return List.copyOf(partitions);
+    }
     charge(partitions.size() + added.stream().filter(key -> !partitions.contains(key)).count());
     for (SharePartitionKey key : added) {
       if (partitions.size() >= PARTITIONS_MAX && !partitions.contains(key)) {

@@ -139,7 +139,12 @@ public final class ClusterFeatures {
 
   /** Returns the feature with this name, or null. */
   public static @Nullable Feature find(String name) {
-    return SUPPORTED.stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
+    for (Feature feature : SUPPORTED) {
+      if (feature.name().equals(name)) {
+        return feature;
+      }
+    }
+    return null;
   }
 
   /** Returns whether a feature is supported by this release and has a level above 0. */

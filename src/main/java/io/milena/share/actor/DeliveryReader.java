@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.LongConsumer;
-import java.util.stream.LongStream;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
@@ -49,10 +48,22 @@ final class DeliveryReader {
   DeliveryReader(Acquisition acquisition, BatchDecoder decoder) {
     this.acquisition = acquisition;
     this.decoder = decoder;
-    this.offsets =
-        acquisition.ranges().stream()
-            .flatMapToLong(range -> LongStream.rangeClosed(range.firstOffset(), range.lastOffset()))
-            .toArray();
+    this.offsets = offsetsOf(acquisition.ranges());
+  }
+
+  private static long[] offsetsOf(List<AcquiredRange> ranges) {
+    long count = 0;
+    for (AcquiredRange range : ranges) {
+      count += range.lastOffset() - range.firstOffset() + 1;
+    }
+    long[] offsets = new long[Math.toIntExact(count)];
+    int index = 0;
+    for (AcquiredRange range : ranges) {
+      for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
+        offsets[index++] = offset;
+      }
+    }
+    return offsets;
   }
 
   /**

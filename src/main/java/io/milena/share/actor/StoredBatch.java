@@ -62,7 +62,10 @@ record StoredBatch(FileRegion region, int position, ByteBuffer header) {
   /** Returns an uncompressed batch with some of this batch's records, in offset order. */
   MemoryRecords withOnly(List<Record> records) {
     boolean hasAppendTime = has(BatchLayout.LOG_APPEND_TIME_FLAG);
-    int sizeBytes = BatchLayout.HEADER_BYTES + records.stream().mapToInt(Record::sizeInBytes).sum();
+    int sizeBytes = BatchLayout.HEADER_BYTES;
+    for (Record record : records) {
+      sizeBytes += record.sizeInBytes();
+    }
     try (MemoryRecordsBuilder builder =
         MemoryRecords.builder(
             ByteBuffer.allocate(sizeBytes),
