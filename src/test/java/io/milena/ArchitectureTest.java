@@ -46,7 +46,8 @@ class ArchitectureTest {
   private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";
 
   /** The parser and the translator of ksqlDB's dialect, which do not depend on Flink. */
-  private static final String SQL_DIALECT = "io.milena.sql.[model|syntax|function|translate]";
+  private static final String SQL_DIALECT =
+      "io.milena.sql.[model|syntax|expression|function|plan|translate]";
 
   /** The code that runs only in the SQL server. */
   private static final String SQL_SERVER =
@@ -238,7 +239,7 @@ class ArchitectureTest {
               GROUP_RULES,
               "io.milena.transaction",
               SHARE_RULES,
-              "io.milena.sql.[model|syntax|translate]",
+              "io.milena.sql.[model|syntax|expression|plan|translate]",
               "io.milena.schema")
           .should()
           .dependOnClassesThat()

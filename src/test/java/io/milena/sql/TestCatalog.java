@@ -1,13 +1,13 @@
 package io.milena.sql;
 
 import io.milena.sql.model.Definition;
+import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Catalog;
 import io.milena.sql.translate.Declarations;
-import io.milena.sql.translate.Translation;
 import io.milena.sql.translate.Translator;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,11 +2,11 @@ package io.milena.sql.bridge;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.sql.expression.Slot;
 import io.milena.sql.function.Aggregator;
-import io.milena.sql.function.Slot;
 import io.milena.sql.model.SqlType;
-import io.milena.sql.translate.Routine;
-import io.milena.sql.translate.Translation;
+import io.milena.sql.plan.Routine;
+import io.milena.sql.plan.Translation;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.io.Serializable;

@@ -1,6 +1,6 @@
 package io.milena.sql.bridge;
 
-import io.milena.sql.function.Values;
+import io.milena.sql.expression.Values;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.math.BigDecimal;

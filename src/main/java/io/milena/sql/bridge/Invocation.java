@@ -1,7 +1,7 @@
 package io.milena.sql.bridge;
 
-import io.milena.sql.function.Slot;
-import io.milena.sql.translate.Routine;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.plan.Routine;
 import java.util.List;
 import org.apache.flink.metrics.Counter;
 import org.apache.flink.table.functions.FunctionContext;

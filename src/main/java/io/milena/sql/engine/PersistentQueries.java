@@ -10,7 +10,7 @@ import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
-import io.milena.sql.translate.Translation;
+import io.milena.sql.plan.Translation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.milena.sql.flink;
 
-import io.milena.sql.translate.Translation;
+import io.milena.sql.plan.Translation;
 import org.apache.flink.api.connector.sink2.Sink;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.table.connector.ChangelogMode;

@@ -7,7 +7,7 @@ import io.milena.sql.bridge.FlinkTypes;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
-import io.milena.sql.translate.Scan;
+import io.milena.sql.plan.Scan;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

@@ -2,6 +2,12 @@ package io.milena.sql.function;
 
 import static io.milena.sql.function.Aggregators.MAX_COLLECTED;
 
+import io.milena.sql.expression.Arithmetic;
+import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.InvalidCallException;
+import io.milena.sql.expression.Operators;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Types;
 import io.milena.sql.function.Aggregators.Keep;
 import io.milena.sql.function.Aggregators.Selection;
 import io.milena.sql.model.SqlType;

@@ -2,6 +2,8 @@ package io.milena.sql.function;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.sql.expression.Types;
+import io.milena.sql.expression.Values;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.ArrayOf;
 import io.milena.sql.model.SqlType.MapOf;

@@ -1,5 +1,6 @@
 package io.milena.sql.function;
 
+import io.milena.sql.expression.Term;
 import io.milena.sql.model.SqlType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,6 +2,10 @@ package io.milena.sql.function;
 
 import static java.util.stream.Collectors.joining;
 
+import io.milena.sql.expression.Arguments;
+import io.milena.sql.expression.Operators;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Values;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.ArrayOf;
 import io.milena.sql.model.SqlType.Field;

@@ -3,6 +3,11 @@ package io.milena.sql.function;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 
+import io.milena.sql.expression.InvalidCallException;
+import io.milena.sql.expression.Operators;
+import io.milena.sql.expression.Patterns;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Values;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.TimePatterns;
 import java.util.Comparator;

@@ -1,5 +1,10 @@
 package io.milena.sql.function;
 
+import io.milena.sql.expression.Arguments;
+import io.milena.sql.expression.Arithmetic;
+import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Types;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Decimal;
 import io.milena.sql.model.SqlType.Primitive;

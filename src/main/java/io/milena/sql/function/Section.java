@@ -1,5 +1,7 @@
 package io.milena.sql.function;
 
+import io.milena.sql.expression.Evaluator;
+import io.milena.sql.expression.Term;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,5 +1,8 @@
 package io.milena.sql.function;
 
+import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Types;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.ArrayOf;
 import io.milena.sql.model.SqlType.MapOf;

@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
+import io.milena.sql.expression.Arguments;
+import io.milena.sql.expression.Patterns;
+import io.milena.sql.expression.Values;
 import java.io.Serializable;
 import java.net.URI;
 import java.net.URLDecoder;

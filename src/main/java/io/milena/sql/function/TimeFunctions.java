@@ -1,5 +1,6 @@
 package io.milena.sql.function;
 
+import io.milena.sql.expression.Arguments;
 import io.milena.sql.model.TimePatterns;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 /**
- * The operators and functions of ksqlDB's dialect, implemented on plain Java values. The same code
- * runs in a Flink job, in a pull query and in INSERT VALUES.
+ * The built-in scalar and aggregate functions of ksqlDB's dialect, and the resolution of their
+ * overloads.
  */
 @NullMarked
 package io.milena.sql.function;

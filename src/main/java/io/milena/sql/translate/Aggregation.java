@@ -1,11 +1,11 @@
 package io.milena.sql.translate;
 
+import io.milena.sql.expression.InvalidCallException;
+import io.milena.sql.expression.Operators;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Types;
 import io.milena.sql.function.Aggregator;
-import io.milena.sql.function.InvalidCallException;
-import io.milena.sql.function.Operators;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
-import io.milena.sql.function.Types;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Names;

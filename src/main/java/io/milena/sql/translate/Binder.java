@@ -2,14 +2,14 @@ package io.milena.sql.translate;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.InvalidCallException;
+import io.milena.sql.expression.Operators;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
 import io.milena.sql.function.Aggregator;
 import io.milena.sql.function.CallSite;
-import io.milena.sql.function.Casts;
 import io.milena.sql.function.Functions;
-import io.milena.sql.function.InvalidCallException;
-import io.milena.sql.function.Operators;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.Position;

@@ -2,7 +2,7 @@ package io.milena.sql.translate;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.milena.sql.function.Types;
+import io.milena.sql.expression.Types;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Column.Role;
 import io.milena.sql.model.Definition;
@@ -13,6 +13,7 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.Statement;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.milena.sql.translate;
 
-import io.milena.sql.function.Arguments;
-import io.milena.sql.function.InvalidCallException;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
-import io.milena.sql.function.Types;
+import io.milena.sql.expression.Arguments;
+import io.milena.sql.expression.InvalidCallException;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Types;
 import io.milena.sql.model.SqlType;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.milena.sql.translate;
 
+import io.milena.sql.expression.Operators;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
 import io.milena.sql.function.Aggregator;
-import io.milena.sql.function.Operators;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;

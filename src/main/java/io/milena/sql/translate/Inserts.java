@@ -1,8 +1,8 @@
 package io.milena.sql.translate;
 
-import io.milena.sql.function.Casts;
-import io.milena.sql.function.InvalidCallException;
-import io.milena.sql.function.Term;
+import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.InvalidCallException;
+import io.milena.sql.expression.Term;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Column.Role;
 import io.milena.sql.model.Definition;
@@ -10,6 +10,7 @@ import io.milena.sql.model.Names;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.TimestampColumn;
+import io.milena.sql.plan.Mode;
 import io.milena.sql.syntax.Expression;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Statement;

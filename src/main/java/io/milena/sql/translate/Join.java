@@ -2,10 +2,10 @@ package io.milena.sql.translate;
 
 import static io.milena.sql.translate.Grouping.concat;
 
-import io.milena.sql.function.Casts;
-import io.milena.sql.function.Operators;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
+import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.Operators;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlException;

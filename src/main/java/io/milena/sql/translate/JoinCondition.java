@@ -1,9 +1,9 @@
 package io.milena.sql.translate;
 
-import io.milena.sql.function.Casts;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
-import io.milena.sql.function.Types;
+import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Types;
 import io.milena.sql.syntax.Expression;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.milena.sql.translate;
 
 import static io.milena.sql.translate.Grouping.concat;
 
-import io.milena.sql.function.Operators;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
+import io.milena.sql.expression.Operators;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
 import io.milena.sql.syntax.Query.JoinType;
 import io.milena.sql.translate.JoinCondition.Equality;
 import io.milena.sql.translate.Relation.KeyColumn;

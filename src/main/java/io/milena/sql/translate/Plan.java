@@ -2,14 +2,19 @@ package io.milena.sql.translate;
 
 import static java.util.stream.Collectors.joining;
 
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
 import io.milena.sql.function.Aggregator;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
+import io.milena.sql.plan.DirectQuery;
+import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.Routine;
+import io.milena.sql.plan.Scan;
+import io.milena.sql.plan.Translation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,17 +2,19 @@ package io.milena.sql.translate;
 
 import static java.util.stream.Collectors.joining;
 
-import io.milena.sql.function.Casts;
+import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.InvalidCallException;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Types;
 import io.milena.sql.function.Functions;
-import io.milena.sql.function.InvalidCallException;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
-import io.milena.sql.function.Types;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.plan.DirectQuery;
+import io.milena.sql.plan.Scan;
 import io.milena.sql.syntax.Expression;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Query;
@@ -83,7 +85,7 @@ final class QueryPlanner {
     boolean isDirect = isOutermost && explosion.isEmpty() && isPullQuery(query, rows);
     return isDirect
         ? new Planned(
-            rows, items, planned.suffix, new DirectQuery(sources.getFirst(), where, plain, items))
+            rows, items, planned.suffix, PullQueries.plan(sources.getFirst(), where, plain, items))
         : planned;
   }
 

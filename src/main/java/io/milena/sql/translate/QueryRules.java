@@ -2,6 +2,7 @@ package io.milena.sql.translate;
 
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
+import io.milena.sql.plan.Mode;
 import io.milena.sql.syntax.Expression;
 import io.milena.sql.syntax.Query;
 

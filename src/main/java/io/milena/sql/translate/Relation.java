@@ -1,7 +1,7 @@
 package io.milena.sql.translate;
 
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Window;

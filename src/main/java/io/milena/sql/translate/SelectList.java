@@ -1,8 +1,8 @@
 package io.milena.sql.translate;
 
-import io.milena.sql.function.InvalidCallException;
-import io.milena.sql.function.Operators;
-import io.milena.sql.function.Term;
+import io.milena.sql.expression.InvalidCallException;
+import io.milena.sql.expression.Operators;
+import io.milena.sql.expression.Term;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.syntax.Expression;

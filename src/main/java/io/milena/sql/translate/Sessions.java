@@ -2,8 +2,8 @@ package io.milena.sql.translate;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.sql.expression.Types;
 import io.milena.sql.function.Aggregator;
-import io.milena.sql.function.Types;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.util.ArrayList;

@@ -2,13 +2,14 @@ package io.milena.sql.translate;
 
 import static java.util.stream.Collectors.joining;
 
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.Scan;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.translate.Relation.Bounds;
 import io.milena.sql.translate.Relation.Field;

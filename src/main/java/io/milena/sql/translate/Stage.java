@@ -1,7 +1,7 @@
 package io.milena.sql.translate;
 
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
 import io.milena.sql.model.SqlType;
 import java.util.ArrayList;
 import java.util.List;

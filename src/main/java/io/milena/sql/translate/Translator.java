@@ -1,9 +1,9 @@
 package io.milena.sql.translate;
 
-import io.milena.sql.function.Casts;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
-import io.milena.sql.function.Types;
+import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Types;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Names;
@@ -11,6 +11,8 @@ import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimestampColumn;
+import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Query;
 import io.milena.sql.syntax.Statement;

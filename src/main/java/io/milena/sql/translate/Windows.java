@@ -1,13 +1,14 @@
 package io.milena.sql.translate;
 
-import io.milena.sql.function.Evaluator;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
-import io.milena.sql.function.Types;
+import io.milena.sql.expression.Evaluator;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
+import io.milena.sql.expression.Types;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.Mode;
 import io.milena.sql.syntax.Query;
 import io.milena.sql.syntax.Query.WindowClause;
 import java.time.Duration;

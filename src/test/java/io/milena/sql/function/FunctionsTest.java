@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.sql.TestCatalog;
+import io.milena.sql.expression.Values;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
-import io.milena.sql.translate.Translation;
+import io.milena.sql.plan.Translation;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.io.OutputStream;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.Seeds;
 import io.milena.sql.RandomQueries;
 import io.milena.sql.TestCatalog;
-import io.milena.sql.translate.DirectQuery;
+import io.milena.sql.plan.DirectQuery;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;

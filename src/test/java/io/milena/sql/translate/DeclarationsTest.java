@@ -10,6 +10,7 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Statement;
 import java.math.BigDecimal;
 import java.time.Instant;

@@ -10,6 +10,7 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.Translation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,6 +1,6 @@
-package io.milena.sql.function;
+package io.milena.sql.expression;
 
-import static io.milena.sql.function.Types.digits;
+import static io.milena.sql.expression.Types.digits;
 
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Decimal;
@@ -11,7 +11,7 @@ import java.math.RoundingMode;
 import java.util.List;
 
 /** The operators on numbers. An overflow fails the evaluation, as a division by zero does. */
-final class Arithmetic {
+public final class Arithmetic {
   private static final int MIN_DIVISION_SCALE = 6;
 
   private Arithmetic() {}
@@ -21,7 +21,8 @@ final class Arithmetic {
     return Casts.cast(binary(Operator.SUBTRACT, zero, operand), operand.type());
   }
 
-  static Term binary(Operator operator, Term left, Term right) {
+  /** Applies +, -, *, / or % to two numbers. */
+  public static Term binary(Operator operator, Term left, Term right) {
     SqlType type = Types.common(left.type(), right.type());
     if (type == null || !type.isNumeric()) {
       throw new InvalidCallException(
@@ -94,7 +95,7 @@ final class Arithmetic {
   }
 
   /** Rejects infinity and NaN, which JSON cannot hold and which would spoil every later SUM. */
-  static double finite(double result) {
+  public static double finite(double result) {
     if (!Double.isFinite(result)) {
       throw new ArithmeticException("The result is not a finite number");
     }

@@ -1,9 +1,9 @@
-package io.milena.sql.translate;
+package io.milena.sql.plan;
 
+import io.milena.sql.expression.Evaluator;
+import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Term;
 import io.milena.sql.function.Aggregator;
-import io.milena.sql.function.Evaluator;
-import io.milena.sql.function.Slot;
-import io.milena.sql.function.Term;
 import io.milena.sql.model.SqlType;
 import java.io.Serializable;
 import java.util.List;
@@ -20,7 +20,8 @@ public sealed interface Routine extends Serializable {
   record Scalar(List<Slot> inputs, SqlType type, Evaluator evaluator, boolean deterministic)
       implements Routine {
 
-    static Scalar of(Term term) {
+    /** Returns the routine that evaluates a term. */
+    public static Scalar of(Term term) {
       return new Scalar(
           List.copyOf(term.inputs()), term.type(), term.evaluator(), term.deterministic());
     }

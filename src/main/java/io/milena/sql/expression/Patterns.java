@@ -1,4 +1,4 @@
-package io.milena.sql.function;
+package io.milena.sql.expression;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Matches regular expressions and LIKE patterns with a bounded effort for each value. */
-final class Patterns {
+public final class Patterns {
   /** The cache is cleared at this size, because patterns can come from the data. */
   private static final int MAX_CACHED = 1000;
 
@@ -17,18 +17,21 @@ final class Patterns {
 
   private Patterns() {}
 
-  static Pattern compile(String regex) {
+  /** Compiles a regular expression, or returns it from the cache. */
+  public static Pattern compile(String regex) {
     if (CACHE.size() >= MAX_CACHED) {
       CACHE.clear();
     }
     return CACHE.computeIfAbsent(regex, Pattern::compile);
   }
 
-  static Matcher matcher(String regex, String text) {
+  /** Returns a matcher that fails if it backtracks too much. */
+  public static Matcher matcher(String regex, String text) {
     return compile(regex).matcher(new Metered(text));
   }
 
-  static String[] split(String regex, String text) {
+  /** Splits a text at each match, and keeps empty parts. */
+  public static String[] split(String regex, String text) {
     return compile(regex).split(new Metered(text), regex.isEmpty() ? 0 : -1);
   }
 

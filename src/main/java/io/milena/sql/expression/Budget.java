@@ -1,4 +1,4 @@
-package io.milena.sql.function;
+package io.milena.sql.expression;
 
 import java.util.Arrays;
 import java.util.Collection;

@@ -1,4 +1,4 @@
-package io.milena.sql.function;
+package io.milena.sql.expression;
 
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.ArrayOf;
@@ -107,7 +107,8 @@ public final class Operators {
         "EXTREME" + sign, values.getFirst().type(), values, a -> extremeOf(a.all(), sign));
   }
 
-  static @Nullable Object extremeOf(List<@Nullable Object> values, int sign) {
+  /** Returns the greatest (sign 1) or least (sign -1) value that is not NULL. */
+  public static @Nullable Object extremeOf(List<@Nullable Object> values, int sign) {
     Object best = null;
     for (Object value : values) {
       if (value != null && (best == null || Integer.signum(Values.compare(value, best)) == sign)) {
@@ -258,7 +259,7 @@ public final class Operators {
   }
 
   /** Returns a map of keys to the values at the same positions. A NULL key is left out. */
-  static Map<Object, @Nullable Object> zip(
+  public static Map<Object, @Nullable Object> zip(
       List<@Nullable Object> keys, List<@Nullable Object> values) {
     Map<Object, @Nullable Object> map = new LinkedHashMap<>();
     for (int i = 0; i < keys.size(); i++) {

@@ -1,4 +1,4 @@
-package io.milena.sql.function;
+package io.milena.sql.expression;
 
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.ArrayOf;
@@ -214,7 +214,8 @@ public final class Casts {
         : (Object) whole.intValueExact();
   }
 
-  static BigDecimal toDecimal(Object value) {
+  /** Converts a number, or the text of one, without rounding. */
+  public static BigDecimal toDecimal(Object value) {
     BigDecimal number =
         value instanceof BigDecimal decimal ? decimal : new BigDecimal(value.toString().strip());
     if (Math.abs((long) number.scale()) > MAX_EXPONENT) {
@@ -224,7 +225,7 @@ public final class Casts {
   }
 
   /** Gives a number the scale of a type, and fails if it exceeds the precision. */
-  static BigDecimal fit(BigDecimal number, Decimal type, RoundingMode rounding) {
+  public static BigDecimal fit(BigDecimal number, Decimal type, RoundingMode rounding) {
     BigDecimal scaled = number.setScale(type.scale(), rounding);
     if (scaled.precision() > type.precision()) {
       throw new ArithmeticException(number + " does not fit in " + type);

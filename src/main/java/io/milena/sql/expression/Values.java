@@ -1,4 +1,4 @@
-package io.milena.sql.function;
+package io.milena.sql.expression;
 
 import static java.util.stream.Collectors.joining;
 
@@ -73,7 +73,7 @@ public final class Values {
 
   /** Compares two values of the same {@linkplain SqlType#isOrdered ordered} type. */
   @SuppressWarnings("unchecked")
-  static int compare(Object first, Object second) {
+  public static int compare(Object first, Object second) {
     return switch (first) {
       // Adding zero turns -0.0 into 0.0.
       case Double number -> Double.compare(number + 0.0, (Double) second + 0.0);
@@ -83,7 +83,7 @@ public final class Values {
   }
 
   /** Returns whether two values of the same type are equal. NULL equals NULL. */
-  static boolean same(@Nullable Object first, @Nullable Object second) {
+  public static boolean same(@Nullable Object first, @Nullable Object second) {
     if (first == null || second == null) {
       return first == null && second == null;
     }
@@ -91,7 +91,7 @@ public final class Values {
   }
 
   /** Fails the evaluation if a function is about to generate an excessive value. */
-  static void checkGenerated(long size) {
+  public static void checkGenerated(long size) {
     if (size > MAX_GENERATED) {
       throw new IllegalArgumentException("The result would exceed the size " + MAX_GENERATED);
     }

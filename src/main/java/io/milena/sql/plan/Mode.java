@@ -1,4 +1,4 @@
-package io.milena.sql.translate;
+package io.milena.sql.plan;
 
 /** The ways to run a query. */
 public enum Mode {

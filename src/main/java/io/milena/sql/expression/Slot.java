@@ -1,4 +1,4 @@
-package io.milena.sql.function;
+package io.milena.sql.expression;
 
 import io.milena.sql.model.SqlType;
 import java.io.Serializable;

@@ -1,4 +1,4 @@
-package io.milena.sql.translate;
+package io.milena.sql.plan;
 
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;

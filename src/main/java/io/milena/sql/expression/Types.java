@@ -1,4 +1,4 @@
-package io.milena.sql.function;
+package io.milena.sql.expression;
 
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.ArrayOf;
@@ -73,7 +73,7 @@ public final class Types {
   }
 
   /** Returns the number of digits before the point. */
-  static int digits(Decimal type) {
+  public static int digits(Decimal type) {
     return type.precision() - type.scale();
   }
 
@@ -101,7 +101,8 @@ public final class Types {
     return type instanceof MapOf || type.components().stream().anyMatch(Types::hasMap);
   }
 
-  static boolean isTemporal(SqlType type) {
+  /** Returns whether the type is DATE, TIME or TIMESTAMP. */
+  public static boolean isTemporal(SqlType type) {
     return type == Primitive.DATE || type == Primitive.TIME || type == Primitive.TIMESTAMP;
   }
 }

@@ -1,4 +1,4 @@
-package io.milena.sql.function;
+package io.milena.sql.expression;
 
 import static java.util.Objects.requireNonNull;
 
@@ -14,7 +14,7 @@ public final class Arguments {
 
   /** The value of a lambda expression. */
   @FunctionalInterface
-  interface Lambda {
+  public interface Lambda {
     @Nullable Object call(@Nullable Object... arguments);
   }
 
@@ -48,11 +48,13 @@ public final class Arguments {
     return (List<@Nullable Object>) get(index);
   }
 
-  boolean has(int index) {
+  /** Returns whether the call has an argument at this index. */
+  public boolean has(int index) {
     return index < values.length;
   }
 
-  boolean hasNull() {
+  /** Returns whether any value is NULL. */
+  public boolean hasNull() {
     for (Object value : values) {
       if (value == null) {
         return true;
@@ -61,36 +63,44 @@ public final class Arguments {
     return false;
   }
 
-  String string(int index) {
+  /** Returns a STRING. */
+  public String string(int index) {
     return (String) get(index);
   }
 
-  String string(int index, String omitted) {
+  /** Returns a STRING, or a default if the argument was omitted. */
+  public String string(int index, String omitted) {
     return has(index) ? string(index) : omitted;
   }
 
-  int integer(int index) {
+  /** Returns an INTEGER. */
+  public int integer(int index) {
     return (Integer) get(index);
   }
 
-  int integer(int index, int omitted) {
+  /** Returns an INTEGER, or a default if the argument was omitted. */
+  public int integer(int index, int omitted) {
     return has(index) ? integer(index) : omitted;
   }
 
-  double real(int index) {
+  /** Returns a number as a double. */
+  public double real(int index) {
     return ((Number) get(index)).doubleValue();
   }
 
-  byte[] bytes(int index) {
+  /** Returns a copy of a BYTES value. */
+  public byte[] bytes(int index) {
     return Values.bytes((ByteBuffer) get(index));
   }
 
+  /** Returns a map. */
   @SuppressWarnings("unchecked")
-  Map<@Nullable Object, @Nullable Object> map(int index) {
+  public Map<@Nullable Object, @Nullable Object> map(int index) {
     return (Map<@Nullable Object, @Nullable Object>) get(index);
   }
 
-  Lambda lambda(int index) {
+  /** Returns a lambda. */
+  public Lambda lambda(int index) {
     return (Lambda) get(index);
   }
 }

@@ -1,0 +1,40 @@
+package io.milena.sql.plan;
+
+import io.milena.sql.expression.Slot;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pull query that only filters and projects the current rows of one table, and therefore needs no
+ * Flink job. The table is the only scan of the translation.
+ *
+ * @param slots the slots of the table's scanned columns
+ * @param key the values of the key columns of all rows that can match, or null if any row can. In a
+ *     windowed table, each window of the key has a row.
+ */
+public record DirectQuery(
+    List<Slot> slots,
+    @Nullable List<Object> key,
+    Routine.@Nullable Scalar filter,
+    List<Routine.Scalar> columns) {
+
+  /**
+   * Returns the result for a row of the table, or null if the row does not match. An invalid value
+   * makes its expression NULL.
+   *
+   * @param row the values of the table's {@code scannedColumns()}
+   */
+  public @Nullable List<@Nullable Object> apply(List<? extends @Nullable Object> row) {
+    @Nullable Object[] frame = new Object[slots.getLast().index() + 1];
+    for (int i = 0; i < slots.size(); i++) {
+      frame[slots.get(i).index()] = row.get(i);
+    }
+    if (filter != null && !Boolean.TRUE.equals(filter.evaluate(frame, _ -> {}))) {
+      return null;
+    }
+    List<@Nullable Object> result = new ArrayList<>();
+    columns.forEach(column -> result.add(column.evaluate(frame, _ -> {})));
+    return result;
+  }
+}
