@@ -58,7 +58,7 @@ final class ApplyCommand implements Callable<Integer> {
     NavigableMap<Long, Path> firstLines = new TreeMap<>();
     for (Path file : files()) {
       firstLines.put(script.chars().filter(c -> c == '\n').count() + 1, file);
-      script.append(Files.readString(file)).append("\n;\n");
+      script.append(ScriptRunner.read(file)).append("\n;\n");
     }
     SqlClient client = options.connect(output);
     try {
@@ -73,6 +73,8 @@ final class ApplyCommand implements Callable<Integer> {
     } catch (SqlClient.RejectedException rejected) {
       throw new CliException(
           ExitCode.FAILURE, withFile(String.valueOf(rejected.getMessage()), firstLines));
+    } catch (IOException failure) {
+      throw RequestFailure.of(failure);
     }
   }
 
@@ -93,7 +95,7 @@ final class ApplyCommand implements Callable<Integer> {
   }
 
   /** Converts the position in an error from the whole script to one of its files. */
-  static String withFile(String message, NavigableMap<Long, Path> firstLines) {
+  private static String withFile(String message, NavigableMap<Long, Path> firstLines) {
     return POSITION
         .matcher(message)
         .replaceFirst(position -> {

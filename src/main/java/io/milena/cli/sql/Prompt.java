@@ -1,13 +1,11 @@
 package io.milena.cli.sql;
 
+import io.milena.cli.CliException;
 import io.milena.cli.Output;
 import io.milena.sql.client.SqlClient;
 import io.milena.sql.model.Names;
-import io.milena.sql.model.SqlException;
 import io.milena.sql.syntax.Script;
 import java.io.IOException;
-import java.nio.file.FileSystemException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -51,21 +49,25 @@ final class Prompt {
       """;
 
   private final ScriptRunner runner;
+  private final ClientOptions options;
   private final Output output;
-  private final Optional<Path> history;
 
   /** The names to complete, which are fetched on the first Tab after a statement. */
   private @Nullable Set<String> names;
 
-  Prompt(ScriptRunner runner, Output output, Optional<Path> history) {
+  /** The thread that runs the latest statements. */
+  private volatile @Nullable Thread execution;
+
+  Prompt(ScriptRunner runner, ClientOptions options, Output output) {
     this.runner = runner;
+    this.options = options;
     this.output = output;
-    this.history = history;
   }
 
-  void run() throws IOException {
+  void run() throws IOException, InterruptedException {
     try (Terminal terminal = TerminalBuilder.builder().system(true).ffm(true).jni(false).build()) {
-      terminal.handle(Terminal.Signal.INT, _ -> runner.cancel());
+      terminal.handle(
+          Terminal.Signal.INT, _ -> Optional.ofNullable(execution).ifPresent(Thread::interrupt));
       LineReader reader = reader(terminal);
       output.line("Type a statement that ends with ';', or 'help'.");
       while (true) {
@@ -107,12 +109,12 @@ final class Prompt {
             .option(LineReader.Option.CASE_INSENSITIVE, true)
             .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
             .variable(LineReader.SECONDARY_PROMPT_PATTERN, "  -> ");
-    history.ifPresent(file -> reader.variable(LineReader.HISTORY_FILE, file));
+    options.history().ifPresent(file -> reader.variable(LineReader.HISTORY_FILE, file));
     return reader.build();
   }
 
   /** Returns whether the shell continues. */
-  private boolean execute(String input) throws IOException {
+  private boolean execute(String input) throws InterruptedException {
     Matcher command = COMMAND.matcher(input);
     if (command.matches()) {
       boolean isHelp = command.group(1).equalsIgnoreCase("help");
@@ -121,15 +123,29 @@ final class Prompt {
       }
       return isHelp;
     }
-    names = null;
-    try {
-      runner.run(input);
-    } catch (SqlClient.RejectedException | SqlException rejected) {
-      output.note(String.valueOf(rejected.getMessage()));
-    } catch (FileSystemException unreadable) {
-      output.note("Cannot read " + unreadable.getFile() + ".");
+    if (!input.isBlank()) {
+      names = null;
+      // Unlike a platform thread, a virtual thread can be interrupted while it reads a socket.
+      Thread thread = Thread.ofVirtual().unstarted(() -> runStatements(input));
+      execution = thread;
+      thread.start();
+      thread.join();
     }
     return true;
+  }
+
+  private void runStatements(String input) {
+    try {
+      runner.replaceClient(options.connect(output));
+      runner.run(input);
+    } catch (CliException | IOException failure) {
+      output.note(
+          Thread.currentThread().isInterrupted()
+              ? "Stopped waiting for the statement. It may still take effect."
+              : String.valueOf(failure.getMessage()));
+    } catch (InterruptedException _) {
+      // Ctrl-C has ended the wait for the server to start.
+    }
   }
 
   private Set<String> names() {

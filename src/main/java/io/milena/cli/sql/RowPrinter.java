@@ -1,5 +1,7 @@
 package io.milena.cli.sql;
 
+import static java.util.stream.Collectors.joining;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cli.Output;
@@ -30,14 +32,15 @@ final class RowPrinter {
   private long count;
 
   RowPrinter(List<String> names, boolean isStreamed, Output output) {
-    this.names = names;
+    // The names of inferred columns come from records.
+    this.names = output.isJson() ? names : names.stream().map(RowPrinter::printable).toList();
     this.isStreamed = isStreamed;
     this.output = output;
     this.widths =
         names.stream().mapToInt(name -> Math.max(name.length(), STREAMED_WIDTH_MIN)).toArray();
-    this.page = new Table(names.toArray(String[]::new));
+    this.page = new Table(this.names.toArray(String[]::new));
     if (isStreamed && !output.isJson()) {
-      printStreamed(names);
+      printStreamed(this.names);
     }
   }
 
@@ -76,6 +79,11 @@ final class RowPrinter {
     return CONTROL
         .matcher(text)
         .replaceAll(match -> "\\\\x%02x".formatted((int) match.group().charAt(0)));
+  }
+
+  /** Escapes control characters other than line feeds. */
+  static String printableLines(String text) {
+    return Stream.of(text.split("\n", -1)).map(RowPrinter::printable).collect(joining("\n"));
   }
 
   private void printStreamed(List<String> cells) {

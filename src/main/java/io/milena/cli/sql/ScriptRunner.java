@@ -1,6 +1,9 @@
 package io.milena.cli.sql;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.sql.client.SqlClient;
 import io.milena.sql.model.SqlException;
@@ -8,6 +11,7 @@ import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,15 +23,13 @@ import java.util.regex.Pattern;
  */
 final class ScriptRunner {
 
-  private static final Pattern RETURNS_ROWS =
-      Pattern.compile("(?is)((SELECT|WITH|VALUES|PRINT)\\b|\\().*");
+  private static final Pattern PRINT = Pattern.compile("(?is)PRINT\\b.*");
   private static final Pattern AFFECTS_CLIENT =
       Pattern.compile("(?is)(SET|UNSET|DEFINE|UNDEFINE|RUN)\\b.*");
   private static final int SCRIPT_DEPTH_MAX = 16;
 
-  private final SqlClient client;
   private final Output output;
-  private volatile boolean isCanceled;
+  private SqlClient client;
 
   ScriptRunner(SqlClient client, Output output) {
     this.client = client;
@@ -38,25 +40,49 @@ final class ScriptRunner {
     return client;
   }
 
-  /** Stops the running query and skips the rest of the script. Any thread can call this. */
-  void cancel() {
-    isCanceled = true;
+  /** Continues the session with another client, because a restarted server has a new address. */
+  void replaceClient(SqlClient replacement) {
+    replacement.properties().putAll(client.properties());
+    replacement.variables().clear();
+    replacement.variables().putAll(client.variables());
+    client = replacement;
   }
 
   /**
-   * Runs statements until one fails.
+   * Reads a file of statements.
    *
-   * @throws SqlClient.RejectedException if the server rejects a statement
-   * @throws SqlException if a statement for the client is invalid
+   * @throws CliException if it cannot be read
    */
-  void run(String script) throws IOException {
-    isCanceled = false;
-    run(script, 0);
+  static String read(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (CharacterCodingException _) {
+      throw new CliException(ExitCode.FAILURE, "cannot read " + file + ": it is not UTF-8 text");
+    } catch (IOException failure) {
+      throw Failures.failed("read " + file, failure);
+    }
+  }
+
+  /**
+   * Runs statements until one fails or the thread is interrupted.
+   *
+   * @throws CliException if a statement fails
+   */
+  void run(String script) {
+    try {
+      run(script, 0);
+    } catch (IOException | SqlClient.RejectedException | SqlException failure) {
+      throw RequestFailure.of(failure);
+    }
+  }
+
+  private static boolean isCanceled() {
+    return Thread.currentThread().isInterrupted();
   }
 
   private void run(String script, int depth) throws IOException {
     for (Script.Entry entry : Script.split(script)) {
-      if (isCanceled) {
+      if (isCanceled()) {
         return;
       }
       // The padding makes the server report positions in the script.
@@ -64,7 +90,7 @@ final class ScriptRunner {
           "\n".repeat(entry.start().line() - 1)
               + " ".repeat(entry.start().column() - 1)
               + entry.text();
-      if (RETURNS_ROWS.matcher(entry.text()).matches()) {
+      if (Script.isQuery(entry) || PRINT.matcher(entry.text()).matches()) {
         query(text);
       } else if (AFFECTS_CLIENT.matcher(entry.text()).matches()) {
         runLocally(
@@ -86,7 +112,7 @@ final class ScriptRunner {
       case Statement.Define define ->
           client.variables().compute(define.name(), (_, _) -> define.value());
       case Statement.RunScript script when depth < SCRIPT_DEPTH_MAX ->
-          run(Files.readString(Path.of(script.path())), depth + 1);
+          run(read(Path.of(script.path())), depth + 1);
       default ->
           throw new SqlException(
               statement.position(),
@@ -107,7 +133,7 @@ final class ScriptRunner {
       RowPrinter printer = new RowPrinter(result.columnNames(), result.isUnbounded(), output);
       try {
         for (JsonNode message;
-            !isCanceled && !output.isClosed() && (message = result.next()) != null; ) {
+            !isCanceled() && !output.isClosed() && (message = result.next()) != null; ) {
           if (message.has("row")) {
             printer.add(message.path("row"));
           } else if (message.has("warning")) {
@@ -116,6 +142,10 @@ final class ScriptRunner {
         }
       } finally {
         printer.finish();
+      }
+    } catch (IOException failure) {
+      if (!isCanceled()) { // An interrupt closes the connection, which stops the query.
+        throw failure;
       }
     }
   }

@@ -5,11 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
-import io.milena.sql.client.SqlClient;
-import io.milena.sql.model.SqlException;
 import java.io.Console;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -58,18 +55,14 @@ public final class SqlCommand implements Callable<Integer> {
     if (statements != null && file != null) {
       throw CliException.usage("specify either --execute or --file");
     }
-    String script = file == null ? statements : Files.readString(file);
+    String script = file == null ? statements : ScriptRunner.read(file);
     ScriptRunner runner = new ScriptRunner(options.connect(output), output);
     Console console = System.console();
     if (script == null && console != null && console.isTerminal()) {
-      new Prompt(runner, output, options.history()).run();
-      return ExitCode.OK;
-    }
-    try {
+      new Prompt(runner, options, output).run();
+    } else {
       runner.run(script == null ? new String(System.in.readAllBytes(), UTF_8) : script);
-      return ExitCode.OK;
-    } catch (SqlClient.RejectedException | SqlException rejected) {
-      throw new CliException(ExitCode.FAILURE, String.valueOf(rejected.getMessage()), rejected);
     }
+    return ExitCode.OK;
   }
 }
