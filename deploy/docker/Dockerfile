@@ -21,6 +21,7 @@ FROM $BASE_IMAGE
 RUN command -v nc || { apt-get update && apt-get install -y --no-install-recommends netcat-openbsd && rm -rf /var/lib/apt/lists/*; }
 COPY --from=unpack /opt/milena /opt/milena
 ENV MILENA_DATA=/var/lib/kafka/data PATH=/opt/milena/bin:/opt/kafka/bin:/opt/milena/runtime/bin:$PATH
+ENV MILENA_SQL_DATA=/var/lib/kafka/sql/data MILENA_SQL_LIBRARIES=/var/lib/kafka/sql/libraries
 # Messages suggest 'bin/milena', so the link makes that path valid in the working directory.
 RUN /opt/milena/deploy/docker/install.sh && ln -s /opt/milena/bin/milena /opt/kafka/bin/milena
 # Testcontainers writes files to the working directory.

@@ -5,7 +5,7 @@ set -euo pipefail
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 user=1000  # the same UID as in those images, because mounted host directories often belong to it
 
-mkdir -p /etc/confluent /etc/kafka/secrets /opt/kafka/{bin,config,libs} /opt/bitnami /bitnami/kafka/{config,data} /var/lib/kafka/data /mnt/shared/config
+mkdir -p /etc/confluent /etc/kafka/secrets /opt/kafka/{bin,config,libs} /opt/bitnami /bitnami/kafka/{config,data} /var/lib/kafka/{data,sql} /mnt/shared/config
 cp -R "$here/scripts" /etc/confluent/docker  # a copy, because Testcontainers modifies some of the scripts
 ln -s /etc/confluent/docker /etc/kafka/docker
 ln -s /opt/kafka /opt/bitnami/kafka

@@ -26,7 +26,8 @@ run_in_namespaces() {  # run_in_namespaces DIR HOME COMMAND...: runs in the new 
   mount -o remount,bind,ro "$root/opt/milena"
   [[ -d $root/etc/confluent ]] || chroot "$root" /opt/milena/deploy/docker/install.sh
   exec chroot --userspec=1000:0 "$root" env -i "PATH=/opt/milena/bin:/opt/kafka/bin:/usr/local/bin:/usr/bin:/bin:/sbin:/usr/sbin" \
-    HOME=/tmp MILENA_DATA=/var/lib/kafka/data MILENA_BUILD=off MILENA_AOT=off "$@"
+    HOME=/tmp MILENA_DATA=/var/lib/kafka/data MILENA_SQL_DATA=/var/lib/kafka/sql/data MILENA_SQL_LIBRARIES=/var/lib/kafka/sql/libraries \
+    MILENA_BUILD=off MILENA_AOT=off "$@"
 }
 export -f run_in_namespaces
 exec unshare --mount --pid --fork --kill-child --uts --net --ipc bash -c 'run_in_namespaces "$@"' simulate "$dir" "$home" "$@"
