@@ -44,8 +44,15 @@ public record Installation(Path home) {
     return home.resolve(isArchive() ? "lib/connect" : "target/connect");
   }
 
-  /** Returns the directory into which the libraries of the SQL server are downloaded. */
+  /**
+   * Returns the directory into which the libraries of the SQL server are downloaded. {@code
+   * MILENA_SQL_LIBRARIES} overrides it.
+   */
   public Path sqlLibraries() {
+    String named = System.getenv().getOrDefault("MILENA_SQL_LIBRARIES", "");
+    if (!named.isBlank()) {
+      return Path.of(named).toAbsolutePath();
+    }
     return isArchive() ? stateDirectory("sql-libraries") : home.resolve("target/sql");
   }
 

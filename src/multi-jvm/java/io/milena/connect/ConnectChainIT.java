@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cli.ExitCode;
 import io.milena.connect.pipeline.WorkerDirectory;
+import io.milena.files.PropertiesFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -155,7 +156,7 @@ class ConnectChainIT {
   @Test
   void restPortDoesNotBypassAuthentication() throws Exception {
     String password =
-        WorkerDirectory.read(chain.first().credentials()).get(WorkerDirectory.REST_PASSWORD);
+        PropertiesFile.read(chain.first().credentials()).get(WorkerDirectory.REST_PASSWORD);
     String credentials =
         "Basic " + Base64.getEncoder().encodeToString(("connect:" + password).getBytes(UTF_8));
     String shop = worker + "/connectors/shop";

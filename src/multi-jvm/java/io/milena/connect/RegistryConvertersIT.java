@@ -7,6 +7,7 @@ import io.milena.FreePorts;
 import io.milena.cli.ExitCode;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.pipeline.message.Messages;
+import io.milena.files.PropertiesFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -239,10 +240,10 @@ class RegistryConvertersIT {
 
   /** Bypasses the checks of {@code apply}, as a registry that fails afterwards would. */
   private static void putByRest(String name, Path file) throws Exception {
-    Map<String, String> settings = new HashMap<>(WorkerDirectory.read(file));
+    Map<String, String> settings = new HashMap<>(PropertiesFile.read(file));
     settings.put("value.converter.max.retries", "0");
     String password =
-        WorkerDirectory.read(chain.first().credentials()).get(WorkerDirectory.REST_PASSWORD);
+        PropertiesFile.read(chain.first().credentials()).get(WorkerDirectory.REST_PASSWORD);
     assertThat(
             chain
                 .http(

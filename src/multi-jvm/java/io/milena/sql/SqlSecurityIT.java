@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.NodeProcess;
+import io.milena.files.PropertiesFile;
 import io.milena.node.Await;
-import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.client.SqlClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,7 +65,7 @@ class SqlSecurityIT {
             "milena.secure=true",
             "delegation.token.expiry.time.ms=30000",
             "connections.max.reauth.ms=10000");
-    administrator = ServerDirectory.read(node.data().resolve("client.properties"));
+    administrator = PropertiesFile.read(node.data().resolve("client.properties"));
     administrator.put("bootstrap.servers", node.bootstrap());
     admin = Admin.create(Map.<String, Object>copyOf(administrator));
     server = new SqlServerProcess(directory.resolve("sql"), node.bootstrap());

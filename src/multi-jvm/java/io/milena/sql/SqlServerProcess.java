@@ -2,19 +2,20 @@ package io.milena.sql;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.NodeProcess;
-import io.milena.cli.launch.BackgroundProcess;
+import io.milena.cli.service.LocalService;
 import io.milena.connect.Scripts;
 import io.milena.node.Await;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.client.SqlClient;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -81,8 +82,7 @@ public final class SqlServerProcess implements AutoCloseable {
   /** Starts or restarts the server, and waits until it is ready. */
   public void start(String... options) throws Exception {
     // A test run that is interrupted must not leave a server behind.
-    Runtime.getRuntime()
-        .addShutdownHook(new Thread(() -> process().ifPresent(ProcessHandle::destroyForcibly)));
+    Runtime.getRuntime().addShutdownHook(new Thread(this::sendKill));
     command(0, "sql start --daemon", options);
   }
 
@@ -174,19 +174,40 @@ public final class SqlServerProcess implements AutoCloseable {
 
   /** Returns the process, if it is running. */
   public Optional<ProcessHandle> process() {
+    return find(service()::pid);
+  }
+
+  /** Returns the process that restarts the server, if it is running. */
+  public Optional<ProcessHandle> supervisor() {
+    return find(service()::supervisorPid);
+  }
+
+  private LocalService service() {
+    return new LocalService("SQL server", "sql", directory);
+  }
+
+  private static Optional<ProcessHandle> find(Callable<OptionalLong> pid) {
     try {
-      return new BackgroundProcess(
-              "SQL server", directory.pid(), directory.ready(), directory.log())
-          .running().stream().boxed().findFirst().flatMap(ProcessHandle::of);
-    } catch (IOException failure) {
-      throw new UncheckedIOException(failure);
+      return pid.call().stream().boxed().findFirst().flatMap(ProcessHandle::of);
+    } catch (Exception failure) {
+      throw new IllegalStateException(failure);
     }
   }
 
-  /** Sends SIGKILL and waits for the process to exit. */
+  /** Kills the server and its supervisor with SIGKILL, so that the server stays down. */
   public void kill() {
+    sendKill();
+    Await.until(() -> supervisor().or(this::process).isEmpty(), "the SQL server has exited");
+  }
+
+  private void sendKill() {
+    supervisor()
+        .ifPresent(supervisor -> {
+          List<ProcessHandle> children = supervisor.children().toList();
+          supervisor.destroyForcibly();
+          children.forEach(ProcessHandle::destroyForcibly);
+        });
     process().ifPresent(ProcessHandle::destroyForcibly);
-    Await.until(() -> process().isEmpty(), "the SQL server has exited");
   }
 
   @Override

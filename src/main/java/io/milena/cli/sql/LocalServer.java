@@ -2,20 +2,17 @@ package io.milena.cli.sql;
 
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
-import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Installation;
 import io.milena.cli.Output;
-import io.milena.cli.launch.BackgroundProcess;
-import io.milena.files.AtomicFileWriter;
+import io.milena.cli.service.LocalService;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.client.SqlClient;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,15 +25,16 @@ import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.security.JaasContext;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The option that selects a local SQL server by its data directory. */
 final class LocalServer {
 
   private static final Pattern CREDENTIALS = Pattern.compile("security\\.protocol|(sasl|ssl)\\..+");
-  private static final Duration READY_PAUSE = Duration.ofMillis(50);
 
   @Option(
       names = "--data",
@@ -47,16 +45,32 @@ final class LocalServer {
               + " or 'sql-data' in the Milena directory.")
   private @Nullable Path data;
 
+  @Spec(Spec.Target.MIXEE)
+  private @Nullable CommandSpec command;
+
   ServerDirectory directory() {
+    rejectOptionsBeforeSubcommand();
     return new ServerDirectory(
         data == null
             ? Installation.current().stateDirectory("sql-data")
             : data.toAbsolutePath().normalize());
   }
 
-  BackgroundProcess process() {
-    return new BackgroundProcess(
-        "SQL server", directory().pid(), directory().ready(), directory().log());
+  /** Otherwise {@code sql --data DIR stop} would ignore the option and stop another server. */
+  private void rejectOptionsBeforeSubcommand() {
+    CommandSpec parent = command == null ? null : command.parent();
+    if (parent == null || !(parent.userObject() instanceof SqlCommand)) {
+      return;
+    }
+    for (OptionSpec option : parent.commandLine().getParseResult().matchedOptions()) {
+      if (!option.inherited()) {
+        throw CliException.usage("specify %s after the subcommand".formatted(option.longestName()));
+      }
+    }
+  }
+
+  LocalService service() {
+    return new LocalService("SQL server", "sql", directory());
   }
 
   /** Returns the settings with which a server reaches the caller's cluster as the caller. */
@@ -67,52 +81,59 @@ final class LocalServer {
     return settings;
   }
 
-  /** Writes the settings, installs the libraries, and returns the command that runs the server. */
-  List<String> prepare(Map<String, String> settings, Output output)
+  /**
+   * Installs the libraries if necessary, and starts the server.
+   *
+   * @return false if another command has started a server in the meantime
+   */
+  boolean start(LocalService.Mode mode, Map<String, String> settings, Output output)
       throws IOException, InterruptedException {
+    prepareDirectory();
+    List<String> command = ServerJava.command(ServerJava.install(output::note), directory());
+    if (mode != LocalService.Mode.FOREGROUND) {
+      output.note("starting the SQL server ('bin/milena sql stop' stops it) ...");
+    }
+    return service().start(mode, settings, command);
+  }
+
+  /** The server empties its temporary directory, so it must not take over an unrelated one. */
+  private void prepareDirectory() throws IOException {
     Path path = directory().path();
-    DataDirectory.checkOwnership(path);
-    if (!Files.exists(directory().settings())
-        && Objects.requireNonNullElse(path.toFile().list(), new String[0]).length > 0) {
+    String[] files = Objects.requireNonNullElse(path.toFile().list(), new String[0]);
+    if (files.length > 0
+        && !Files.exists(path.resolve(LocalService.START_LOCK))
+        && !Files.exists(directory().settings())) {
       throw CliException.usage(
           path + " is neither empty nor the directory of a SQL server: choose another with --data");
     }
+    service().createDirectory();
     // The directory holds credentials, the key for Flink's ports, and the state of queries.
-    Files.setPosixFilePermissions(
-        Files.createDirectories(path), PosixFilePermissions.fromString("rwx------"));
-    StringWriter text = new StringWriter();
-    Utils.mkProperties(settings).store(text, "Overwritten by every 'bin/milena sql start'");
-    AtomicFileWriter.writeSecret(directory().settings(), text.toString());
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
+    // The lock file marks the directory, so it must appear first to a concurrent command.
+    Files.newOutputStream(path.resolve(LocalService.START_LOCK)).close();
     Files.createDirectories(directory().temporary());
-    Files.deleteIfExists(directory().ready());
-    return ServerJava.command(ServerJava.install(output::note), directory());
-  }
-
-  /** Starts a prepared server in the background, and returns its process ID once it is ready. */
-  long start(List<String> command) throws IOException, InterruptedException {
-    return process().start(command, directory().path().resolve("server.out"));
   }
 
   /** Connects to the server as the caller, and first starts the server if none is running. */
   SqlClient connect(Connection connection, Output output) throws IOException, InterruptedException {
     Map<String, String> caller = clientSettings(connection);
-    boolean hasRun = Files.exists(directory().settings());
-    Map<String, String> server = hasRun ? directory().readSettings() : caller;
-    String bootstrap = server.get(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG);
-    if (!connection.bootstrap().equals(bootstrap)) {
-      throw new CliException(
-          ExitCode.CONFLICT,
-          "the SQL server in %s is for the cluster at %s: specify that with --bootstrap, choose another directory with --data, or change it with 'bin/milena sql start'"
-              .formatted(directory().path(), bootstrap));
-    }
+    Optional<Map<String, String>> previous = storedSettings(connection);
     requireCluster(connection);
-    if (process().running().isEmpty()) {
-      requireLocal(connection, hasRun);
-      List<String> command = prepare(server, output);
-      output.note("starting the SQL server ('bin/milena sql stop' stops it) ...");
-      var _ = start(command);
+    LocalService service = service();
+    if (!service.isActive()) {
+      if (previous.isEmpty()) {
+        requireLocal(connection);
+      }
+      var _ = start(LocalService.Mode.SUPERVISED, previous.orElse(caller), output);
+    } else if (!service.isReady()) {
+      output.note("waiting for the SQL server to start ...");
     }
-    ServerDirectory.Endpoint endpoint = awaitEndpoint();
+    if (!service.awaitReady()) {
+      throw service.notRunning("see " + service.output());
+    }
+    ServerDirectory.Endpoint endpoint = directory().readEndpoint();
+    // A concurrent command may have started the server with its own settings.
+    Map<String, String> server = storedSettings(connection).orElse(Map.of());
     boolean isOperator =
         Stream.of(
                 SaslConfigs.SASL_JAAS_CONFIG,
@@ -120,6 +141,23 @@ final class LocalServer {
                 SslConfigs.SSL_KEYSTORE_KEY_CONFIG)
             .allMatch(name -> Objects.equals(caller.get(name), server.get(name)));
     return isOperator ? SqlClient.of(endpoint) : withPassword(endpoint.url(), connection);
+  }
+
+  /** Returns the settings of the last start, which must have been for the caller's cluster. */
+  private Optional<Map<String, String>> storedSettings(Connection connection) throws IOException {
+    if (!Files.exists(directory().settings())) {
+      return Optional.empty();
+    }
+    Map<String, String> settings = directory().readSettings();
+    String bootstrap = settings.getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, "");
+    // Lists that have a node in common, such as localhost:9092 and 127.0.0.1:9092, are equivalent.
+    if (Collections.disjoint(Connection.parseAll(bootstrap), connection.addresses())) {
+      throw new CliException(
+          ExitCode.CONFLICT,
+          "the SQL server in %s is for the cluster at %s: specify that with --bootstrap, choose another directory with --data, or change it with 'bin/milena sql start'"
+              .formatted(directory().path(), bootstrap));
+    }
+    return Optional.of(settings);
   }
 
   static void requireCluster(Connection connection) {
@@ -131,29 +169,14 @@ final class LocalServer {
   }
 
   /** Persistent queries run only while the server does, which should be a deliberate choice. */
-  private static void requireLocal(Connection connection, boolean hasRun) {
-    if (!hasRun
-        && !connection.addresses().stream()
-            .allMatch(node -> !node.isUnresolved() && node.getAddress().isLoopbackAddress())) {
+  private static void requireLocal(Connection connection) {
+    if (!connection.addresses().stream()
+        .allMatch(node -> !node.isUnresolved() && node.getAddress().isLoopbackAddress())) {
       throw new CliException(
           ExitCode.NOT_FOUND,
           "no SQL server is running: start one for this cluster with 'bin/milena sql start --daemon --bootstrap %s'"
               .formatted(connection.bootstrap()));
     }
-  }
-
-  /** Returns the endpoint of the running server, which another command may still be starting. */
-  ServerDirectory.Endpoint awaitEndpoint() throws IOException, InterruptedException {
-    while (process().running().isPresent()) {
-      if (Files.exists(directory().ready())) {
-        return directory().readEndpoint();
-      }
-      Thread.sleep(READY_PAUSE);
-    }
-    throw new CliException(
-        ExitCode.NOT_FOUND,
-        "no SQL server is running on %s: start it with 'bin/milena sql start --daemon'"
-            .formatted(directory().path()));
   }
 
   /** Creates a client that authenticates with the caller's user name and password. */

@@ -1,15 +1,19 @@
 package io.milena.cli.sql;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
-import static java.util.stream.Collectors.joining;
 
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
 import io.milena.cli.Installation;
 import io.milena.cli.connect.local.MavenArtifacts;
+import io.milena.cli.service.ServiceJava;
 import io.milena.sql.client.ServerDirectory;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,22 +22,11 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 
 /** Builds the command line of the SQL server's JVM, and downloads its libraries on first use. */
 final class ServerJava {
-
-  /**
-   * The libraries that the server shares with a node. Akka, Scala and kafka-clients are not among
-   * them.
-   */
-  private static final Pattern SHARED =
-      Pattern.compile(
-          "(jackson-(core|databind|annotations|datatype-\\w+)|slf4j-api|logback-\\w+|jose4j|lz4-java|snappy-java|zstd-jni|bc\\w+-jdk18on|conscrypt-openjdk-uber"
-              + "|avro|protobuf-java(-util)?|proto-google-common-protos|gson|wire-\\w+-jvm|okio-jvm|kotlin-stdlib"
-              + "|json-schema-validator|itu|re2j)-\\d.*\\.jar");
 
   private ServerJava() {}
 
@@ -56,57 +49,70 @@ final class ServerJava {
     if (Files.isDirectory(directory)) {
       return directory;
     }
-    progress.accept("downloading Apache Flink (190 MB, only once) to " + directory + " ...");
-    Path work = Files.createTempDirectory(Files.createDirectories(parent), "download-");
-    try {
-      MavenArtifacts.download(
-          coordinates.stream().map(each -> each + ":jar").toList(), work.resolve("jars"));
-      Files.move(work.resolve("jars"), directory, StandardCopyOption.ATOMIC_MOVE);
-    } catch (FileSystemException failure) {
-      if (!Files.isDirectory(directory)) { // Otherwise a concurrent command has installed them.
-        throw failure;
+    try (FileChannel lock =
+        FileChannel.open(Files.createDirectories(parent).resolve("download.lock"), CREATE, WRITE)) {
+      if (lock.tryLock() == null) {
+        progress.accept("waiting for another command to download Apache Flink ...");
+        var _ = lock.lock();
       }
-    } finally {
-      Utils.delete(work.toFile());
+      if (!Files.isDirectory(directory)) {
+        download(coordinates, directory, progress);
+      }
+      return directory;
+    } catch (FileSystemException unwritable) {
+      throw new CliException(
+          ExitCode.FAILURE,
+          "cannot install Apache Flink (%s): set MILENA_SQL_LIBRARIES to a writable directory"
+              .formatted(unwritable.getMessage()),
+          unwritable);
     }
-    return directory;
   }
 
-  static List<String> command(Path libraries, ServerDirectory directory) throws IOException {
-    List<String> command = new ArrayList<>();
-    // By default, glibc keeps freed memory in an arena for each of Flink's many threads.
-    command.addAll(List.of("env", "MALLOC_ARENA_MAX=2", Installation.java().toString()));
-    command.add("@" + Installation.current().config("sql-jvm.options"));
-    command.add("-Djava.io.tmpdir=" + directory.temporary());
-    if (!"off".equals(System.getenv("MILENA_AOT")) && Files.isRegularFile(Installation.classes())) {
-      command.add("-XX:+AutoCreateSharedArchive");
-      command.add("-XX:SharedArchiveFile=" + directory.path().resolve("classes.jsa"));
+  /** The directory appears only when it is complete. */
+  private static void download(List<String> coordinates, Path directory, Consumer<String> progress)
+      throws IOException, InterruptedException {
+    progress.accept("downloading Apache Flink (190 MB, only once) to " + directory + " ...");
+    Path downloads = directory.resolveSibling("downloads");
+    Utils.delete(downloads.toFile()); // An interrupted download leaves its files behind.
+    // The name is unique, because the downloader of a killed command may still be writing.
+    Path jars = Files.createTempDirectory(Files.createDirectory(downloads), "").resolve("jars");
+    try {
+      MavenArtifacts.download(
+          coordinates.stream().map(each -> each + ":jar").toList(),
+          jars,
+          "Apache Flink",
+          "If this machine is offline, copy %s from another installation".formatted(directory),
+          progress);
+      Files.move(jars, directory, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Utils.delete(downloads.toFile());
     }
-    Stream.of(System.getenv().getOrDefault("MILENA_SQL_OPTS", "").split("\\s+"))
-        .filter(flag -> !flag.isEmpty())
-        .forEach(command::add);
+  }
+
+  /** Returns the command line of a server that uses the libraries in a directory. */
+  static List<String> command(Path libraries, ServerDirectory directory) throws IOException {
+    List<String> flags = new ArrayList<>(List.of("-Djava.io.tmpdir=" + directory.temporary()));
+    flags.addAll(ServiceJava.flags(directory, "MILENA_SQL_OPTS"));
+    // By default, glibc keeps freed memory in an arena for each of Flink's many threads.
+    List<String> command = new ArrayList<>(List.of("env", "MALLOC_ARENA_MAX=2"));
     command.addAll(
-        List.of(
-            "-cp",
+        ServiceJava.command(
+            "sql-jvm.options",
+            flags,
             classPath(libraries),
-            "io.milena.sql.server.ServerMain",
-            directory.path().toString()));
+            List.of("io.milena.sql.server.ServerMain", directory.path().toString())));
     return command;
   }
 
-  /**
-   * Milena's jar comes after kafka-clients, because it has a replacement for one of its classes.
-   */
-  private static String classPath(Path libraries) throws IOException {
-    try (Stream<Path> flink = Files.list(libraries);
-        Stream<Path> node = Files.list(Installation.current().nodeLibraries())) {
-      return Stream.of(
-              flink.sorted(),
-              Stream.of(Installation.classes()),
-              node.filter(jar -> SHARED.matcher(jar.getFileName().toString()).matches()).sorted())
-          .flatMap(paths -> paths)
-          .map(Path::toString)
-          .collect(joining(File.pathSeparator));
+  private static List<Path> classPath(Path libraries) throws IOException {
+    List<Path> classPath = new ArrayList<>();
+    try (Stream<Path> flink = Files.list(libraries)) {
+      flink.sorted().forEach(classPath::add);
     }
+    // Milena's jar comes after kafka-clients, because it has a replacement for one of its classes.
+    classPath.add(Installation.classes());
+    classPath.addAll(
+        ServiceJava.nodeLibraries("jackson-datatype-\\w+|bc\\w+-jdk18on|conscrypt-openjdk-uber"));
+    return classPath;
   }
 }

@@ -1,14 +1,13 @@
 package io.milena.cli.sql;
 
-import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
-import io.milena.cli.launch.ProcessReplacement;
+import io.milena.cli.service.LocalService;
+import io.milena.cli.service.LocalService.Mode;
 import io.milena.sql.client.ServerDirectory;
 import java.io.IOException;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +34,8 @@ final class StartCommand implements Callable<Integer> {
 
   @Option(
       names = "--daemon",
-      description = "Run in the background and return when the server is ready.")
+      description =
+          "Run in the background, and restart after a crash. Return when the server is ready.")
   private boolean isDaemon;
 
   @Option(
@@ -58,27 +58,23 @@ final class StartCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     ServerDirectory directory = server.directory();
-    server
-        .process()
-        .running()
-        .ifPresent(pid -> {
-          throw new CliException(
-              ExitCode.CONFLICT,
-              "a SQL server is already running on %s (pid %d): stop it with 'bin/milena sql stop'"
-                  .formatted(directory.path(), pid));
-        });
+    LocalService service = server.service();
+    if (service.isActive()) {
+      throw service.alreadyRunning();
+    }
     LocalServer.requireCluster(connection);
     Map<String, String> settings = LocalServer.clientSettings(connection);
     if (listen != null) {
       settings.put(ServerDirectory.LISTENERS, "http://" + listen);
     }
     settings.putAll(overrides);
-    List<String> command = server.prepare(settings, output);
+    if (!server.start(isDaemon ? Mode.SUPERVISED : Mode.FOREGROUND, settings, output)) {
+      throw service.alreadyRunning();
+    }
     if (!isDaemon) {
-      ProcessReplacement.execute(command);
       return ExitCode.OK;
     }
-    long pid = server.start(command);
+    long pid = service.pid().orElse(-1);
     String url = directory.readEndpoint().url();
     if (output.isJson()) {
       output.json(

@@ -1,9 +1,9 @@
 package io.milena.cli.sql;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
+import io.milena.cli.service.LocalService;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.client.SqlClient;
 import java.io.IOException;
@@ -26,14 +26,20 @@ final class StatusCommand implements Callable<Integer> {
   @Mixin private Output output = new Output();
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    ServerDirectory.Endpoint endpoint = server.awaitEndpoint();
-    long pid = server.process().running().orElse(-1);
+  public Integer call() throws IOException {
+    LocalService service = server.service();
+    if (!service.isReady()) {
+      throw service.isActive()
+          ? service.notReady()
+          : service.notRunning("start it with 'bin/milena sql start --daemon'");
+    }
+    ServerDirectory.Endpoint endpoint = server.directory().readEndpoint();
+    long pid = service.pid().orElse(-1);
     JsonNode listing;
     try {
       listing = SqlClient.of(endpoint).execute("SHOW QUERIES").path(0);
-    } catch (SqlClient.RejectedException failure) {
-      throw new CliException(ExitCode.FAILURE, String.valueOf(failure.getMessage()));
+    } catch (IOException | SqlClient.RejectedException failure) {
+      throw RequestFailure.of(failure);
     }
     if (output.isJson()) {
       output.json(

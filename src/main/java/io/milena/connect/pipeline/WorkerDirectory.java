@@ -1,20 +1,16 @@
 package io.milena.connect.pipeline;
 
-import java.io.IOException;
-import java.io.StringReader;
-import java.nio.file.Files;
+import io.milena.files.ServiceDirectory;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Properties;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
-import org.apache.kafka.common.utils.Utils;
 
 /** The files of one worker, which it shares with the commands that run on its machine. */
-public record WorkerDirectory(Path path) {
+public record WorkerDirectory(Path path) implements ServiceDirectory {
 
   /** The worker setting that names a directory of pipelines to watch. */
   public static final String PIPELINES = "milena.pipelines";
@@ -28,9 +24,9 @@ public record WorkerDirectory(Path path) {
   /** The worker setting with the URLs of the cluster's own schema registry. */
   public static final String SCHEMA_REGISTRY = "milena.schema.registry.url";
 
-  /** Returns the file with the worker settings that {@code connect start} assembled. */
-  public Path settings() {
-    return path.resolve("started.properties");
+  @Override
+  public String kind() {
+    return "worker";
   }
 
   /** Returns the file with the worker's credentials, written by {@code connect grant}. */
@@ -43,29 +39,11 @@ public record WorkerDirectory(Path path) {
     return path.resolve("skipped.json");
   }
 
-  /** Returns the file with the worker's process ID. It is locked while the process runs. */
-  public Path pid() {
-    return path.resolve("worker.pid");
-  }
-
-  /** Returns the file that is written once the worker is ready. It contains the startup banner. */
-  public Path ready() {
-    return path.resolve("worker.ready");
-  }
-
   /** Returns the log file of a pipeline, or the worker's own log if the name is empty. */
   public Path log(String pipeline) {
-    return path.resolve(
-        pipeline.isEmpty()
-            ? "logs/worker.log"
-            : "logs/pipelines/" + pipeline.replaceAll("[^\\w.-]", "_") + ".log");
-  }
-
-  /** Reads a properties file in UTF-8. */
-  public static Map<String, String> read(Path file) throws IOException {
-    Properties properties = new Properties();
-    properties.load(new StringReader(Files.readString(file)));
-    return Utils.propsToStringMap(properties);
+    return pipeline.isEmpty()
+        ? log()
+        : path.resolve("logs/pipelines/" + pipeline.replaceAll("[^\\w.-]", "_") + ".log");
   }
 
   /** Replaces {@code ${env:...}} and {@code ${file:...}} in worker settings with their values. */

@@ -1,7 +1,5 @@
 package io.milena.connect.worker;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.milena.common.ProcessLocale;
 import io.milena.connect.converters.ClusterRegistry;
 import io.milena.connect.dryrun.DryRunContext;
@@ -13,11 +11,11 @@ import io.milena.connect.pipeline.message.PipelineStatus;
 import io.milena.connect.pipeline.message.WorkerReport;
 import io.milena.files.AtomicFileWriter;
 import io.milena.files.OsError;
+import io.milena.files.PidFile;
+import io.milena.files.PropertiesFile;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +30,6 @@ import org.apache.kafka.connect.runtime.WorkerConfig;
 import org.apache.kafka.connect.runtime.distributed.DistributedConfig;
 import org.apache.kafka.connect.runtime.standalone.StandaloneConfig;
 import org.apache.kafka.connect.runtime.standalone.StandaloneHerder;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,9 +43,6 @@ public final class WorkerMain {
   private static final Duration READY_PAUSE = Duration.ofMillis(20);
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_USAGE = 2;
-
-  /** The PID file. It is never closed, because its lock shows that this process is alive. */
-  private static @Nullable FileChannel pid;
 
   private WorkerMain() {}
 
@@ -81,17 +75,15 @@ public final class WorkerMain {
   }
 
   private static void lockDirectory(WorkerDirectory directory) throws IOException {
-    pid = FileChannel.open(directory.pid(), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    if (pid.tryLock() == null) {
+    if (!new PidFile(directory.pid()).acquire()) {
       throw new IOException("another worker is already running in " + directory.path());
     }
-    pid.truncate(0).write(UTF_8.encode(ProcessHandle.current().pid() + "\n"));
   }
 
   private static void run(WorkerDirectory directory, TaskErrorAppender taskErrors)
       throws IOException, ExecutionException, InterruptedException {
     Map<String, String> given =
-        WorkerSettings.of(WorkerDirectory.read(directory.settings()), directory);
+        WorkerSettings.of(PropertiesFile.read(directory.settings()), directory);
     boolean isStandalone = WorkerSettings.isStandalone(given);
     WorkerGroup group = WorkerSettings.group(given);
     Map<String, Object> client = WorkerSettings.client(WorkerDirectory.resolved(given));

@@ -1,19 +1,17 @@
 package io.milena.sql.client;
 
 import io.milena.files.AtomicFileWriter;
+import io.milena.files.PropertiesFile;
+import io.milena.files.ServiceDirectory;
 import java.io.IOException;
-import java.io.StringReader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Properties;
-import org.apache.kafka.common.utils.Utils;
 
 /**
- * The files of a SQL server, which it shares with the commands that run on its machine. Only the
- * owner can enter the directory.
+ * The files of a SQL server, which it shares with the commands that run on its machine. Its ready
+ * file contains the {@link Endpoint}.
  */
-public record ServerDirectory(Path path) {
+public record ServerDirectory(Path path) implements ServiceDirectory {
 
   /** The setting with the URL of the REST API, which must be on the loopback interface. */
   public static final String LISTENERS = "listeners";
@@ -28,23 +26,9 @@ public record ServerDirectory(Path path) {
    */
   public record Endpoint(String url, String token) {}
 
-  /** Returns the file with the settings and credentials that {@code sql start} assembled. */
-  public Path settings() {
-    return path.resolve("started.properties");
-  }
-
-  /** Returns the file with the server's process ID. It is locked while the process runs. */
-  public Path pid() {
-    return path.resolve("server.pid");
-  }
-
-  /** Returns the file that contains the {@link Endpoint} once the server is ready. */
-  public Path ready() {
-    return path.resolve("server.ready");
-  }
-
-  public Path log() {
-    return path.resolve("logs/server.log");
+  @Override
+  public String kind() {
+    return "server";
   }
 
   /** Returns the directory with the state of the persistent queries. */
@@ -59,12 +43,12 @@ public record ServerDirectory(Path path) {
 
   /** Reads the settings of the last start. */
   public Map<String, String> readSettings() throws IOException {
-    return read(settings());
+    return PropertiesFile.read(settings());
   }
 
   /** Reads the endpoint, which is valid only while the server is running. */
   public Endpoint readEndpoint() throws IOException {
-    Map<String, String> ready = read(ready());
+    Map<String, String> ready = PropertiesFile.read(ready());
     return new Endpoint(ready.getOrDefault("url", ""), ready.getOrDefault("token", ""));
   }
 
@@ -72,12 +56,5 @@ public record ServerDirectory(Path path) {
   public void writeEndpoint(Endpoint endpoint) throws IOException {
     AtomicFileWriter.writeSecret(
         ready(), "url=%s\ntoken=%s\n".formatted(endpoint.url(), endpoint.token()));
-  }
-
-  /** Reads a properties file in UTF-8. */
-  public static Map<String, String> read(Path file) throws IOException {
-    Properties properties = new Properties();
-    properties.load(new StringReader(Files.readString(file)));
-    return Utils.propsToStringMap(properties);
   }
 }

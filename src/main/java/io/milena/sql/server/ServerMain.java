@@ -1,10 +1,9 @@
 package io.milena.sql.server;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.sun.net.httpserver.HttpServer;
 import io.milena.common.ProcessLocale;
 import io.milena.files.AtomicFileWriter;
+import io.milena.files.PidFile;
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.engine.Engine;
@@ -12,17 +11,14 @@ import io.milena.sql.flink.EmbeddedFlink;
 import io.milena.sql.kafka.StatementException;
 import java.io.IOException;
 import java.net.BindException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.utils.Utils;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,9 +32,6 @@ public final class ServerMain {
   private static final int EXIT_USAGE = 2;
   private static final int TOKEN_BYTES = 32;
   private static final int CONNECTIONS_MAX = 256;
-
-  /** The PID file. It is never closed, because its lock shows that this process is alive. */
-  private static @Nullable FileChannel pid;
 
   private ServerMain() {}
 
@@ -66,12 +59,10 @@ public final class ServerMain {
   }
 
   private static void lock(ServerDirectory directory) throws IOException {
-    pid = FileChannel.open(directory.pid(), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    if (pid.tryLock() == null) {
+    if (!new PidFile(directory.pid()).acquire()) {
       throw new IOException("another server is already running in " + directory.path());
     }
     Files.deleteIfExists(directory.ready());
-    pid.truncate(0).write(UTF_8.encode(ProcessHandle.current().pid() + "\n"));
   }
 
   private static void start(ServerDirectory directory, ServerSettings settings) throws Exception {

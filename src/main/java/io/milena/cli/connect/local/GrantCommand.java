@@ -13,6 +13,7 @@ import io.milena.connect.pipeline.PipelineFile;
 import io.milena.connect.pipeline.RequiredAcl;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.pipeline.message.Messages;
+import io.milena.files.PropertiesFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -156,7 +157,8 @@ public final class GrantCommand implements Callable<Integer> {
                 List.of(new UserScramCredentialUpsertion(user, CREDENTIAL, password)))
             .all(),
         "create user '" + user + "'");
-    worker.write(
+    worker.service().createDirectory();
+    PropertiesFile.writeSecret(
         worker.directory().credentials(),
         credentials,
         "Credentials of this group's workers. Keep this file secret.");

@@ -140,7 +140,9 @@ public final class InstallCommand implements Callable<Integer> {
     Path work = Files.createTempDirectory("milena-install-");
     try {
       Path fetched = work.resolve("jars");
-      MavenArtifacts.download(coordinates.stream().filter(each -> !isJar(each)).toList(), fetched);
+      List<String> artifacts = coordinates.stream().filter(each -> !isJar(each)).toList();
+      MavenArtifacts.download(
+          artifacts, fetched, String.join(" ", artifacts), "Check the coordinates", output::note);
       for (String jar : coordinates.stream().filter(InstallCommand::isJar).toList()) {
         copy(Path.of(jar), fetched);
       }

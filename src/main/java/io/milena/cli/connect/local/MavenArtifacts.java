@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,8 +36,17 @@ public final class MavenArtifacts {
   /**
    * Downloads artifacts and their dependencies into a directory. Its parent may be used for
    * temporary files.
+   *
+   * @param description names the artifacts in the message of a failure
+   * @param remedy is added to that message, before the advice about mirrors and proxies
+   * @param progress receives a line for each large download
    */
-  public static void download(List<String> coordinates, Path directory)
+  public static void download(
+      List<String> coordinates,
+      Path directory,
+      String description,
+      String remedy,
+      Consumer<String> progress)
       throws IOException, InterruptedException {
     Files.createDirectories(directory);
     if (coordinates.isEmpty()) {
@@ -44,17 +54,18 @@ public final class MavenArtifacts {
     }
     coordinates.forEach(MavenArtifacts::parse);
     Process process =
-        new ProcessBuilder(WorkerJava.downloadCommand(directory, coordinates))
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+        new ProcessBuilder(WorkerJava.downloadCommand(directory, coordinates)).start();
+    Runtime.getRuntime().addShutdownHook(new Thread(process::destroy));
+    process.errorReader().lines().forEach(progress);
     String reason = String.join(" ", process.inputReader().readAllLines());
     if (process.waitFor() != 0) {
       throw new CliException(
           ExitCode.FAILURE,
-          "cannot download %s: %s. Check the coordinates; configure a mirror or proxy in ~/.m2/settings.xml"
+          "cannot download %s: %s. %s; configure a mirror or proxy in ~/.m2/settings.xml"
               .formatted(
-                  Causes.shortened(String.join(" ", coordinates), 200),
-                  reason.isEmpty() ? "see the error above" : Causes.shortened(reason, 600)));
+                  Causes.shortened(description, 200),
+                  reason.isEmpty() ? "see the error above" : Causes.shortened(reason, 600),
+                  remedy));
     }
   }
 }

@@ -3,21 +3,21 @@ package io.milena.cli.connect.local;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
-import io.milena.cli.Installation;
 import io.milena.cli.Output;
-import io.milena.cli.launch.ProcessReplacement;
+import io.milena.cli.service.LocalService;
+import io.milena.cli.service.LocalService.Mode;
+import io.milena.cli.service.ServiceJava;
 import io.milena.connect.pipeline.PipelineFile;
 import io.milena.connect.pipeline.WorkerDirectory;
+import io.milena.files.PropertiesFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -89,26 +89,28 @@ public final class StartCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     WorkerDirectory directory = worker.directory();
-    worker
-        .process()
-        .running()
-        .ifPresent(pid -> {
-          throw new CliException(
-              ExitCode.CONFLICT,
-              "a worker is already running on %s (pid %d): stop it with 'bin/milena connect stop', or give the new worker its own --data and --listen"
-                  .formatted(directory.path(), pid));
-        });
+    LocalService service = worker.service();
+    if (service.isActive()) {
+      throw service.alreadyRunning();
+    }
     Map<String, String> settings = settings(directory);
     requireCluster(settings);
     settings.computeIfAbsent(
         WorkerDirectory.SCHEMA_REGISTRY, _ -> RegistryDiscovery.urls(settings));
-    worker.write(directory.settings(), settings, "Overwritten by every 'bin/milena connect start'");
-    Files.deleteIfExists(directory.ready());
-    List<String> command = WorkerJava.command(flags(directory), "WorkerMain", directory.path());
-    if (isDaemon) {
-      return spawn(command, directory);
+    List<String> command =
+        WorkerJava.command(
+            ServiceJava.flags(directory, "MILENA_CONNECT_OPTS"), "WorkerMain", directory.path());
+    if (!service.start(isDaemon ? Mode.DAEMON : Mode.FOREGROUND, settings, command)) {
+      throw service.alreadyRunning();
     }
-    ProcessReplacement.execute(command);
+    if (isDaemon && output.isJson()) {
+      output.json(
+          Output.object()
+              .put("pid", service.pid().orElse(-1))
+              .put("data", directory.path().toString()));
+    } else if (isDaemon) {
+      output.line(Files.readString(directory.ready()).strip());
+    }
     return ExitCode.OK;
   }
 
@@ -120,10 +122,10 @@ public final class StartCommand implements Callable<Integer> {
       settings.put("plugin.path", plugins.path().toString());
     }
     if (Files.exists(directory.credentials())) {
-      settings.putAll(WorkerDirectory.read(directory.credentials()));
+      settings.putAll(PropertiesFile.read(directory.credentials()));
     }
     if (file != null) {
-      settings.putAll(WorkerDirectory.read(file));
+      settings.putAll(PropertiesFile.read(file));
     }
     if (listen != null) {
       if (!listen.matches("[^/]+:\\d{1,5}")) {
@@ -163,30 +165,5 @@ public final class StartCommand implements Callable<Integer> {
               .formatted(pipelines == null ? "" : " " + pipelines));
     }
     connection.requireReachable(!hasLogin);
-  }
-
-  private static List<String> flags(WorkerDirectory directory) {
-    List<String> flags = new ArrayList<>();
-    if (!"off".equals(System.getenv("MILENA_AOT")) && Files.isRegularFile(Installation.classes())) {
-      flags.addAll(
-          List.of(
-              "-XX:+AutoCreateSharedArchive",
-              "-XX:SharedArchiveFile=" + directory.path().resolve("classes.jsa")));
-    }
-    Stream.of(System.getenv().getOrDefault("MILENA_CONNECT_OPTS", "").split("\\s+"))
-        .filter(flag -> !flag.isEmpty())
-        .forEach(flags::add);
-    return flags;
-  }
-
-  private int spawn(List<String> command, WorkerDirectory directory)
-      throws IOException, InterruptedException {
-    long pid = worker.process().start(command, directory.path().resolve("worker.out"));
-    if (output.isJson()) {
-      output.json(Output.object().put("pid", pid).put("data", directory.path().toString()));
-    } else {
-      output.line(Files.readString(directory.ready()).strip());
-    }
-    return ExitCode.OK;
   }
 }
