@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** The parts that ShareLoad, RabbitLoad and JoinLoad have in common. groups.py controls them through standard input and output. */
+/** The parts that the loads have in common. groups.py and sql.py control them through standard input and output. */
 final class Load {
 
   static final int JOB_BYTES = 1024;
@@ -50,7 +50,7 @@ final class Load {
     }
   }
 
-  /** Prints a line of JSON, and waits until groups.py has taken its measurement and responds with a line. */
+  /** Prints a line of JSON, and waits until the script has taken its measurement and responds with a line. */
   static void report(String format, Object... values) throws IOException {
     System.out.println(String.format(Locale.ROOT, format, values));
     INPUT.readLine();

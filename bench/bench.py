@@ -3,6 +3,7 @@
 import argparse
 import contextlib
 import fcntl
+import http.client
 import itertools
 import json
 import os
@@ -19,6 +20,7 @@ import groups
 import lifecycle
 import machine
 import report
+import sql
 import wire
 from machine import progress
 from sides import Kafka, Milena, RabbitMq, SideFailed
@@ -37,7 +39,7 @@ def partition_counts(text):
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups", "sql" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1); the failover workloads require 3')
     parser.add_argument('--partitions', type=partition_counts, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
@@ -73,6 +75,9 @@ def arguments():
     options.groups = [name for name in groups.NAMES if 'groups' in options.only and re.search(options.only, name)]
     if options.groups and (options.nodes > 1 or options.secure):
         parser.error('the groups workloads cannot be combined with --nodes 3 or --secure')
+    options.sql = [name for name in sql.NAMES if 'sql' in options.only and re.search(options.only, name)]
+    if options.sql and (options.nodes > 1 or options.secure or 'milena' not in options.sides):
+        parser.error('the SQL workloads run on one Milena node: omit --nodes 3, --secure and --sides')
     if 'rabbitmq' in options.sides and groups.SINGLE_JOBS in options.groups:
         found = shutil.which(options.rabbitmq) if options.rabbitmq else shutil.which(DEBIAN_RABBITMQ) or shutil.which('rabbitmq-server')
         if not found:
@@ -138,6 +143,8 @@ class Bench:
             if 'failover' in self.options.only:
                 self._failovers()
             self._groups()
+            if self.options.sql:
+                self._sql(next(side for side in self.sides if isinstance(side, Milena)))
             if 'partitions' in self.options.only:
                 for side in self.sides:
                     self._lifecycle(lifecycle.many_partitions, side, self.options.partitions, 5 if self.options.quick else 10)
@@ -270,6 +277,30 @@ class Bench:
                 finally:
                     side.pause()
 
+    def _sql(self, node):
+        """Runs the SQL workloads against one node. Each makes its own passes."""
+        server = sql.Server(node)
+        server.kill()
+        shutil.rmtree(server.directory, ignore_errors=True)
+        try:
+            with self._locked():
+                node.wipe()
+                node.start('first')
+                for name in self.options.sql:
+                    self._run_sql_workload(server, name)
+        finally:
+            server.kill()
+        node.stop()
+
+    def _run_sql_workload(self, server, name):
+        try:
+            for figures in sql.WORKLOADS[name](server, self.options.passes, self.options.scale):
+                number, side = figures.pop('pass', self.options.passes), figures.pop('side', 'milena')
+                self._write({'kind': 'sql', 'pass': number, 'side': side, 'workload': name, **figures})
+                progress('bench: pass %d  %-8s %-27s %s' % (number, side, name, ', '.join('%s %s' % pair for pair in figures.items())))
+        except (SideFailed, ToolFailed, wire.WireError, OSError, http.client.HTTPException) as failure:
+            self._record_failure(server.node, name, self.options.passes, failure)
+
     def _run_workload(self, side, workload, number, read_later):
         """Runs one workload on one system while the other is paused."""
         side.resume()
@@ -374,7 +405,7 @@ def main():
     if options.list:
         known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
         print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery',
-                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES]))
+                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *sql.NAMES]))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)

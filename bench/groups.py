@@ -1,11 +1,9 @@
 """The workloads for share groups and consumer groups. Each yields its results as dictionaries. See bench/README.md."""
-import contextlib
-import json
 import time
 
 import machine
 import wire
-from tools import ToolFailed
+from tools import read_report
 
 BATCHES, SINGLE_JOBS, JOIN, DELAYED = NAMES = 'groups-share-500', 'groups-share-1', 'groups-join', 'groups-delayed'
 SIDES = {BATCHES: ('milena', 'kafka'), SINGLE_JOBS: ('milena', 'rabbitmq'), JOIN: ('milena', 'kafka'), DELAYED: ('milena',)}
@@ -23,7 +21,7 @@ def _backlog(scale):
 def fill(side, scale):
     """Creates the backlog that each share group then consumes from its beginning."""
     wire.create_topic(side.endpoint, QUEUE, PARTITIONS)
-    with _load(side, 'ShareLoad', side.endpoint, QUEUE, 'fill', _backlog(scale)):
+    with side.tools.load('ShareLoad', side.endpoint, QUEUE, 'fill', _backlog(scale)):
         pass
 
 
@@ -56,11 +54,11 @@ def _measure_cpu(side, *command):
         machine.await_idle(side.pids)
         return machine.cpu_seconds(*side.pids), machine.jit_seconds(*side.pids), machine.cpu_seconds(load.pid), machine.busy_seconds()[0]
 
-    with _load(side, *command) as load:
-        _read_report(load)
+    with side.tools.load(*command) as load:
+        read_report(load)
         before = sample()
         load.stdin.write('start\n')
-        figures = _read_report(load)
+        figures = read_report(load)
         broker, jit, tool, busy = (end - start for start, end in zip(before, sample()))
     millions = figures['records'] / 1e6
     return {**figures, 'cpu_s_per_million': round(broker / millions, 2), 'cpu_s_per_million_without_jit': round((broker - jit) / millions, 2),
@@ -70,9 +68,9 @@ def _measure_cpu(side, *command):
 def join(side):
     """Yields one result for each member that joins the group."""
     wire.create_topic(side.endpoint, JOIN, MEMBER_PARTITIONS)
-    with _load(side, 'JoinLoad', side.endpoint, JOIN, MEMBERS, JOINS, RECORD_INTERVAL_MS) as load:
+    with side.tools.load('JoinLoad', side.endpoint, JOIN, MEMBERS, JOINS, RECORD_INTERVAL_MS) as load:
         for _ in range(JOINS):
-            yield _read_report(load)
+            yield read_report(load)
             load.stdin.write('continue\n')
 
 
@@ -83,33 +81,9 @@ def delayed(side, scale):
     side.start('first')
     wire.create_topic(side.endpoint, DELAYED, 1)
     jobs = _backlog(scale)
-    with _load(side, 'ShareLoad', side.endpoint, DELAYED, 'delay', jobs) as load:
-        _read_report(load)
+    with side.tools.load('ShareLoad', side.endpoint, DELAYED, 'delay', jobs) as load:
+        read_report(load)
         before = machine.live_heap_bytes(*side.pids)
         load.stdin.write('continue\n')
-        _read_report(load)
+        read_report(load)
         yield {'records': jobs, 'bytes_per_job': round((machine.live_heap_bytes(*side.pids) - before) / jobs, 1)}
-
-
-@contextlib.contextmanager
-def _load(side, main, *arguments):
-    """Starts a load, and afterwards waits until it has exited successfully."""
-    load = side.tools.start_load(main, *arguments)
-    try:
-        yield load
-        load.stdin.close()
-        if load.wait():
-            raise _failure(load)
-    finally:
-        side.tools.stop()
-
-
-def _read_report(load):
-    line = load.stdout.readline()
-    if not line:
-        raise _failure(load)
-    return json.loads(line)
-
-
-def _failure(load):
-    return ToolFailed('the load exited with code %d: see its output above' % load.wait())

@@ -5,6 +5,7 @@
     mvn -f bench/pom.xml -P broker prepare-package -Djars=DIRECTORY    the baseline broker, and the client of Latency.java
     mvn -f bench/pom.xml -P tools  prepare-package -Djars=DIRECTORY    the perf tools that generate load for both systems
     mvn -f bench/pom.xml -P rabbitmq prepare-package -Djars=DIRECTORY  the client of RabbitLoad.java
+    mvn -f bench/pom.xml -P streams prepare-package -Djars=DIRECTORY   Kafka Streams, for SqlLoad.java
 
   Two versions are needed. The tools' artifacts were not published for 4.4.0, and those of 4.3.1 do not link against newer clients
   (internal classes moved), so the tools run with the clients of their own version. Both systems get the same tools.
@@ -79,6 +80,16 @@
           <groupId>com.rabbitmq</groupId>
           <artifactId>amqp-client</artifactId>
           <version>${rabbitmq.client.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>streams</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-streams</artifactId>
+          <version>${kafka.broker.version}</version>
         </dependency>
       </dependencies>
     </profile>

@@ -5,6 +5,7 @@ import statistics
 from dataclasses import dataclass
 
 import groups
+import sql
 
 WARM_PASS = 3
 
@@ -66,6 +67,18 @@ JOIN_RATIO = 0.25
 JOIN_GAP_MS = 5 * groups.RECORD_INTERVAL_MS  # a longer gap between the records of a member counts as a pause
 DELAYED_JOB_BYTES = 64
 
+SQL_TARGETS = [  # workload, title, figure, limit
+    (sql.FIRST_ROW, 'server running, s', 'running_s', 1.5),
+    (sql.FIRST_ROW, 'server not running, s', 'stopped_s', 8),
+    (sql.FIRST_ROW, 'the same before it has a startup cache, s', 'without_cache_s', None),
+    (sql.MEMORY, 'resident with ten queries, highest, MiB', 'rss_peak_mib', 700),
+    (sql.PULL, 'p50, ms', 'p50_ms', 10),
+    (sql.PULL, 'p99, ms', 'p99_ms', None),
+    (sql.FILTER, 'record to result p50, ms', 'p50_ms', 50),
+    (sql.FILTER, 'record to result p99, ms', 'p99_ms', None),
+]
+SQL_GROUP_BY_RATIO = 0.6
+
 
 class Results:
     """figures[phase][workload][side][figure] -> list of values; phase is cold or warm."""
@@ -74,7 +87,7 @@ class Results:
         self.figures, self.failures, self.header = {}, [], {}
         self.gaps = {}  # fault -> side -> the longest gap of each pass
         self.partitions = {}  # figure -> side -> values
-        self.groups = []  # the lines of the groups workloads
+        self.lines = []  # the lines of the groups and SQL workloads
         self._peaks = {}
         for path in paths:
             with open(path) as file:
@@ -104,8 +117,8 @@ class Results:
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
             case 'failover':
                 self.gaps.setdefault(line['workload'], {}).setdefault(line['side'], []).append(line['longest_gap_s'])
-            case 'groups':
-                self.groups.append(line)
+            case 'groups' | 'sql':
+                self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
                     self.partitions.setdefault(figure, {}).setdefault(line['side'], []).append(value)
@@ -215,9 +228,9 @@ def _partitions_rows(results):
     return ['', '| many partitions | Milena | Kafka | ratio |', '|---|---|---|---|', *rows] if rows else []
 
 
-def _group_figure(results, workload, side, figure, combine=statistics.median):
+def _warm_figure(results, workload, side, figure, combine=statistics.median):
     """Combines the values of the warm passes, or of the last pass of a shorter run. The best fetch size counts."""
-    lines = [line for line in results.groups if (line['workload'], line['side']) == (workload, side)]
+    lines = [line for line in results.lines if (line['workload'], line['side']) == (workload, side) and figure in line]
     first_pass = min(WARM_PASS, max((line['pass'] for line in lines), default=0))
     by_size = {}
     for line in lines:
@@ -226,11 +239,12 @@ def _group_figure(results, workload, side, figure, combine=statistics.median):
     return min(map(combine, by_size.values()), default=None)
 
 
-def _groups_rows(results):
+def _comparison_rows(results):
+    """Reports the groups and SQL workloads."""
     rows = []
 
     def add(workload, title, figure, peer, ratio_max=None, value_max=None, combine=statistics.median):
-        milena, other = (_group_figure(results, workload, side, figure, combine) for side in ('milena', peer))
+        milena, other = (_warm_figure(results, workload, side, figure, combine) for side in ('milena', peer))
         if milena is None and other is None:
             return
         ratio = milena / other if ratio_max and milena is not None and other else None
@@ -248,6 +262,12 @@ def _groups_rows(results):
     add(groups.JOIN, 'longest gap of another member, ms', 'longest_gap_ms', 'kafka', value_max=JOIN_GAP_MS, combine=max)
     add(groups.JOIN, 'the same before the joins', 'stable_gap_ms', 'kafka', combine=max)
     add(groups.DELAYED, 'live heap per job, bytes', 'bytes_per_job', None, value_max=DELAYED_JOB_BYTES)
+    for workload, title, figure, limit in SQL_TARGETS:
+        add(workload, title, figure, None, value_max=limit)
+    add(sql.GROUP_BY, 'CPU, s', 'cpu_s', 'streams', ratio_max=SQL_GROUP_BY_RATIO)
+    add(sql.GROUP_BY, 'the same without JIT compiler threads', 'cpu_s_without_jit', 'streams', ratio_max=SQL_GROUP_BY_RATIO)
+    add(sql.GROUP_BY, 'broker CPU, s', 'broker_cpu_s', 'streams')
+    add(sql.GROUP_BY, 'CPU of other processes, s', 'other_cpu_s', 'streams')
     return ['', '| workload | figure | Milena | compared with | ratio | target | |', '|---|---|---|---|---|---|---|', *rows] if rows else []
 
 
@@ -268,7 +288,7 @@ def summarise(paths):
         print('| workload | figure | cold: Milena | Kafka | ratio | warm: Milena | Kafka | ratio | target | | other CPU s, Milena / Kafka: cold; warm |')
         print('|---|---|---|---|---|---|---|---|---|---|---|')
     print('\n'.join(rows + _fsync_rows(results) + _http_rows(results) + _secured_start_rows(results)
-                    + _failover_rows(results) + _partitions_rows(results) + _groups_rows(results)))
+                    + _failover_rows(results) + _partitions_rows(results) + _comparison_rows(results)))
     for failure in results.failures:
         print('\nFAILED: pass %d, %s, %s: %s' % (failure['pass'], failure['side'], failure['workload'], failure['error'].splitlines()[0][:300]))
     return 0

@@ -1,4 +1,5 @@
 """Kafka's perf tools, the Java programs in this directory, and the jars and payloads they need."""
+import contextlib
 import glob
 import json
 import os
@@ -15,6 +16,7 @@ HOME = os.path.dirname(HERE)
 KAFKA_JVM_FLAGS = ['-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20', '-XX:InitiatingHeapOccupancyPercent=35',
                '-XX:+ExplicitGCInvokesConcurrent', '-Djava.awt.headless=true']
 TOOL_HEAP = '-Xmx512M'
+LOAD_PROFILES = {'RabbitLoad': 'rabbitmq', 'SqlLoad': 'streams'}  # the other programs use the jars of the profile "broker"
 
 _PRODUCED = re.compile(
     r'records sent, ([\d.]+) records/sec \(([\d.]+) MB/sec\), ([\d.]+) ms avg latency, ([\d.]+) ms max latency, '
@@ -37,6 +39,18 @@ def _connection_options(endpoint):
     return ['--bootstrap-server', endpoint] + (['--command-config', endpoint.properties] if endpoint.properties else [])
 
 
+def read_report(load):
+    """Returns the next line of JSON from a load that Tools.load has started."""
+    line = load.stdout.readline()
+    if not line:
+        raise _load_failure(load)
+    return json.loads(line)
+
+
+def _load_failure(load):
+    return ToolFailed('the load exited with code %d: see its output above' % load.wait())
+
+
 class Tools:
     """Runs one tool at a time. Its files are stored in a directory that can be reused across runs."""
 
@@ -56,7 +70,7 @@ class Tools:
         self.jars('broker'), self.jars('tools')
         os.makedirs(self._classes, exist_ok=True)
         compile_ = [os.path.join(self._bin, 'javac'), '-nowarn', '-proc:none', '-d', self._classes,
-                    '-cp', self.jars('broker') + os.pathsep + self.jars('rabbitmq'), *glob.glob(os.path.join(HERE, '*.java'))]
+                    '-cp', os.pathsep.join(map(self.jars, ('broker', *LOAD_PROFILES.values()))), *glob.glob(os.path.join(HERE, '*.java'))]
         subprocess.run(compile_, check=True)
         with open(self._log_config, 'w') as file:
             file.write('rootLogger.level = ERROR\nrootLogger.appenderRef.stderr.ref = stderr\nappender.stderr.type = Console\n'
@@ -99,9 +113,21 @@ class Tools:
 
     def start_load(self, main, *arguments):
         """Starts a Java program of this directory and returns its process, whose standard input and output are text pipes."""
-        command = self._command(self._classes + os.pathsep + self.jars('rabbitmq' if main == 'RabbitLoad' else 'broker'), main, arguments)
+        command = self._command(self._classes + os.pathsep + self.jars(LOAD_PROFILES.get(main, 'broker')), main, arguments)
         self._current = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         return self._current
+
+    @contextlib.contextmanager
+    def load(self, main, *arguments):
+        """Starts a load, and afterwards waits until it has exited successfully."""
+        load = self.start_load(main, *arguments)
+        try:
+            yield load
+            load.stdin.close()
+            if load.wait():
+                raise _load_failure(load)
+        finally:
+            self.stop()
 
     def _run(self, classpath, main, arguments):
         """Runs a tool and returns (its output, its CPU seconds)."""
