@@ -77,5 +77,8 @@ public final class PrivateApiKeys {
   /** Unblocks a key of a share-partition that the node leads, for the CLI. */
   public static final short UNBLOCK_KEY = 0x4D2A;
 
+  /** Relays HTTP requests to a SQL server that polls; see the package {@code http.sql}. */
+  public static final short SQL_RELAY = 0x4D30;
+
   private PrivateApiKeys() {}
 }

@@ -183,7 +183,8 @@ public final class Bodies {
     return read(exchange, BODY_BYTES_MAX);
   }
 
-  private CompletionStage<Body> read(Exchange exchange, int maxBytes) {
+  /** Like {@link #read(Exchange)}, but fails with 413 above a lower limit. */
+  public CompletionStage<Body> read(Exchange exchange, int maxBytes) {
     RequestEntity entity = exchange.request().entity();
     long expected = entity.getContentLengthOption().orElse(0);
     if (expected > maxBytes) {

@@ -4,6 +4,7 @@ import io.milena.api.NodeIdentity;
 import io.milena.api.share.jobs.JobApi;
 import io.milena.cluster.LoadInfo;
 import io.milena.common.Clock;
+import io.milena.http.sql.SqlRelayApi;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
 import io.milena.monitor.report.NodeReporter;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param queues collects the status of share groups
  * @param nodes the client for the inter-node APIs
  * @param jobs takes and acknowledges the jobs of share groups at their leaders
+ * @param sqlRelay the SQL servers that are connected to this node
  */
 public record HttpNode(
     String clusterId,
@@ -62,6 +64,7 @@ public record HttpNode(
     QueueReader queues,
     PrivateClient nodes,
     JobApi jobs,
+    SqlRelayApi sqlRelay,
     Clock clock) {
 
   /**

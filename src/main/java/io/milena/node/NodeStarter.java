@@ -40,6 +40,7 @@ import io.milena.group.actor.GroupCoordinator;
 import io.milena.group.share.ReleaseLocks;
 import io.milena.group.share.StateTask;
 import io.milena.http.HttpNode;
+import io.milena.http.sql.SqlRelayApi;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.actor.MetadataQuorumSettings;
 import io.milena.metadata.command.MetadataService;
@@ -304,6 +305,8 @@ final class NodeStarter {
     apisOfNodes.add(new QuarantinedLogsApi(directories::quarantined, threads.io()));
     JobApi jobs = ShareDelivery.jobs(system, sharePartitions, identity, services, clock);
     apisOfNodes.add(jobs);
+    SqlRelayApi sqlRelay = new SqlRelayApi();
+    apisOfNodes.add(sqlRelay);
     apisOfNodes.addAll(access.joinApis(config, metadata, clock, threads.io()));
     KafkaListeners kafka =
         KafkaListeners.bind(
@@ -339,7 +342,7 @@ final class NodeStarter {
       if (config.http().port() >= 0) {
         http.bind(
             system,
-            httpNode(services, jobs, queues, access, apis, server),
+            httpNode(services, jobs, sqlRelay, queues, access, apis, server),
             kafka.settings().clientListener().connectAddress().host());
       }
       serve(system, services, server);
@@ -560,6 +563,7 @@ final class NodeStarter {
   private HttpNode httpNode(
       Services services,
       JobApi jobs,
+      SqlRelayApi sqlRelay,
       QueueReader queues,
       NodeAccess access,
       List<ApiHandler> apis,
@@ -589,6 +593,7 @@ final class NodeStarter {
         queues,
         services.nodes(),
         jobs,
+        sqlRelay,
         clock);
   }
 

@@ -77,6 +77,11 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   }
 
   @Override
+  public boolean mayAllowMore(KafkaPrincipal principal, InetAddress at, InetAddress than) {
+    return rules.mayAllowMore(principal, at, than);
+  }
+
+  @Override
   public Decision explain(
       KafkaPrincipal principal,
       InetAddress host,

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
@@ -119,6 +120,31 @@ public final class AclRules {
     return decide(principal, host, operation, type, UNUSED).isAllowed()
         || allowsExample(Principals.base(principal), principal, host, operation, type)
         || allowsExample(WILDCARD_PRINCIPAL, principal, host, operation, type);
+  }
+
+  /** Implements {@link Authorizer#mayAllowMore}. */
+  boolean mayAllowMore(KafkaPrincipal client, InetAddress at, InetAddress than) {
+    KafkaPrincipal principal = Principals.base(client);
+    return !superUsers.contains(principal)
+        && Stream.of(principal, WILDCARD_PRINCIPAL)
+            .flatMap(ruled -> byPrincipal.getOrDefault(ruled, Map.of()).values().stream())
+            .flatMap(rules -> Stream.of(rules.literal, rules.prefixed))
+            .flatMap(byName -> byName.values().stream())
+            .anyMatch(rules -> mayAllowMore(rules, at, than));
+  }
+
+  /** Compares the rules for one resource. The same rule for each of two hosts is no difference. */
+  private static boolean mayAllowMore(List<HostRule> rules, InetAddress at, InetAddress than) {
+    return !operations(rules, than, true).containsAll(operations(rules, at, true))
+        || !operations(rules, at, false).containsAll(operations(rules, than, false));
+  }
+
+  private static Set<AclOperation> operations(
+      List<HostRule> rules, InetAddress host, boolean isAllowed) {
+    return rules.stream()
+        .filter(each -> each.decision.isAllowed() == isAllowed && each.hosts.test(host))
+        .map(each -> each.decision.rule().operation())
+        .collect(Collectors.toSet());
   }
 
   /**

@@ -53,6 +53,14 @@ public interface Authorizer {
   boolean allowsAny(
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type);
 
+  /**
+   * Returns whether a principal may have permissions at one address that it lacks at another. Only
+   * the built-in authorizer can determine this, so a plugin returns false.
+   */
+  default boolean mayAllowMore(KafkaPrincipal principal, InetAddress at, InetAddress than) {
+    return false;
+  }
+
   /** Returns an authorizer for connections to a listener. Only plugins distinguish listeners. */
   default Authorizer forListener(String name) {
     return this;

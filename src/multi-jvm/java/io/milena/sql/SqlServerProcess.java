@@ -2,8 +2,11 @@ package io.milena.sql;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.NodeProcess;
+import io.milena.cli.Connection;
 import io.milena.cli.service.LocalService;
 import io.milena.connect.Scripts;
+import io.milena.http.peer.HttpAddressApi;
+import io.milena.network.peer.PrivateClient;
 import io.milena.node.Await;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.client.SqlClient;
@@ -105,6 +108,13 @@ public final class SqlServerProcess implements AutoCloseable {
   /** Returns a new session of the operator. */
   public SqlClient client() throws IOException {
     return SqlClient.of(directory.readEndpoint());
+  }
+
+  /** Returns the URL of the HTTP port of the cluster's node, which must not be secured. */
+  public String nodeUrl() throws IOException {
+    return HttpAddressApi.request(
+            PrivateClient.ANONYMOUS, Connection.parseAll(bootstrap).getFirst(), 60_000)
+        .orElseThrow();
   }
 
   /** Runs a query to its end, and returns its rows as JSON arrays, followed by its warnings. */

@@ -52,7 +52,8 @@ class HttpPermissionsTest {
    * The columns are the route as the Router declares it, the query, the body and the required
    * permissions. A user who lacks one is denied; with NOTHING, the response omits the resource
    * instead. LOGIN marks information that Kafka gives to every authenticated user, and OPEN marks
-   * resources that reveal nothing about the cluster.
+   * resources that reveal nothing about the cluster. The SQL resources need only a LOGIN, because
+   * each statement runs with the permissions of its user.
    */
   private static final String TABLE =
       """
@@ -95,6 +96,12 @@ class HttpPermissionsTest {
       PUT /pipelines/{name}                                   | | {"text": "a=b"} | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
       POST /pipelines/{name}                                  | | {"action": "pause"} | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
       DELETE /pipelines/{name}                                | | | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
+      GET /info                                               | | | LOGIN
+      GET /healthcheck                                        | | | LOGIN
+      POST /ksql                                              | | {} | LOGIN
+      POST /query                                             | | {} | LOGIN
+      POST /query-stream                                      | | {} | LOGIN
+      POST /close-query                                       | | {} | LOGIN
       GET /produce                                            | topic=guarded | | WRITE TOPIC
       POST /transactions                                      | | {"records": [{"topic": "guarded", "value": 1}]} | WRITE TOPIC
       POST /transactions                                      | | {"records": [{"topic": "free", "value": 1}], "group": "watchers", "position": "guarded:0=1"} | READ TOPIC, READ GROUP

@@ -66,6 +66,37 @@ class AclRulesTest {
         .isTrue();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "ALLOW User:ana *, false",
+    "ALLOW User:ana 10.0.0.0/24, false",
+    "ALLOW User:ana 10.0.0.1, false",
+    "ALLOW User:ana 10.0.0.2, true",
+    "ALLOW User:* 10.0.0.2, true",
+    "ALLOW User:bo 10.0.0.2, false",
+    "ALLOW User:ana 10.0.0.1;ALLOW User:ana 10.0.0.2, false",
+    "ALLOW User:ana *;DENY User:ana 10.0.0.1, true",
+    "ALLOW User:ana *;DENY User:ana 10.0.0.2, false"
+  })
+  void detectsRulesThatAllowMoreAtAnotherAddress(String rules, boolean expected) {
+    List<Acl> acls = new ArrayList<>();
+    for (String rule : rules.split(";")) {
+      String[] words = rule.split(" ");
+      acls.add(
+          new Acl(
+              ResourceType.TOPIC,
+              "t",
+              PatternType.LITERAL,
+              words[1],
+              words[2],
+              AclOperation.READ,
+              AclPermissionType.valueOf(words[0])));
+    }
+    AclRules index = new AclRules(acls, Set.of(ROOT), false);
+    assertThat(index.mayAllowMore(ANA, address(2), HERE)).isEqualTo(expected);
+    assertThat(index.mayAllowMore(ROOT, address(2), HERE)).isFalse();
+  }
+
   @Test
   void aSubclassOfKafkaPrincipalMatchesItsAcls() {
     Acl deny = rule(AclPermissionType.DENY, AclOperation.ALL, PatternType.LITERAL, "t");

@@ -55,6 +55,7 @@ import io.milena.http.rest.consumer.ConsumersV2;
 import io.milena.http.schema.RecordDecoder;
 import io.milena.http.schema.SchemaEndpoints;
 import io.milena.http.segments.SegmentEndpoints;
+import io.milena.http.sql.SqlEndpoints;
 import io.milena.http.stream.Feeds;
 import io.milena.http.stream.RemoteFeeds;
 import io.milena.http.stream.StreamEndpoints;
@@ -148,6 +149,7 @@ public final class HttpPort {
     RecordEndpoints records = new RecordEndpoints(node, feeds, bodies, producer, decoder);
     whenReady.addAll(records.endpoints());
     whenReady.addAll(new PipelineEndpoints(node, records.tails(), bodies, producer).endpoints());
+    whenReady.addAll(new SqlEndpoints(node, bodies).endpoints());
     whenReady.addAll(new LiveEndpoints(node).endpoints());
     whenReady.addAll(new ProduceSocket(topics, producer, materializer).endpoints());
     whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());

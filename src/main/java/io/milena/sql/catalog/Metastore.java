@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import io.milena.http.sql.SqlRelayApi;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.MaterializedTable;
 import io.milena.sql.kafka.StatementException;
@@ -113,7 +114,7 @@ public final class Metastore implements AutoCloseable {
 
   /** Returns the name of a service's topic. */
   public static String topic(String serviceId) {
-    return "_milena-sql-" + serviceId;
+    return SqlRelayApi.topic(serviceId);
   }
 
   /** Returns the current content, including the writes of other servers. */

@@ -162,6 +162,9 @@ final class ClientQueries {
               new SkippedRecords(request.cluster().deadLetters(), false));
       job = flink.submit(JobPlanner.forClient(translation, context, offsets(request, translation)));
       Translation.Output output = translation.output();
+      if (output.updating()) {
+        sink.updatesBy(output.key());
+      }
       sink.header(
           id, output.columns().subList(0, output.visible()), translation.mode() == Mode.PUSH);
       deliver(id, job, translation, sink);

@@ -15,6 +15,13 @@ public interface RowSink {
   void header(String queryId, List<Column> columns, boolean isUnbounded) throws IOException;
 
   /**
+   * Declares, before the header, that a row replaces the previous row with the same key.
+   *
+   * @param key the indexes of the key's columns. An index beyond the header's columns is hidden
+   */
+  void updatesBy(List<Integer> key);
+
+  /**
    * Adds a row.
    *
    * @param isTombstone whether the row with this key was deleted. The other columns are then null

@@ -8,6 +8,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import io.milena.common.BuildInfo;
+import io.milena.http.sql.RelayMessage;
+import io.milena.http.sql.SqlEndpoints;
 import io.milena.sql.engine.Engine;
 import io.milena.sql.engine.Session;
 import io.milena.sql.engine.User;
@@ -15,9 +17,11 @@ import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.syntax.Script;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class RestApi implements HttpHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(RestApi.class);
-  private static final int BODY_BYTES_MAX = 4 << 20;
+  private static final int BODY_BYTES_MAX = SqlEndpoints.BODY_BYTES_MAX;
   private static final JsonMapper JSON = new JsonMapper();
 
   /** The error codes of ksqlDB, which begin with the HTTP status. */
@@ -36,6 +40,7 @@ final class RestApi implements HttpHandler {
 
   private static final int BAD_STATEMENT = 40_001;
   private static final int UNAUTHORIZED = 40_100;
+  private static final int FORBIDDEN = 40_300;
   private static final int NOT_FOUND = 40_400;
   private static final int SERVER_ERROR = 50_000;
 
@@ -58,24 +63,34 @@ final class RestApi implements HttpHandler {
     this.settings = settings;
   }
 
+  /** Serves a request to the server's own port. */
   @Override
-  public void handle(HttpExchange exchange) throws IOException {
+  public void handle(HttpExchange http) throws IOException {
+    try (http) {
+      serve(new DirectExchange(http), () -> authenticate(http));
+    }
+  }
+
+  /** Serves a request that a node has relayed. */
+  void handle(RelayedExchange exchange) throws IOException {
+    serve(exchange, () -> attested(exchange.request()));
+  }
+
+  private void serve(Exchange exchange, Supplier<User> user) throws IOException {
     try {
-      route(exchange, authenticate(exchange));
+      route(exchange, user.get());
     } catch (RuntimeException | StackOverflowError | AssertionError | LinkageError failure) {
       fail(exchange, error(failure));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-    } finally {
-      exchange.close();
     }
   }
 
-  private User authenticate(HttpExchange exchange) {
+  private User authenticate(HttpExchange http) {
     return users
-        .authenticate(exchange.getRequestHeaders().getFirst("Authorization"))
+        .authenticate(http.getRequestHeaders().getFirst("Authorization"))
         .orElseThrow(() -> {
-          exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"Milena SQL\"");
+          http.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"Milena SQL\"");
           return new RequestException(
               UNAUTHORIZED,
               "Send the token in the server's file server.ready, or the password of a user of a"
@@ -83,21 +98,30 @@ final class RestApi implements HttpHandler {
         });
   }
 
-  private void route(HttpExchange exchange, User user) throws IOException, InterruptedException {
-    String resource = exchange.getRequestMethod() + " " + exchange.getRequestURI().getPath();
-    switch (resource) {
+  private User attested(RelayMessage.Request request) {
+    if (request.isOperator()) {
+      return users.operator();
+    }
+    return users
+        .attested(request.principal())
+        .orElseThrow(() ->
+            new RequestException(
+                FORBIDDEN,
+                "The SQL server cannot act as %s. It must connect to the cluster with SASL, and the user must exist in 'bin/milena users list'."
+                    .formatted(request.principal())));
+  }
+
+  private void route(Exchange exchange, User user) throws IOException, InterruptedException {
+    switch (exchange.resource()) {
       case "GET /info" -> send(exchange, HttpURLConnection.HTTP_OK, info(user));
-      case "GET /healthcheck" -> {
-        var _ = user.cluster().topicNames();
-        send(exchange, HttpURLConnection.HTTP_OK, JSON.createObjectNode().put("isHealthy", true));
-      }
+      case "GET /healthcheck" -> checkHealth(exchange, user);
       case "POST /ksql" -> execute(exchange, user, body(exchange));
       case "POST /query" -> query(exchange, user, ResultWriter.Protocol.MESSAGES);
       case "POST /query-stream" ->
           query(
               exchange,
               user,
-              "application/json".equals(exchange.getRequestHeaders().getFirst("Accept"))
+              exchange.accept().startsWith("application/json")
                   ? ResultWriter.Protocol.ARRAY
                   : ResultWriter.Protocol.DELIMITED);
       case "POST /close-query" -> {
@@ -127,10 +151,22 @@ final class RestApi implements HttpHandler {
     return info;
   }
 
+  private static void checkHealth(Exchange exchange, User user) throws IOException {
+    ObjectNode health = JSON.createObjectNode().put("isHealthy", true);
+    ObjectNode kafka = health.putObject("details").putObject("kafka").put("isHealthy", true);
+    try {
+      var _ = user.cluster().topicNames();
+      send(exchange, HttpURLConnection.HTTP_OK, health);
+    } catch (StatementException failure) {
+      kafka.put("isHealthy", false).put("message", failure.getMessage());
+      send(exchange, HttpURLConnection.HTTP_UNAVAILABLE, health.put("isHealthy", false));
+    }
+  }
+
   /**
    * Executes statements until one fails. The error then contains the results of those before it.
    */
-  private void execute(HttpExchange exchange, User user, JsonNode body)
+  private void execute(Exchange exchange, User user, JsonNode body)
       throws IOException, InterruptedException {
     Session session = session(user, body);
     ArrayNode results = JSON.createArrayNode();
@@ -147,7 +183,7 @@ final class RestApi implements HttpHandler {
     send(exchange, HttpURLConnection.HTTP_OK, results);
   }
 
-  private void query(HttpExchange exchange, User user, ResultWriter.Protocol protocol)
+  private void query(Exchange exchange, User user, ResultWriter.Protocol protocol)
       throws IOException, InterruptedException {
     JsonNode body = body(exchange);
     List<Script.Entry> statements = statements(body);
@@ -195,8 +231,8 @@ final class RestApi implements HttpHandler {
         .collect(Collectors.toMap(Map.Entry::getKey, property -> property.getValue().asText()));
   }
 
-  private static JsonNode body(HttpExchange exchange) throws IOException {
-    byte[] body = exchange.getRequestBody().readNBytes(BODY_BYTES_MAX + 1);
+  private static JsonNode body(Exchange exchange) throws IOException {
+    byte[] body = exchange.body().readNBytes(BODY_BYTES_MAX + 1);
     if (body.length > BODY_BYTES_MAX) {
       throw new RequestException(
           BAD_REQUEST,
@@ -215,7 +251,11 @@ final class RestApi implements HttpHandler {
   private static ObjectNode error(Throwable failure) {
     return switch (failure) {
       case RequestException rejected -> error(rejected.code, rejected.getMessage());
-      case SqlException _, StatementException _ -> {
+      case SqlException invalid -> {
+        ObjectNode error = error(BAD_STATEMENT, invalid.getMessage());
+        yield error.set("position", JSON.valueToTree(invalid.position()));
+      }
+      case StatementException _ -> {
         LOG.debug("A statement has failed", failure);
         yield error(BAD_STATEMENT, failure.getMessage());
       }
@@ -239,14 +279,14 @@ final class RestApi implements HttpHandler {
         .put("message", message);
   }
 
-  private static void fail(HttpExchange exchange, ObjectNode error) throws IOException {
+  private static void fail(Exchange exchange, ObjectNode error) throws IOException {
     send(exchange, error.path("error_code").asInt() / 100, error);
   }
 
-  private static void send(HttpExchange exchange, int status, JsonNode body) throws IOException {
+  private static void send(Exchange exchange, int status, JsonNode body) throws IOException {
     byte[] json = JSON.writeValueAsBytes(body);
-    exchange.getResponseHeaders().set("Content-Type", "application/json");
-    exchange.sendResponseHeaders(status, json.length);
-    exchange.getResponseBody().write(json);
+    try (OutputStream out = exchange.respond(status, false)) {
+      out.write(json);
+    }
   }
 }

@@ -8,17 +8,15 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.sun.net.httpserver.HttpExchange;
 import io.milena.sql.engine.RowSink;
 import io.milena.sql.format.JsonStyle;
 import io.milena.sql.format.JsonValues;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Names;
-import java.io.BufferedWriter;
 import java.io.IOException;
-import java.io.OutputStreamWriter;
-import java.io.Writer;
+import java.io.OutputStream;
 import java.net.HttpURLConnection;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,41 +26,43 @@ final class ResultWriter implements RowSink {
   /** The response formats of ksqlDB. Each has one JSON value per line. */
   enum Protocol {
     /** An array of messages, from {@code /query}. */
-    MESSAGES("application/json"),
+    MESSAGES,
     /** A header and then each row as an array, from {@code /query-stream}. */
-    DELIMITED("application/vnd.ksqlapi.delimited.v1"),
+    DELIMITED,
     /** The lines of {@link #DELIMITED} in an array. */
-    ARRAY("application/json");
-
-    final String contentType;
-
-    Protocol(String contentType) {
-      this.contentType = contentType;
-    }
+    ARRAY
   }
 
-  private final HttpExchange exchange;
+  /** It is shorter than the idle timeouts of nodes and of common proxies. */
+  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(20);
+
+  private final Exchange exchange;
   private final Protocol protocol;
   private List<Column> columns = List.of();
-  private @Nullable Writer out;
+  private @Nullable List<Integer> key;
+  private @Nullable OutputStream body;
   private boolean hasUnsentLines;
+  private long lastWriteNanos;
   private boolean isFirst = true;
 
-  ResultWriter(HttpExchange exchange, Protocol protocol) {
+  ResultWriter(Exchange exchange, Protocol protocol) {
     this.exchange = exchange;
     this.protocol = protocol;
   }
 
   boolean hasStarted() {
-    return out != null;
+    return body != null;
+  }
+
+  @Override
+  public void updatesBy(List<Integer> key) {
+    this.key = key;
   }
 
   @Override
   public void header(String queryId, List<Column> columns, boolean isUnbounded) throws IOException {
     this.columns = columns;
-    exchange.getResponseHeaders().set("Content-Type", protocol.contentType);
-    exchange.sendResponseHeaders(HttpURLConnection.HTTP_OK, 0);
-    out = new BufferedWriter(new OutputStreamWriter(exchange.getResponseBody(), UTF_8));
+    body = exchange.respond(HttpURLConnection.HTTP_OK, protocol == Protocol.DELIMITED);
     ObjectNode header = object().put("queryId", queryId);
     columns.stream().map(Column::name).forEach(header.putArray("columnNames")::add);
     columns.stream()
@@ -76,6 +76,9 @@ final class ResultWriter implements RowSink {
               columns.stream()
                   .map(column -> Names.quote(column.name()) + " " + column.type())
                   .collect(joining(", ")));
+      if (key != null) {
+        key.forEach(header.putArray("keyIndexes")::add);
+      }
     }
     write(protocol == Protocol.MESSAGES ? object().set("header", header) : header);
   }
@@ -102,22 +105,28 @@ final class ResultWriter implements RowSink {
     }
   }
 
-  /** Only a write reveals that the client has left, so an idle query sends white space. */
+  /**
+   * An idle query sends white space, which detects a disconnect and keeps the connection open.
+   * Clients of {@code /query-stream} parse every line, so they get as little as possible.
+   */
   @Override
   public void flush() throws IOException {
-    Writer writer = requireNonNull(out);
-    if (!hasUnsentLines) {
-      writer.write(protocol == Protocol.MESSAGES ? '\n' : ' ');
+    if (!hasUnsentLines && protocol == Protocol.MESSAGES) {
+      print("\n");
+    } else if (!hasUnsentLines
+        && (!exchange.detectsDisconnectWithoutData()
+            || System.nanoTime() - lastWriteNanos > KEEP_ALIVE_INTERVAL.toNanos())) {
+      print(" ");
     }
-    writer.flush();
+    requireNonNull(body).flush();
     hasUnsentLines = false;
   }
 
   /** Ends the response, with an error if the query has failed. */
   void finish(@Nullable ObjectNode error) throws IOException {
-    try (Writer writer = requireNonNull(out)) {
+    try (var _ = requireNonNull(body)) {
       if (protocol == Protocol.MESSAGES) {
-        writer.write(
+        print(
             (error == null
                     ? object().put("finalMessage", "Query Completed")
                     : object().set("errorMessage", error))
@@ -127,17 +136,21 @@ final class ResultWriter implements RowSink {
       if (error != null) {
         write(error);
       }
-      writer.write(protocol == Protocol.ARRAY ? "]\n" : "");
+      print(protocol == Protocol.ARRAY ? "]\n" : "");
     }
   }
 
   private void write(JsonNode value) throws IOException {
     String before =
         protocol == Protocol.DELIMITED ? "" : isFirst ? "[" : protocol == Protocol.ARRAY ? "," : "";
-    requireNonNull(out)
-        .write(before + JsonValues.toText(value) + (protocol == Protocol.MESSAGES ? ",\n" : "\n"));
+    print(before + JsonValues.toText(value) + (protocol == Protocol.MESSAGES ? ",\n" : "\n"));
     isFirst = false;
     hasUnsentLines = true;
+  }
+
+  private void print(String text) throws IOException {
+    requireNonNull(body).write(text.getBytes(UTF_8));
+    lastWriteNanos = System.nanoTime();
   }
 
   private static ObjectNode object() {

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.utils.Utils;
@@ -86,13 +87,24 @@ public final class ServerMain {
             serverId(directory),
             directory.checkpoints(),
             ServerMain::halt);
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(http, engine), "sql-shutdown"));
-
-    http.createContext("/", new RestApi(engine, users, settings));
-    http.setExecutor(
+    RestApi api = new RestApi(engine, users, settings);
+    Executor requests =
         Executors.newCachedThreadPool(
-            Thread.ofPlatform().name("sql-request-", 1).daemon().factory()));
+            Thread.ofPlatform().name("sql-request-", 1).daemon().factory());
+    NodeRelay relay =
+        new NodeRelay(
+            settings.serviceId(),
+            users.operator().cluster().admin(),
+            users::operatorClient,
+            requests,
+            api::handle);
+    Runtime.getRuntime()
+        .addShutdownHook(new Thread(() -> stop(http, relay, engine), "sql-shutdown"));
+
+    http.createContext("/", api);
+    http.setExecutor(requests);
     http.start();
+    relay.start();
     String url =
         "http://"
             + Utils.formatAddress(
@@ -117,7 +129,8 @@ public final class ServerMain {
     return Files.readString(file).strip();
   }
 
-  private static void stop(HttpServer http, Engine engine) {
+  private static void stop(HttpServer http, NodeRelay relay, Engine engine) {
+    relay.close();
     http.stop(0);
     engine.close();
     log().info("The SQL server has stopped");

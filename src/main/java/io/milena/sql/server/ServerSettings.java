@@ -1,5 +1,6 @@
 package io.milena.sql.server;
 
+import io.milena.http.sql.SqlRelayApi;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.engine.Setting;
 import io.milena.sql.kafka.StatementException;
@@ -47,7 +48,7 @@ record ServerSettings(
     });
 
     String serviceId = given.getOrDefault(ServerDirectory.SERVICE_ID, "default");
-    if (!serviceId.matches("[\\w.-]{1,100}")) {
+    if (!SqlRelayApi.isServiceId(serviceId)) {
       throw new ConfigException(
           ServerDirectory.SERVICE_ID, serviceId, "use up to 100 letters, digits, '.', '_' and '-'");
     }

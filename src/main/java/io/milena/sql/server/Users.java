@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -100,6 +101,25 @@ final class Users {
             && protocol(settings.client()).startsWith("SASL")
             && verify(credentials[0], credentials[1]);
     return isValid ? Optional.of(named(credentials[0])) : Optional.empty();
+  }
+
+  /** Returns a client for the private APIs that has the server's own credentials. */
+  PrivateClient operatorClient() {
+    return privateClient(settings.client());
+  }
+
+  /**
+   * Returns the user for a principal that a node has authenticated. It is empty unless that is a
+   * SCRAM user, because the server could not detect that any other user has been deleted.
+   */
+  Optional<User> attested(KafkaPrincipal principal) {
+    boolean canDelegate =
+        protocol(settings.client()).startsWith("SASL")
+            && principal.getPrincipalType().equals(KafkaPrincipal.USER_TYPE)
+            && !principal.getName().equals(User.OPERATOR);
+    return canDelegate
+        ? Optional.of(named(principal.getName())).filter(user -> user.exists().getAsBoolean())
+        : Optional.empty();
   }
 
   private static String[] basicCredentials(String authorization) {
