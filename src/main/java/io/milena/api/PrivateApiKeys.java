@@ -80,5 +80,11 @@ public final class PrivateApiKeys {
   /** Relays HTTP requests to a SQL server that polls; see the package {@code http.sql}. */
   public static final short SQL_RELAY = 0x4D30;
 
+  /** Verifies and returns batches of a replica, for a node that is repairing its own. */
+  public static final short REPLICA_BATCHES = 0x4D40;
+
+  /** Returns the progress of scrubbing on the node, and optionally starts a pass. */
+  public static final short SCRUB = 0x4D41;
+
   private PrivateApiKeys() {}
 }

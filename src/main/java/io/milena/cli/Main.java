@@ -5,6 +5,7 @@ import io.milena.cli.certs.CertsCommand;
 import io.milena.cli.cluster.ClusterCommand;
 import io.milena.cli.cluster.FeaturesCommand;
 import io.milena.cli.cluster.ReadyCommand;
+import io.milena.cli.cluster.ScrubCommand;
 import io.milena.cli.cluster.UnregisterCommand;
 import io.milena.cli.connect.ConnectCommand;
 import io.milena.cli.groups.GroupsCommand;
@@ -65,6 +66,7 @@ import picocli.CommandLine.ScopeType;
       TokenCommand.class,
       QuotasCommand.class,
       LogCommand.class,
+      ScrubCommand.class,
       PerfCommand.class,
       PrepareCommand.class,
       CompletionCommand.class,

@@ -14,6 +14,7 @@ import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.replication.ReplicaDirectory;
+import io.milena.replication.actor.scrub.ScrubStatus;
 import io.milena.schema.store.SchemaStore;
 import io.milena.security.Authorizer;
 import java.util.List;
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the client for the inter-node APIs
  * @param jobs takes and acknowledges the jobs of share groups at their leaders
  * @param sqlRelay the SQL servers that are connected to this node
+ * @param scrub the progress of scrubbing
  */
 public record HttpNode(
     String clusterId,
@@ -65,6 +67,7 @@ public record HttpNode(
     PrivateClient nodes,
     JobApi jobs,
     SqlRelayApi sqlRelay,
+    Supplier<ScrubStatus> scrub,
     Clock clock) {
 
   /**

@@ -14,7 +14,6 @@ import io.milena.log.recovery.OpenState;
 import io.milena.log.recovery.RecoveryReport;
 import io.milena.log.segment.BatchScanner;
 import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.LogView;
@@ -714,31 +713,6 @@ public final class PartitionLog implements ReplicatedLog {
       LogFiles.deleteRecursively(log.directory);
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "deleting it", e);
-    }
-  }
-
-  /**
-   * Validates the batch that contains an offset. Returns a description of the problem if the batch
-   * is corrupt or cannot be located, and empty otherwise.
-   */
-  public Optional<String> faultAt(long offset) {
-    PublishedView current = log.view;
-    try {
-      SegmentReader reader = current.reader(current.floor(offset));
-      SegmentReader.Located batch = reader.find(offset);
-      if (batch == null) {
-        return Optional.empty();
-      }
-      long end = (long) batch.positionBytes() + batch.header().sizeBytes();
-      BatchScanner scanner =
-          BatchScanner.verifying(reader.segment().channel(), batch.positionBytes(), end);
-      return scanner.next() == null
-          ? Optional.of(reader.segment().file().getFileName() + ": " + scanner.fault())
-          : Optional.empty();
-    } catch (CorruptSegmentException corruption) {
-      return Optional.of(String.valueOf(corruption.getMessage()));
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "checking it at offset " + offset, e);
     }
   }
 

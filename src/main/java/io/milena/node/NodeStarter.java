@@ -14,6 +14,8 @@ import io.milena.api.Policies;
 import io.milena.api.nodes.QuarantinedLogsApi;
 import io.milena.api.nodes.QuotaUtilizationApi;
 import io.milena.api.peer.PeerCalls;
+import io.milena.api.scrub.ReplicaBatchesApi;
+import io.milena.api.scrub.ScrubApi;
 import io.milena.api.share.ExpiredMembers;
 import io.milena.api.share.group.LeaderOffsets;
 import io.milena.api.share.group.StateTaskRunner;
@@ -85,10 +87,12 @@ import io.milena.node.settings.component.GroupSettings;
 import io.milena.node.settings.component.LeadershipSettings;
 import io.milena.node.settings.component.ReplicaSettings;
 import io.milena.node.settings.component.SaslSettings;
+import io.milena.node.settings.component.ScrubbingSettings;
 import io.milena.node.settings.component.TransactionSettings;
 import io.milena.replication.actor.IsrProposalContext;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.LogDirectories;
+import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.schema.store.SchemaRegistry;
 import io.milena.security.Authorizer;
 import io.milena.security.ServerPlugins;
@@ -303,6 +307,8 @@ final class NodeStarter {
             sharePartitions,
             queues);
     apisOfNodes.add(new QuarantinedLogsApi(directories::quarantined, threads.io()));
+    apisOfNodes.add(new ReplicaBatchesApi(services.replicas(), threads.io()));
+    apisOfNodes.add(new ScrubApi(services.replicas().scrubber()));
     JobApi jobs = ShareDelivery.jobs(system, sharePartitions, identity, services, clock);
     apisOfNodes.add(jobs);
     SqlRelayApi sqlRelay = new SqlRelayApi();
@@ -392,11 +398,11 @@ final class NodeStarter {
     Registration registration =
         new Registration(
             member, clusterIdentity, self, identity.staticConfig(), disksFailed, starting);
-    LocalReplicas replicas = replicas(system, metadata, registration);
-    NodeLogDirectories used = new NodeLogDirectories(directories, replicas);
-    ProducerIds producerIds = new ProducerIds(metadata, nodeId, registration::nodeEpoch);
     PrivateClient nodes =
         PrivateClient.ofNode(config.security().betweenNodes(), clusterIdentity.secret());
+    LocalReplicas replicas = replicas(system, metadata, registration, nodes);
+    NodeLogDirectories used = new NodeLogDirectories(directories, replicas);
+    ProducerIds producerIds = new ProducerIds(metadata, nodeId, registration::nodeEpoch);
     Duration isolationTimeout = MetadataSettings.isolationTimeout(config);
     LeaderLookup lookup =
         new LeaderLookup(
@@ -594,6 +600,7 @@ final class NodeStarter {
         services.nodes(),
         jobs,
         sqlRelay,
+        services.replicas().scrubber()::status,
         clock);
   }
 
@@ -622,7 +629,10 @@ final class NodeStarter {
   }
 
   private LocalReplicas replicas(
-      ActorSystem<Void> system, MetadataService metadata, Registration registration) {
+      ActorSystem<Void> system,
+      MetadataService metadata,
+      Registration registration,
+      PrivateClient nodes) {
     LocalReplicas replicas =
         new LocalReplicas(
             nodeId,
@@ -643,7 +653,11 @@ final class NodeStarter {
             return NodeStarter.spawn(system, behavior, name);
           }
         },
-        new IsrProposalContext(metadata, registration::nodeEpoch, ReplicaSettings.lagMax(config)));
+        new IsrProposalContext(metadata, registration::nodeEpoch, ReplicaSettings.lagMax(config)),
+        new ScrubContext(
+            ScrubbingSettings.of(config),
+            data.scrubCursor(),
+            ReplicaBatchesApi.client(nodes, metadata::image)));
     return replicas;
   }
 

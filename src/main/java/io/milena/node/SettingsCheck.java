@@ -16,6 +16,7 @@ import io.milena.node.settings.component.AuthorizerSettings;
 import io.milena.node.settings.component.GroupSettings;
 import io.milena.node.settings.component.NetworkSettings;
 import io.milena.node.settings.component.PluginSettings;
+import io.milena.node.settings.component.ScrubbingSettings;
 import java.util.Map;
 import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
@@ -66,6 +67,7 @@ final class SettingsCheck {
     var _ = GroupSettings.of(values);
     var _ = NodeSettings.cleaner(values);
     var _ = AuthorizerSettings.builtIn(values, Clock.system());
+    var _ = ScrubbingSettings.of(config);
     var _ = Replication.settings(config);
     var _ = HttpPortSettings.of(config);
     var _ = HttpPortSettings.advertised(config);

@@ -3,6 +3,7 @@ package io.milena.replication;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.producer.ActiveProducer;
+import io.milena.log.segment.RepairOutcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -108,18 +109,23 @@ public interface Replica {
   CompletionStage<Void> onLeaderResponse(LeaderResponse response);
 
   /**
-   * Reports that the records at an offset may be corrupt. If they are, this replica is repaired
-   * from its leader, or from another in-sync replica that takes over as the leader. If there is no
-   * such replica, it continues unchanged.
+   * Verifies the batch at an offset, and repairs it from another replica if it is corrupt. This is
+   * for followers and coordinators, which cannot continue without the batch. If necessary, this
+   * replica leaves the ISR even if that then has fewer than {@code min.insync.replicas} members.
+   * This method never blocks.
+   *
+   * @return a stage that never completes exceptionally
    */
-  default void suspect(long offset) {}
+  default CompletionStage<RepairOutcome> repair(long offset) {
+    return CompletableFuture.completedStage(RepairOutcome.UNREPAIRABLE);
+  }
 
   /**
-   * Reports that a reader has found a corrupt batch. If enough other replicas are in sync, this
-   * replica is repaired as with {@link #suspect}. Otherwise it stays in service, because an old
-   * corrupt batch must not block producers.
+   * Reports that a client's read has found a corrupt batch, and starts a {@link #repair}. The
+   * replica leaves the ISR only if enough others are in sync, because an old corrupt batch must not
+   * block producers.
    *
-   * @return whether the reader should fetch from another replica
+   * @return whether the client should retry; false if the batch could not be repaired
    */
   default boolean onCorruptRead(long offset) {
     return false;

@@ -262,11 +262,6 @@ public final class ReplicaCore {
     return role == ReplicaRole.FOLLOWER && !isDeposed;
   }
 
-  /** Returns whether this replica is the leader and another replica is in sync. */
-  public boolean hasSuccessor() {
-    return progress != null && progress.inSyncCount() > 1;
-  }
-
   /** See {@link LeaderProgress#waitsFor}. The list is empty if this replica is not the leader. */
   public List<Integer> waitsFor() {
     return progress == null ? List.of() : progress.waitsFor();

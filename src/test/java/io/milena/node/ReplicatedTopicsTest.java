@@ -3,6 +3,7 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.InvariantViolation;
+import io.milena.cli.Commands;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -248,11 +249,14 @@ class ReplicatedTopicsTest {
   }
 
   private static void flipBit(Path file) throws IOException {
+    flipBit(file, Files.size(file) / 2);
+  }
+
+  private static void flipBit(Path file, long position) throws IOException {
     try (RandomAccessFile log = new RandomAccessFile(file.toFile(), "rw")) {
-      long middle = log.length() / 2;
-      log.seek(middle);
+      log.seek(position);
       int was = log.read();
-      log.seek(middle);
+      log.seek(position);
       log.write(was ^ 1);
     }
   }
@@ -297,7 +301,7 @@ class ReplicatedTopicsTest {
    * restart.
    */
   @Test
-  void leaderWithCorruptRecordsResignsAndIsRestored() throws Exception {
+  void leaderWithCorruptRecordsIsRepairedWhenFollowerNeedsThem() throws Exception {
     try (KafkaProducer<String, String> producer = producer()) {
       acknowledged(send(producer, 0, 3_000));
     }
@@ -345,6 +349,30 @@ class ReplicatedTopicsTest {
                 valid.length / 2 + 1),
         "the corrupt replica is repaired");
     Await.until(this::everyReplicaIsInSync, "every replica in sync again");
+  }
+
+  @Test
+  void scrubRepairsReplicasThatAreEachCorruptInDifferentPlaces() throws Exception {
+    try (KafkaProducer<String, String> producer = producer()) {
+      acknowledged(send(producer, 0, 3_000));
+    }
+    awaitSameBytesEverywhere();
+    Map<String, byte[]> valid = segments(1);
+    for (int node : nodes.keySet()) {
+      flipBit(log(node, 0), Files.size(log(node, 0)) * node / 4);
+    }
+    int leader = partitions().getFirst().leader().id();
+
+    // The pass verifies the topics of the other tests too, which contain no corruption.
+    String output =
+        Commands.run(0, "scrub", "--start", "--wait", "--bootstrap", nodes.get(2).bootstrap());
+
+    assertThat(output).containsPattern("(?m)^ +3 +idle +\\d{4}-");
+    for (int node : nodes.keySet()) {
+      assertThat(isSame(valid, segments(node))).as("node %d is repaired", node).isTrue();
+    }
+    assertThat(partitions().getFirst().leader().id()).isEqualTo(leader);
+    assertEachOnce(3_000);
   }
 
   @Test

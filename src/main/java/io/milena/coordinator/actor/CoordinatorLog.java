@@ -10,9 +10,11 @@ import io.milena.coordinator.Moment;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.BatchLayout;
+import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.log.segment.RegionReader;
+import io.milena.log.segment.RepairOutcome;
 import io.milena.replication.Replica;
 import java.io.IOException;
 import java.util.HashMap;
@@ -21,8 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
@@ -44,6 +48,9 @@ final class CoordinatorLog {
 
   /** The number of bytes read at a time. A larger batch is still read completely. */
   private static final int READ_BYTES = 1 << 20;
+
+  /** How long loading waits for the repair of a corrupt batch before it fails and is retried. */
+  private static final long REPAIR_TIMEOUT_SECONDS = 10;
 
   private static final short ALL_IN_SYNC_REPLICAS = -1;
 
@@ -148,17 +155,7 @@ final class CoordinatorLog {
     long offset = log.logStartOffset();
     long endOffset = log.logEndOffset();
     while (offset < endOffset) {
-      FileRegion region = log.read(offset, READ_BYTES, endOffset, true);
-      MemoryRecords records = RegionReader.read(region);
-      long nextOffset = offset;
-      for (MutableRecordBatch batch : records.batches()) {
-        if (!batch.isValid()) {
-          skipCorruptBatch(batch);
-        } else {
-          replay.take(batch, offset);
-        }
-        nextOffset = Math.max(nextOffset, batch.nextOffset());
-      }
+      long nextOffset = replayChunk(log, offset, endOffset, replay);
       if (nextOffset == offset) {
         // Compaction may have removed the tail of the log, so there is nothing more to read.
         break;
@@ -168,12 +165,46 @@ final class CoordinatorLog {
     return replay.found();
   }
 
+  /** Replays the batches of one read, and returns the offset after them. */
+  private long replayChunk(LogView log, long offset, long endOffset, Replay replay)
+      throws IOException {
+    long nextOffset = offset;
+    try {
+      FileRegion region = log.read(offset, READ_BYTES, endOffset, true);
+      for (MutableRecordBatch batch : RegionReader.read(region).batches()) {
+        if (!batch.isValid()) {
+          onCorruptBatch(batch, nextOffset);
+        } else {
+          replay.take(batch, offset);
+        }
+        nextOffset = Math.max(nextOffset, batch.nextOffset());
+      }
+      return nextOffset;
+    } catch (CorruptSegmentException | CorruptRecordException corruptHeader) {
+      var _ = replica.repair(nextOffset);
+      throw corruptHeader;
+    }
+  }
+
   /**
-   * Skips a corrupt batch and reports it to the replica. If another replica is in sync, it becomes
-   * the leader. Otherwise the coordinator continues with the valid records.
+   * Skips a corrupt batch if no other replica can provide it. The coordinator then continues with
+   * the valid records.
+   *
+   * @param offset the offset after the preceding batch
+   * @throws IOException if the batch has been or may still be repaired, so that loading must be
+   *     retried
    */
-  private void skipCorruptBatch(MutableRecordBatch corrupt) {
-    replica.suspect(corrupt.baseOffset());
+  private void onCorruptBatch(MutableRecordBatch corrupt, long offset) throws IOException {
+    RepairOutcome outcome =
+        replica
+            .repair(offset)
+            .toCompletableFuture()
+            .copy()
+            .completeOnTimeout(RepairOutcome.POSTPONED, REPAIR_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .join();
+    if (outcome != RepairOutcome.UNREPAIRABLE) {
+      throw new IOException("the batch at offset " + offset + " is corrupt and is being repaired");
+    }
     LOG.error(
         "Skipping corrupt batch in {} at offsets {} to {}: its records are lost, and the"
             + " coordinator continues from the preceding state",

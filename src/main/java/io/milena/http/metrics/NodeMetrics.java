@@ -71,6 +71,7 @@ public final class NodeMetrics implements RequestMeter {
     registry.getPrometheusRegistry().register(new PartitionCollector(node));
     registry.getPrometheusRegistry().register(new ClusterCollector(node));
     registry.getPrometheusRegistry().register(new GroupCollector(node));
+    registry.getPrometheusRegistry().register(new ScrubCollector(node));
     registry.getPrometheusRegistry().register(lags);
     registry.getPrometheusRegistry().register(queues);
     registry.getPrometheusRegistry().register(quorum);

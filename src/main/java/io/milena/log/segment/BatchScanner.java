@@ -29,6 +29,9 @@ public final class BatchScanner {
   private final ByteBuffer buffer;
   private final CRC32C crc = new CRC32C();
 
+  /** The power of two to which the position and the size of each read are aligned. */
+  private int blockBytes = 1;
+
   /** File position of the buffer's first byte; the buffer holds bytes from 0 to its limit. */
   private long bufferPosition;
 
@@ -65,6 +68,14 @@ public final class BatchScanner {
   public static BatchScanner verifying(
       FileChannel channel, long from, long end, ByteBuffer buffer) {
     return new BatchScanner(channel, from, end, true, buffer);
+  }
+
+  /** Returns a verifying scanner for direct I/O. The buffer must hold at least two blocks. */
+  static BatchScanner aligned(
+      FileChannel channel, long from, long end, ByteBuffer buffer, int blockBytes) {
+    BatchScanner scanner = verifying(channel, from, end, buffer);
+    scanner.blockBytes = blockBytes;
+    return scanner;
   }
 
   /**
@@ -163,10 +174,11 @@ public final class BatchScanner {
     if (from >= bufferPosition && from + bytes <= bufferPosition + buffer.limit()) {
       return;
     }
-    bufferPosition = from;
-    buffer.clear().limit((int) Math.min(buffer.capacity(), end - from));
-    while (buffer.position() < bytes) {
-      if (channel.read(buffer, from + buffer.position()) < 0) {
+    bufferPosition = from & -blockBytes;
+    long alignedEnd = (end + blockBytes - 1) & -blockBytes;
+    buffer.clear().limit((int) Math.min(buffer.capacity(), alignedEnd - bufferPosition));
+    while (bufferPosition + buffer.position() < from + bytes) {
+      if (channel.read(buffer, bufferPosition + buffer.position()) < 0) {
         throw new IOException("the file ends before byte " + (from + bytes));
       }
     }

@@ -312,6 +312,15 @@ public final class Segment {
     }
   }
 
+  /** Restores corrupt batches by writing their original bytes over them. Does not flush. */
+  public void overwrite(int position, ByteBuffer batches) throws IOException {
+    FileChannel target = channel();
+    for (long at = position; batches.hasRemaining(); ) {
+      at += target.write(batches, at);
+    }
+    clearPositionCaches(); // A corrupt base offset may have produced a wrong hint.
+  }
+
   /** Truncates any bytes that a failed write left after the end of the segment. */
   public void discardPartialWrite() throws IOException {
     channel().truncate(sizeBytes);

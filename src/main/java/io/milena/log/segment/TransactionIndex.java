@@ -163,7 +163,7 @@ public final class TransactionIndex implements Closeable {
   }
 
   /** Returns all entries in order. */
-  List<Entry> entries() throws IOException {
+  public List<Entry> entries() throws IOException {
     int count = entryCount;
     List<Entry> entries = new ArrayList<>(count);
     if (count == 0) {

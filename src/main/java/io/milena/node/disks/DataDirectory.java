@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
  * DIR/log-dirs            the log directories when the node last ran, one per line; those inside
  *                         DIR are relative, so that DIR can be moved
  * DIR/metadata/           the journal and snapshots of the metadata quorum
+ * DIR/scrub-cursor        the progress of scrubbing
  * DIR/milena.conf         this node's own settings, see {@link io.milena.node.joining.FirstStart}
  * DIR/logs/milena.log     the output of a node that was started with --daemon
  * DIR/milena.pid, DIR/milena.ready   exist while a node runs
@@ -199,6 +200,11 @@ public final class DataDirectory implements AutoCloseable {
   /** Returns the default directory for partition replicas. */
   LogDirectory partitions() {
     return partitions;
+  }
+
+  /** Returns the file that stores the progress of scrubbing. */
+  public Path scrubCursor() {
+    return root.resolve("scrub-cursor");
   }
 
   /** Returns the directory of the metadata journal. */

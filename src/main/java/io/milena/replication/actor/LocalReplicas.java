@@ -1,9 +1,12 @@
 package io.milena.replication.actor;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import io.milena.common.Clock;
 import io.milena.log.LogDirectory;
+import io.milena.log.scrub.VerifiedBatches;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService.MetadataListener;
 import io.milena.metadata.image.MetadataDelta;
@@ -20,6 +23,10 @@ import io.milena.replication.actor.replica.DiskSpace;
 import io.milena.replication.actor.replica.ReplicaActor;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.replication.actor.scrub.CorruptionRepairs;
+import io.milena.replication.actor.scrub.ScrubContext;
+import io.milena.replication.actor.scrub.Scrubber;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -87,6 +94,8 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private final ReplicaRoles roles;
   private final ReplicaMaintenance maintenance;
   private @Nullable ActorRef<IsrActor.Command> inSync;
+  private volatile @Nullable CorruptionRepairs corruptions;
+  private volatile @Nullable Scrubber scrubber;
 
   /**
    * Whether an image has contained the registration of this incarnation of the node. Earlier images
@@ -146,7 +155,13 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    *
    * @param spawner spawns the top-level actors
    */
-  public void start(Spawner spawner, IsrProposalContext proposals) {
+  public void start(Spawner spawner, IsrProposalContext proposals, ScrubContext scrubbing) {
+    CorruptionRepairs repairs =
+        new CorruptionRepairs(
+            nodeId, proposals.metadata()::image, scrubbing.peers(), cleaner::resume, clock);
+    corruptions = repairs;
+    scrubber =
+        new Scrubber(assigned::all, repairs, scrubbing.settings(), scrubbing.cursorFile(), clock);
     ActorRef<IsrActor.Command> isrManager =
         spawner.spawn(IsrActor.create(nodeId, assigned, proposals, clock), "in-sync");
     inSync = isrManager;
@@ -175,6 +190,22 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
 
   ReplicaMaintenance maintenance() {
     return maintenance;
+  }
+
+  /** Returns the scrubber, which exists once {@link #start} has been called. */
+  public Scrubber scrubber() {
+    return requireNonNull(scrubber);
+  }
+
+  /** See {@link CorruptionRepairs#readForPeer}. */
+  public VerifiedBatches readForPeer(
+      Uuid topicId, TopicPartition partition, long offset, boolean withBytes)
+      throws IOException, InterruptedException {
+    ReplicaHandle handle = assigned.find(partition);
+    if (handle == null || !handle.topicId().equals(topicId)) {
+      throw new IOException("this node has no replica of " + partition);
+    }
+    return requireNonNull(corruptions).readForPeer(handle, offset, withBytes);
   }
 
   /** Applies new log cleaner settings. */
@@ -332,6 +363,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     directories.forgetOtherTopics(partition, topicId);
     ReplicaHandle handle =
         new ReplicaHandle(partition, topicId, setId, () -> directories.offsetsAtStart(partition));
+    handle.repairs(requireNonNull(corruptions));
     LogDirectory noted = directories.checkpointedIn(partition);
     if (noted != null) {
       handle.directory(noted);
@@ -433,6 +465,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     io.execute(strays::deleteFiles);
     io.execute(() -> moves.resume(directories, assigned));
     cleaner.start();
+    scrubber().start();
   }
 
   /**
@@ -483,6 +516,8 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private void stopBackgroundWork() {
     failures.stopReports();
     removal.leaveFiles();
+    requireNonNull(corruptions).stop();
+    scrubber().stop();
     cleaner.stop();
     moves.stop();
   }

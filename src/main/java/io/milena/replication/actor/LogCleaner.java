@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * <p>Logs that are not compacted, or have not grown since they were last found clean, are skipped.
  *
  * <p>If compaction fails, the error is logged once and the log is treated as uncleanable until its
- * topic is reconfigured or the node restarts. A full disk or a concurrent change of the log does
- * not count as a failure, and compaction is retried.
+ * topic is reconfigured, the log is repaired or the node restarts. A full disk or a concurrent
+ * change of the log does not count as a failure, and compaction is retried.
  */
 final class LogCleaner {
 
@@ -124,6 +124,14 @@ final class LogCleaner {
                     .start(() -> work(number, pace)),
                 pace);
           });
+    }
+  }
+
+  /** Makes a log cleanable again after its corruption has been repaired. */
+  synchronized void resume(ReplicaHandle handle) {
+    State state = states.get(handle);
+    if (state != null) {
+      state.failedConfig = null;
     }
   }
 

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the roles and configurations in metadata images to the replicas of this node. Confined to
@@ -60,7 +59,6 @@ final class ReplicaRoles {
    */
   void assign(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
     handle.hasOthers(set.replicas().size() > 1);
-    handle.othersSuffice(othersSuffice(handle.config(), set));
     if (isOfThisIncarnation(image)) {
       failures.compare(handle, set.offline().contains(nodeId));
     }
@@ -90,11 +88,6 @@ final class ReplicaRoles {
       role = new ReplicaCommand.Follow(set.leaderEpoch(), set.leader());
     }
     handle.assign(role);
-  }
-
-  private boolean othersSuffice(@Nullable ReplicaConfig config, ReplicaSetImage set) {
-    long others = set.isr().stream().filter(node -> node != nodeId).count();
-    return config != null && others >= set.minInSyncReplicas(config.minInSyncReplicas());
   }
 
   /**

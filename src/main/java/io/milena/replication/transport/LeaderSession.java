@@ -439,7 +439,7 @@ final class LeaderSession
             read.offset,
             follower,
             String.valueOf(read.failure()));
-        replica.suspect(read.offset);
+        var _ = replica.repair(read.offset);
         error = Errors.KAFKA_STORAGE_ERROR;
       }
       records = read.records();

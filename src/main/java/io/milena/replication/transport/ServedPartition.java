@@ -99,8 +99,8 @@ final class ServedPartition implements Runnable {
     }
     Replica current = replica;
     if (newLogEndOffset == sentFrom && current != null) {
-      current.suspect(
-          newLogEndOffset); // The follower could not append the records from this offset.
+      // The follower could not append the records from this offset.
+      var _ = current.repair(newLogEndOffset);
     }
     sentFrom = NOT_SENT;
     positioned = true;

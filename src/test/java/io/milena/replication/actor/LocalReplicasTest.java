@@ -13,6 +13,8 @@ import io.milena.log.LogDirectory;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.LogConfig;
+import io.milena.log.scrub.VerifiedBatches;
+import io.milena.log.segment.RepairOutcome;
 import io.milena.metadata.Decision;
 import io.milena.metadata.DecisionContext;
 import io.milena.metadata.MetadataCore;
@@ -31,7 +33,12 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.replication.actor.scrub.ScrubContext;
+import io.milena.replication.actor.scrub.ScrubSettings;
+import io.milena.replication.actor.scrub.ScrubStatus;
+import io.milena.replication.actor.scrub.Scrubber;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -132,7 +139,12 @@ class LocalReplicasTest {
             return testKit.spawn(behavior, name + "-" + incarnation);
           }
         },
-        new IsrProposalContext(new DecidingMetadata(), () -> 1, LAG_MAX));
+        new IsrProposalContext(new DecidingMetadata(), () -> 1, LAG_MAX),
+        new ScrubContext(
+            new ScrubSettings(Duration.ZERO, 1L << 30),
+            directory.resolve("scrub-cursor"),
+            // The other node has the first two records, and has verified them.
+            (_, _, _, _, _) -> new VerifiedBatches(0, 2, 2, false, ByteBuffer.allocate(0))));
     image = MetadataImage.EMPTY;
   }
 
@@ -154,6 +166,7 @@ class LocalReplicasTest {
 
   @AfterEach
   void stop() {
+    replicas.abandon();
     testKit.shutdownTestKit();
     threads.shutdownNow();
     threads.close(); // Waits for threads that still write to the directory.
@@ -492,12 +505,45 @@ class LocalReplicasTest {
     assertThat(replicas.find(PARTITION).onCorruptRead(0)).isFalse();
   }
 
+  @Test
+  void scrubResumesAtItsCursorAndReportsCorruptionOfTheOnlyReplica() throws Exception {
+    apply(new MetadataRecord.ReplicaSetChanged(set(0, List.of(1), 1, 4, false)));
+    awaitTrue(() -> hasRole(ReplicaRole.LEADER, 4));
+    assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
+    Path log = directory.resolve("t-0/00000000000000000000.log");
+    byte[] bytes = Files.readAllBytes(log);
+    bytes[bytes.length - 1] ^= 1;
+    // An earlier incarnation has stopped after partition 0 in a pass that an operator requested.
+    Files.writeString(directory.resolve("scrub-cursor"), "0\n5\n0\ntrue\ntrue\nt\n1\n0\n77\n0\n");
+    restart(() -> Files.write(log, bytes));
+    apply(
+        new MetadataRecord.ReplicaSetChanged(set(0, List.of(1), 1, 5, false)),
+        new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
+    replicas.allOpened().toCompletableFuture().get();
+    Scrubber scrubber = replicas.scrubber();
+    scrubber.start();
+    awaitTrue(() -> !scrubber.status().running());
+    assertThat(scrubber.status())
+        .returns(77L, ScrubStatus::passBytes)
+        .returns(0, ScrubStatus::unrepaired);
+
+    scrubber.requestPass();
+    awaitTrue(() -> !scrubber.status().running());
+    assertThat(scrubber.status())
+        .returns(1L, ScrubStatus::corruptionsTotal)
+        .returns(1, ScrubStatus::unrepaired);
+    assertThat(hasRole(ReplicaRole.LEADER, 5)).isTrue();
+    assertThat(log).hasBinaryContent(bytes);
+    replicas.close((_, _) -> {});
+    assertThat(Files.readAllLines(directory.resolve("scrub-cursor")).get(3)).isEqualTo("false");
+  }
+
   private ReplicaSetImage setOfPartition() {
     return image.replicaSetOf(image.topic(TOPIC).partitions().get(0));
   }
 
   @Test
-  void corruptLeaderTruncatesAndFollowsOnceAnotherNodeLeads() throws Exception {
+  void leaderWithCorruptRecordThatNoOtherNodeHasTruncatesAndFollows() throws Exception {
     for (int i = 0; i < 4; i++) {
       assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
     }
@@ -506,7 +552,7 @@ class LocalReplicasTest {
     bytes[bytes.length * 3 / 4 - 1] ^= 1;
     Files.write(log, bytes);
     Replica replica = replicas.find(PARTITION);
-    replica.suspect(1);
+    assertThat(replica.repair(1).toCompletableFuture().get()).isEqualTo(RepairOutcome.VALID);
     deciding = true;
     replicas.reportOffline();
     assertThat(hasRole(ReplicaRole.LEADER, 3)).as("that record is valid").isTrue();

@@ -16,7 +16,6 @@ import io.milena.replication.IsrListener;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
-import io.milena.replication.ReplicaRole;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
@@ -181,7 +180,6 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
             core.acknowledge();
           }
         }
-        case ReplicaCommand.Suspect(long offset) -> onSuspect(offset);
         case ReplicaCommand.GetWaitsFor(var reply) -> reply.complete(core.waitsFor());
         case ReplicaCommand.GetProducers(var reply) -> reply.complete(log.activeProducers());
         case ReplicaCommand.ExpectTransaction(long producerId, short epoch, var reply) ->
@@ -359,20 +357,6 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     if (core.onFollowerPosition(fetched.position())) {
       publish();
       core.acknowledge();
-    }
-  }
-
-  /**
-   * Validates the batch at an offset if another replica can be the leader.
-   *
-   * @throws LogFailedException if the batch is corrupt
-   */
-  private void onSuspect(long offset) {
-    if (core.hasSuccessor() || core.role() == ReplicaRole.FOLLOWER) {
-      log.faultAt(offset)
-          .ifPresent(fault -> {
-            throw LogFailedException.lostRecords(log.directory(), fault, offset);
-          });
     }
   }
 

@@ -68,9 +68,6 @@ public sealed interface ReplicaCommand {
   record ExpectTransaction(long producerId, short epoch, CompletableFuture<Long> reply)
       implements ReplicaCommand {}
 
-  /** See {@link io.milena.replication.Replica#suspect}. */
-  record Suspect(long offset) implements ReplicaCommand {}
-
   /** See {@link io.milena.replication.LeaderProgress#join}. */
   record Join(int leaderEpoch, int nodeId, long nodeEpoch) implements ReplicaCommand {}
 

@@ -7,6 +7,7 @@ import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.producer.ActiveProducer;
 import io.milena.log.segment.LogFailedException;
+import io.milena.log.segment.RepairOutcome;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.Replica;
@@ -79,7 +80,7 @@ public final class ReplicaHandle implements Replica {
 
   private volatile boolean hasLog;
   private volatile boolean hasOthers;
-  private volatile boolean othersSuffice;
+  private volatile @Nullable Repairs repairs;
   private volatile boolean diskFull;
 
   /** The current or last known directory of the log, or null if it is not known yet. */
@@ -176,9 +177,18 @@ public final class ReplicaHandle implements Replica {
     hasOthers = others;
   }
 
-  /** Sets whether the other replicas satisfy {@code min.insync.replicas} without this one. */
-  public void othersSuffice(boolean suffice) {
-    othersSuffice = suffice;
+  /** Repairs the corruption that readers of a replica find. */
+  public interface Repairs {
+    /** See {@link Replica#repair}. */
+    CompletionStage<RepairOutcome> repair(ReplicaHandle replica, long offset);
+
+    /** See {@link Replica#onCorruptRead}. */
+    boolean onCorruptRead(ReplicaHandle replica, long offset);
+  }
+
+  /** Sets the receiver of corruption reports. */
+  public void repairs(Repairs newRepairs) {
+    repairs = newRepairs;
   }
 
   /** Returns the ID of the partition's current replica set. */
@@ -289,17 +299,15 @@ public final class ReplicaHandle implements Replica {
   }
 
   @Override
-  public void suspect(long offset) {
-    tell(new ReplicaCommand.Suspect(offset));
+  public CompletionStage<RepairOutcome> repair(long offset) {
+    Repairs present = repairs;
+    return present == null ? Replica.super.repair(offset) : present.repair(this, offset);
   }
 
   @Override
   public boolean onCorruptRead(long offset) {
-    boolean leave = othersSuffice;
-    if (leave) {
-      suspect(offset);
-    }
-    return leave;
+    Repairs present = repairs;
+    return present != null && present.onCorruptRead(this, offset);
   }
 
   @Override
@@ -534,7 +542,6 @@ public final class ReplicaHandle implements Replica {
           ReplicaCommand.StepDown _,
           ReplicaCommand.Join _,
           ReplicaCommand.Withdraw _,
-          ReplicaCommand.Suspect _,
           ReplicaCommand.Review _,
           ReplicaCommand.Isolated _,
           ReplicaCommand.Reconfigure _,

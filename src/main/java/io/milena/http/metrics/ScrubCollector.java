@@ -1,0 +1,48 @@
+package io.milena.http.metrics;
+
+import io.milena.http.HttpNode;
+import io.milena.replication.actor.scrub.ScrubStatus;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+
+/** Collects the progress of scrubbing, and the corruption that was found on this node. */
+final class ScrubCollector implements MultiCollector {
+
+  private final HttpNode node;
+
+  ScrubCollector(HttpNode node) {
+    this.node = node;
+  }
+
+  @Override
+  public MetricSnapshots collect() {
+    ScrubStatus status = node.scrub().get();
+    long sinceMs = status.completedMs() > 0 ? status.completedMs() : status.startedMs();
+    return MetricSnapshots.of(
+        new Samples("milena_scrub_verified_bytes", "Bytes that scrubbing has verified")
+            .add(status.verifiedBytesTotal())
+            .counter(),
+        new Samples(
+                "milena_scrub_age_seconds",
+                "Time since a scrub pass last completed, or since the first one started")
+            .add(sinceMs == 0 ? 0 : (node.clock().wallClockMs() - sinceMs) / 1000)
+            .gauge(),
+        new Samples("milena_scrub_interval_seconds", "Time between scrub passes; 0 if disabled")
+            .add(status.intervalMs() / 1000)
+            .gauge(),
+        new Samples(
+                "milena_scrub_skipped",
+                "Offline replicas and unreadable segments in the current or last scrub pass")
+            .add(status.skipped())
+            .gauge(),
+        new Samples("milena_corruptions_found", "Corrupt ranges found by scrubbing or by readers")
+            .add(status.corruptionsTotal())
+            .counter(),
+        new Samples("milena_corruptions_repaired", "Corrupt ranges repaired from another replica")
+            .add(status.repairsTotal())
+            .counter(),
+        new Samples("milena_corruptions_unrepaired", "Known corrupt ranges that remain")
+            .add(status.unrepaired())
+            .gauge());
+  }
+}

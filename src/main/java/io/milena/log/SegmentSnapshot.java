@@ -1,0 +1,76 @@
+package io.milena.log;
+
+import io.milena.log.segment.LogView;
+import io.milena.log.segment.Segment;
+import io.milena.log.segment.SegmentReader;
+import java.io.IOException;
+import java.util.Arrays;
+
+/**
+ * The segments of a log at one point in time. The snapshot is taken on the log's owner thread, and
+ * any other thread may then read the files. Segments are addressed by their index, with the active
+ * segment last.
+ */
+public final class SegmentSnapshot {
+
+  private final PartitionLog log;
+  private final PublishedView view;
+  private final int truncations;
+  private final long recoveryPoint;
+  private final boolean isCompacted;
+
+  /** Takes a snapshot. Must be called on the log's owner thread. */
+  public SegmentSnapshot(PartitionLog log) {
+    this.log = log;
+    this.view = (PublishedView) log.view();
+    this.truncations = log.truncations();
+    this.recoveryPoint = log.recoveryPoint();
+    this.isCompacted = log.config().compact() || view.compaction().compactedOffset() > 0;
+  }
+
+  public LogView view() {
+    return view;
+  }
+
+  /** Returns the offset below which all records were flushed. */
+  public long recoveryPoint() {
+    return recoveryPoint;
+  }
+
+  /** Returns whether the topic is compacted, or was compacted in the past. */
+  public boolean isCompacted() {
+    return isCompacted;
+  }
+
+  /** Returns the index of the segment that contains an offset, or of the nearest segment. */
+  public int indexOf(long offset) {
+    return view.floor(offset);
+  }
+
+  public boolean isActive(int index) {
+    return index == view.segments().length - 1;
+  }
+
+  public Segment segment(int index) {
+    return view.segments()[index];
+  }
+
+  public SegmentReader reader(int index) throws IOException {
+    return view.reader(index);
+  }
+
+  /** Returns the exclusive end offset of a segment. */
+  public long endOffset(int index) {
+    return isActive(index) ? view.logEndOffset() : segment(index + 1).baseOffset();
+  }
+
+  /**
+   * Returns whether a segment is still part of the log and has not been truncated, so that its
+   * batches are where this snapshot expects them. Must be called on the log's owner thread.
+   */
+  public boolean isCurrent(PartitionLog owned, int index) {
+    return owned == log
+        && owned.truncations() == truncations
+        && Arrays.asList(((PublishedView) owned.view()).segments()).contains(segment(index));
+  }
+}

@@ -1,0 +1,301 @@
+package io.milena.replication.actor.scrub;
+
+import io.milena.common.Clock;
+import io.milena.log.compaction.CompactionThrottle;
+import io.milena.log.scrub.Corruption;
+import io.milena.log.scrub.LogScrub;
+import io.milena.log.scrub.VerifiedBatches;
+import io.milena.log.segment.RepairOutcome;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.replication.actor.replica.ReplicaHandle;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repairs the corruption that readers report, and retries every repair that has failed, including
+ * those of the {@link Scrubber}. It has threads only while there is such work. This class is
+ * thread-safe.
+ */
+public final class CorruptionRepairs implements ReplicaHandle.Repairs {
+
+  private static final Logger LOG = LoggerFactory.getLogger(CorruptionRepairs.class);
+
+  /** More than one, so that verifying a long log on another node does not delay other repairs. */
+  private static final int THREADS = 4;
+
+  /**
+   * The limit on tracked requests, beyond which readers are told to retry, and on tracked corrupt
+   * ranges, beyond which they are logged and left to the next pass.
+   */
+  private static final int TRACKED_MAX = 1_024;
+
+  /** The delay before a failed repair is retried. It doubles with each background retry. */
+  private static final Duration RETRY_MIN = Duration.ofSeconds(5);
+
+  private static final Duration RETRY_MAX = Duration.ofHours(1);
+
+  private record Location(ReplicaHandle replica, long offset) {}
+
+  private record Request(Location location, boolean isUrgent) {}
+
+  /** The latest attempt to serve a request. Guarded by the enclosing instance. */
+  private static final class Attempt {
+    CompletableFuture<RepairOutcome> result = new CompletableFuture<>();
+    RepairOutcome lastOutcome = RepairOutcome.POSTPONED;
+    long retryAtNanos;
+  }
+
+  private final int nodeId;
+  private final Supplier<MetadataImage> images;
+  private final PeerReader peers;
+  private final Consumer<ReplicaHandle> onRepaired;
+  private final Clock clock;
+  private final ScheduledThreadPoolExecutor threads =
+      new ScheduledThreadPoolExecutor(
+          THREADS, Thread.ofPlatform().daemon().name("milena-repair-", 0).factory());
+
+  /** The requests that are in progress or have failed. Guarded by this, like the next fields. */
+  private final Map<Request, Attempt> attempts = new HashMap<>();
+
+  /** The corrupt ranges that remain, each with the number of times that it was reported. */
+  private final Map<Location, Integer> unrepaired = new HashMap<>();
+
+  private long corruptions;
+  private long repairs;
+
+  /**
+   * Creates an instance.
+   *
+   * @param onRepaired is notified when batches of a replica have been restored
+   */
+  public CorruptionRepairs(
+      int nodeId,
+      Supplier<MetadataImage> images,
+      PeerReader peers,
+      Consumer<ReplicaHandle> onRepaired,
+      Clock clock) {
+    this.nodeId = nodeId;
+    this.images = images;
+    this.peers = peers;
+    this.onRepaired = onRepaired;
+    this.clock = clock;
+    threads.setKeepAliveTime(1, TimeUnit.MINUTES);
+    threads.allowCoreThreadTimeOut(true);
+    threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  @Override
+  public synchronized CompletionStage<RepairOutcome> repair(ReplicaHandle replica, long offset) {
+    return attempt(new Request(new Location(replica, offset), true)).result;
+  }
+
+  @Override
+  public synchronized boolean onCorruptRead(ReplicaHandle replica, long offset) {
+    Attempt attempt = attempt(new Request(new Location(replica, offset), false));
+    return replica.hasOthers() && attempt.lastOutcome != RepairOutcome.UNREPAIRABLE;
+  }
+
+  /**
+   * Verifies batches of a local replica for another node, and starts a repair if they are corrupt
+   * here too. Blocks on the disk.
+   *
+   * @throws IOException if the replica's log is not open or cannot be read
+   */
+  public VerifiedBatches readForPeer(ReplicaHandle replica, long offset, boolean withBytes)
+      throws IOException, InterruptedException {
+    if (!replica.isAttached()) {
+      throw new IOException("the log of " + replica.partition() + " is not open");
+    }
+    VerifiedBatches batches =
+        VerifiedBatches.read(LogScrub.snapshot(replica::onActor), offset, withBytes);
+    if (batches.corrupt() && !isKnown(new Location(replica, batches.nextOffset()))) {
+      var _ = onCorruptRead(replica, batches.nextOffset());
+    }
+    return batches;
+  }
+
+  private synchronized boolean isKnown(Location location) {
+    return unrepaired.containsKey(location);
+  }
+
+  /** Returns the attempt for a request, and starts one unless it is running or has just failed. */
+  private Attempt attempt(Request request) {
+    Attempt attempt = attempts.get(request);
+    if (attempt == null) {
+      if (attempts.size() >= TRACKED_MAX) {
+        attempts.values().removeIf(each -> each.result.isDone());
+      }
+      attempt = new Attempt();
+      if (attempts.size() >= TRACKED_MAX || threads.isShutdown()) {
+        attempt.result.complete(RepairOutcome.POSTPONED);
+        return attempt;
+      }
+      attempts.put(request, attempt);
+    } else if (attempt.result.isDone()
+        && clock.monotonicNanos() - attempt.retryAtNanos >= 0
+        && !threads.isShutdown()) {
+      attempt.result = new CompletableFuture<>();
+    } else {
+      return attempt;
+    }
+    Attempt started = attempt;
+    threads.execute(() -> serve(request, started));
+    return attempt;
+  }
+
+  private void serve(Request request, Attempt attempt) {
+    RepairOutcome outcome = repair(request.location(), request.isUrgent(), false);
+    CompletableFuture<RepairOutcome> result;
+    synchronized (this) {
+      result = attempt.result;
+      attempt.lastOutcome = outcome;
+      attempt.retryAtNanos = clock.monotonicNanos() + RETRY_MIN.toNanos();
+      if (!outcome.isUnresolved()) {
+        attempts.remove(request);
+      }
+    }
+    result.complete(outcome);
+  }
+
+  /**
+   * Verifies and repairs a location.
+   *
+   * @param wholeSegment whether to verify the whole segment, including its transaction index
+   */
+  private RepairOutcome repair(Location location, boolean isUrgent, boolean wholeSegment) {
+    ReplicaHandle replica = location.replica();
+    try {
+      if (!replica.isAttached()) {
+        return RepairOutcome.POSTPONED;
+      }
+      LogScrub scrub = scrubOf(replica, isUrgent);
+      if (!wholeSegment) {
+        return scrub.repairAt(location.offset());
+      }
+      var _ = scrub.verifySegment(location.offset(), CompactionThrottle.unlimited());
+      return RepairOutcome.VALID;
+    } catch (IOException failure) {
+      LOG.warn("Failed to verify {}: {}", replica.partition(), failure.toString());
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException defect) {
+      LOG.error("Failed to verify {}; this is a bug in Milena", replica.partition(), defect);
+    }
+    return RepairOutcome.POSTPONED;
+  }
+
+  /** Returns an object that verifies a replica, and reports its findings to this instance. */
+  LogScrub scrubOf(ReplicaHandle replica, boolean isUrgent) {
+    return new LogScrub(
+        replica::onActor,
+        new ReplicaSources(nodeId, replica, isUrgent, images, this::readUnlessStopped),
+        (corruption, outcome) -> onCorruption(replica, corruption, outcome));
+  }
+
+  private VerifiedBatches readUnlessStopped(
+      int source, Uuid topicId, TopicPartition partition, long offset, boolean withBytes)
+      throws IOException {
+    if (threads.isShutdown()) {
+      throw new IOException("the node is stopping");
+    }
+    return peers.read(source, topicId, partition, offset, withBytes);
+  }
+
+  private void onCorruption(ReplicaHandle replica, Corruption corruption, RepairOutcome outcome) {
+    boolean isNew = track(new Location(replica, corruption.firstOffset()), corruption, outcome);
+    if (outcome == RepairOutcome.REPAIRED) {
+      LOG.warn(
+          "Repaired corruption in {} at offset {} from another replica; check the disk: {}",
+          replica.partition(),
+          corruption.firstOffset(),
+          corruption.description());
+      onRepaired.accept(replica);
+    } else if (outcome.isUnresolved() && isNew) {
+      LOG.error(
+          "Found corruption in {} at offsets {} to {} that cannot be repaired at present, because"
+              + " {}. The repair is retried, and the other records remain available: {}",
+          replica.partition(),
+          corruption.firstOffset(),
+          corruption.nextOffset() - 1,
+          outcome == RepairOutcome.POSTPONED
+              ? "an in-sync replica is unavailable or runs a release before 0.2.0"
+              : "no other replica can provide the records",
+          corruption.description());
+    }
+  }
+
+  /** Updates the counts and schedules a retry. Returns whether the corruption is a new finding. */
+  private synchronized boolean track(
+      Location location, Corruption corruption, RepairOutcome outcome) {
+    boolean isNew = !unrepaired.containsKey(location);
+    corruptions += isNew ? 1 : 0;
+    if (!outcome.isUnresolved()) {
+      repairs++;
+      unrepaired.remove(location);
+    } else if (!isNew || unrepaired.size() < TRACKED_MAX) {
+      unrepaired.merge(location, 1, Integer::sum);
+      if (isNew) {
+        scheduleRetry(location, corruption.isInIndex(), RETRY_MIN);
+      }
+    }
+    return isNew;
+  }
+
+  private synchronized void scheduleRetry(Location location, boolean isInIndex, Duration delay) {
+    if (!threads.isShutdown()) {
+      var _ =
+          threads.schedule(
+              () -> retry(location, isInIndex, delay), delay.toMillis(), TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void retry(Location location, boolean isInIndex, Duration lastDelay) {
+    int reports = reportsOf(location);
+    if (reports == 0) {
+      return;
+    }
+    RepairOutcome outcome = repair(location, false, isInIndex);
+    boolean isUndecided = outcome == RepairOutcome.POSTPONED && location.replica().isAttached();
+    synchronized (this) {
+      if (reportsOf(location) > reports || isUndecided) {
+        Duration delay = lastDelay.multipliedBy(2);
+        scheduleRetry(location, isInIndex, delay.compareTo(RETRY_MAX) < 0 ? delay : RETRY_MAX);
+      } else {
+        unrepaired.remove(location); // It was repaired, truncated or deleted.
+      }
+    }
+  }
+
+  private synchronized int reportsOf(Location location) {
+    return unrepaired.getOrDefault(location, 0);
+  }
+
+  synchronized long corruptions() {
+    return corruptions;
+  }
+
+  synchronized long repairs() {
+    return repairs;
+  }
+
+  synchronized int unrepaired() {
+    return unrepaired.size();
+  }
+
+  /** Starts no further repairs. Threads are not interrupted, because that would close log files. */
+  public synchronized void stop() {
+    threads.shutdown();
+  }
+}

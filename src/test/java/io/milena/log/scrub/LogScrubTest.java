@@ -1,0 +1,217 @@
+package io.milena.log.scrub;
+
+import static io.milena.log.segment.RepairOutcome.POSTPONED;
+import static io.milena.log.segment.RepairOutcome.RECOPYING;
+import static io.milena.log.segment.RepairOutcome.REPAIRED;
+import static io.milena.log.segment.RepairOutcome.UNREPAIRABLE;
+import static io.milena.log.segment.RepairOutcome.VALID;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.log.Batches;
+import io.milena.log.LogFixtures;
+import io.milena.log.segment.LogFiles;
+import io.milena.log.segment.LogView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the cases of scrubbing and repair that {@link RepairSimulationTest} does not generate. */
+class LogScrubTest {
+
+  private static final MemoryRecords BATCH = LogFixtures.batch(1, 1, 100);
+  private static final int BATCH_BYTES = BATCH.sizeInBytes();
+
+  @TempDir Path root;
+  private ScrubbedReplica local;
+  private ScrubbedReplica peer;
+  private boolean allowsRecopy;
+  private Step beforeResponse = () -> {};
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  private final RepairSources sources =
+      new RepairSources() {
+        @Override
+        public List<Source> list() {
+          return List.of(new Source(2, true, allowsRecopy));
+        }
+
+        @Override
+        public VerifiedBatches read(int nodeId, long offset, boolean withBytes) throws IOException {
+          beforeResponse.run();
+          return peer.read(offset, withBytes);
+        }
+      };
+
+  @BeforeEach
+  void open() {
+    local = new ScrubbedReplica(root.resolve("local"), Map.of());
+    peer = new ScrubbedReplica(root.resolve("peer"), Map.of());
+  }
+
+  @AfterEach
+  void close() {
+    local.log.discard();
+    peer.log.discard();
+  }
+
+  private void appendToBoth(MemoryRecords batch, int count) {
+    for (int i = 0; i < count; i++) {
+      local.append(batch, 1);
+      peer.append(batch, 1);
+    }
+  }
+
+  private static void flipBit(Path file, int position) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[position] ^= 1;
+    ScrubbedReplica.overwrite(file, bytes);
+  }
+
+  private static void corruptBatch(ScrubbedReplica replica, int offset) throws IOException {
+    flipBit(replica.files().firstKey(), (offset + 1) * BATCH_BYTES - 1);
+  }
+
+  @Test
+  void restoresRangeThatIsLargerThanOneResponse() throws Exception {
+    appendToBoth(LogFixtures.batch(1, 1, 300_001), 12);
+    local.log.roll(1);
+    Path file = local.files().firstKey();
+    byte[] original = Files.readAllBytes(file);
+    ScrubbedReplica.overwrite(file, new byte[3_000_000]);
+    assertThat(local.scrub(sources)).hasSizeGreaterThan(1).containsOnly(REPAIRED);
+    assertThat(file).hasBinaryContent(original);
+  }
+
+  @Test
+  void batchThatIsCorruptEverywhereIsKeptAndLaterBatchesAreStillRepaired() throws Exception {
+    allowsRecopy = true;
+    appendToBoth(BATCH, 8);
+    corruptBatch(local, 2);
+    corruptBatch(peer, 2);
+    corruptBatch(local, 6);
+    assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE, REPAIRED);
+    assertThat(local.files().firstEntry().getValue())
+        .isEqualTo(peer.files().firstEntry().getValue());
+    assertThat(local.failure).isNull();
+  }
+
+  @Test
+  void unavailableSourcePostponesTheRepair() throws Exception {
+    allowsRecopy = true;
+    appendToBoth(BATCH, 3);
+    corruptBatch(local, 1);
+    beforeResponse =
+        () -> {
+          throw new IOException("closed the connection");
+        };
+    assertThat(local.scrubWith(sources).repairAt(1)).isEqualTo(POSTPONED);
+    beforeResponse = () -> {};
+    assertThat(local.scrubWith(sources).repairAt(0)).isEqualTo(VALID);
+    assertThat(local.scrubWith(sources).repairAt(1)).isEqualTo(REPAIRED);
+  }
+
+  @Test
+  void truncationDuringRepairIsNotOverwritten() throws Exception {
+    appendToBoth(BATCH, 3);
+    corruptBatch(local, 1);
+    beforeResponse =
+        () -> {
+          local.log.truncateTo(1);
+          local.append(LogFixtures.batch(2, 1, 500), 2);
+        };
+    assertThat(local.scrubWith(sources).repairAt(1)).isEqualTo(POSTPONED);
+    assertThat(local.log.verify()).isEmpty();
+  }
+
+  @Test
+  void corruptionInDeletedRecordsIsIgnored() throws Exception {
+    appendToBoth(BATCH, 4);
+    corruptBatch(local, 1);
+    local.log.advanceLogStartOffset(2);
+    assertThat(local.scrub(sources)).isEmpty();
+  }
+
+  @Test
+  void batchThatNoOtherReplicaHasReceivedIsTruncated() throws Exception {
+    allowsRecopy = true;
+    appendToBoth(BATCH, 2);
+    local.append(BATCH, 1);
+    corruptBatch(local, 2);
+    assertThat(local.scrubWith(sources).repairAt(2)).isEqualTo(RECOPYING);
+    assertThat(local.failure.firstLostOffset()).isEqualTo(2);
+  }
+
+  @Test
+  void missingSegmentIsRecopiedOnlyFromValidSource() throws Exception {
+    allowsRecopy = true;
+    for (int i = 0; i < 3; i++) {
+      appendToBoth(BATCH, 2);
+      local.log.roll(1);
+    }
+    Files.delete(LogFiles.file(root.resolve("local"), 2, LogFiles.LOG));
+    local.recover();
+    corruptBatch(peer, 0);
+    assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
+    corruptBatch(peer, 0); // This restores the bit.
+    assertThat(local.scrub(sources)).containsExactly(RECOPYING);
+    assertThat(local.failure.firstLostOffset()).isEqualTo(2);
+  }
+
+  @Test
+  void unreadableSegmentIsReported() throws Exception {
+    appendToBoth(BATCH, 4);
+    local.log.roll(1);
+    Files.write(local.files().firstKey(), new byte[0]);
+    assertThatThrownBy(() -> local.scrub(sources))
+        .isInstanceOfSatisfying(
+            UnreadableSegmentException.class, e -> assertThat(e.nextOffset()).hasValue(4));
+  }
+
+  private void appendAbortedTransaction() {
+    appendToBoth(BATCH, 1);
+    appendToBoth(Batches.batch().by(7, 0, 0).transactional().ofCount(1), 1);
+    appendToBoth(Batches.batch().by(7, 0, 1).transactional().ofCount(1), 1);
+    appendToBoth(Batches.marker(0, 7, 0, 0, ControlRecordType.ABORT), 1);
+  }
+
+  /** The transaction index was rebuilt without the batch, so it would be read as committed. */
+  @Test
+  void placeholderForAbortedBatchIsNotOverwritten() throws Exception {
+    appendAbortedTransaction();
+    flipBit(local.files().firstKey(), BATCH_BYTES + 65);
+    local.recover();
+    assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
+    allowsRecopy = true;
+    assertThat(local.scrub(sources)).containsExactly(RECOPYING);
+  }
+
+  @Test
+  void plausibleCorruptionOfTransactionIndexIsFoundAndRebuilt() throws Exception {
+    appendAbortedTransaction();
+    Path index = LogFiles.file(root.resolve("local"), 0, LogFiles.TRANSACTION_INDEX);
+    int producerIdLowByte = 9;
+    int firstOffsetLowByte = 17;
+    int lastOffsetLowByte = 25;
+    for (int position : List.of(producerIdLowByte, firstOffsetLowByte, lastOffsetLowByte)) {
+      flipBit(index, position);
+      assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
+      assertThat(LogFiles.file(root.resolve("local"), 0, LogFiles.RESCAN)).exists();
+      local.recover();
+      assertThat(local.scrub(sources)).isEmpty();
+      assertThat(local.log.view().abortedTransactions(0, 4))
+          .containsExactly(new LogView.AbortedTransaction(7, 1));
+    }
+  }
+}

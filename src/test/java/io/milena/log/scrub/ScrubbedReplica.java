@@ -1,0 +1,136 @@
+package io.milena.log.scrub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.common.Clock;
+import io.milena.log.Batches;
+import io.milena.log.CleanableLog;
+import io.milena.log.PartitionLog;
+import io.milena.log.SegmentSnapshot;
+import io.milena.log.batch.AppendOutcome;
+import io.milena.log.batch.BatchLayout;
+import io.milena.log.batch.LogConfig;
+import io.milena.log.recovery.OpenState;
+import io.milena.log.segment.LogFailedException;
+import io.milena.log.segment.RepairOutcome;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+/** A real log that a test corrupts, scrubs and repairs on its own thread. */
+final class ScrubbedReplica implements CleanableLog.Owner {
+
+  private final Path directory;
+  private final LogConfig config;
+  PartitionLog log;
+
+  /** The outcome for each corruption that has been reported. */
+  final List<RepairOutcome> outcomes = new ArrayList<>();
+
+  /** The failure that would have taken the replica offline, or null. */
+  @Nullable LogFailedException failure;
+
+  ScrubbedReplica(Path directory, Map<String, String> config) {
+    this.directory = directory;
+    this.config = LogConfig.of(config);
+    this.log = open();
+  }
+
+  private PartitionLog open() {
+    return PartitionLog.open(
+            directory,
+            new TopicPartition("t", 0),
+            Optional.empty(),
+            config,
+            Clock.system(),
+            OpenState.UNKNOWN)
+        .log();
+  }
+
+  /** Reopens the log with a recovery of all segments. */
+  void recover() {
+    log.discard();
+    log = open();
+    failure = null;
+  }
+
+  @Override
+  public void run(Consumer<PartitionLog> change) throws IOException {
+    if (failure != null) {
+      throw new IOException("offline");
+    }
+    try {
+      change.accept(log);
+    } catch (LogFailedException e) {
+      failure = e;
+      throw new IOException(e);
+    }
+  }
+
+  /** Appends a batch at the end of the log. */
+  void append(MemoryRecords batch, int leaderEpoch) {
+    ByteBuffer bytes = ByteBuffer.wrap(Batches.copyOf(batch));
+    bytes.putLong(BatchLayout.BASE_OFFSET, log.logEndOffset());
+    bytes.putInt(BatchLayout.LEADER_EPOCH, leaderEpoch);
+    assertThat(log.appendAsFollower(MemoryRecords.readableRecords(bytes), 1))
+        .isInstanceOf(AppendOutcome.Appended.class);
+  }
+
+  void compact(long nowMs) throws IOException, InterruptedException {
+    log.roll(nowMs);
+    log.onHighWatermark(log.logEndOffset());
+    long stable = log.firstUnstableOffset().orElse(log.logEndOffset());
+    CleanableLog cleanable = CleanableLog.snapshot(log, stable, log.logEndOffset(), nowMs);
+    if (cleanable.isDue()) {
+      cleanable.compact(1 << 16, _ -> true, nowMs, this);
+    }
+  }
+
+  VerifiedBatches read(long offset, boolean withBytes) throws IOException {
+    if (failure != null) {
+      throw new IOException("offline");
+    }
+    return VerifiedBatches.read(new SegmentSnapshot(log), offset, withBytes);
+  }
+
+  LogScrub scrubWith(RepairSources sources) {
+    return new LogScrub(this, sources, (_, outcome) -> outcomes.add(outcome));
+  }
+
+  /** Verifies all segments, and returns the outcome for each corruption. */
+  List<RepairOutcome> scrub(RepairSources sources) throws IOException, InterruptedException {
+    outcomes.clear();
+    OptionalLong offset = OptionalLong.of(0);
+    while (offset.isPresent() && failure == null) {
+      offset = scrubWith(sources).verifySegment(offset.getAsLong(), _ -> true);
+    }
+    return List.copyOf(outcomes);
+  }
+
+  /** Returns the contents of the segment files. */
+  TreeMap<Path, ByteBuffer> files() throws IOException {
+    TreeMap<Path, ByteBuffer> files = new TreeMap<>();
+    SegmentSnapshot segments = new SegmentSnapshot(log);
+    for (int i = 0; i <= segments.indexOf(Long.MAX_VALUE); i++) {
+      Path file = segments.segment(i).file();
+      files.put(file, ByteBuffer.wrap(Files.readAllBytes(file)));
+    }
+    return files;
+  }
+
+  static void overwrite(Path file, byte[] bytes) throws IOException {
+    Files.write(file, bytes, StandardOpenOption.WRITE);
+  }
+}
