@@ -13,12 +13,14 @@ import io.milena.network.NetworkMetrics;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.RequestAuthenticator;
+import io.milena.raft.RaftStatus;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.actor.scrub.ScrubStatus;
 import io.milena.schema.store.SchemaStore;
 import io.milena.security.Authorizer;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param readiness the startup progress
  * @param network the metrics of the Kafka listeners
  * @param load the load of each node
+ * @param quorum queries the metadata leader for its status
  * @param schemas the schema registry, which is loaded on first use
  * @param reporter provides the monitoring reports of this node and the others
  * @param queues collects the status of share groups
@@ -61,6 +64,7 @@ public record HttpNode(
     Supplier<Readiness> readiness,
     Supplier<NetworkMetrics.Snapshot> network,
     Supplier<LoadInfo> load,
+    Supplier<CompletionStage<RaftStatus>> quorum,
     Supplier<SchemaStore> schemas,
     NodeReporter reporter,
     QueueReader queues,

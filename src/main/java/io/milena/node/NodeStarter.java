@@ -594,6 +594,7 @@ final class NodeStarter {
         },
         server::metrics,
         () -> LoadInfo.of(services.metadata().image(), clusterLoad.bySet()),
+        () -> services.member().leaderStatus().thenApply(leader -> leader.status()),
         services.schemas()::store,
         services.reporter(),
         queues,

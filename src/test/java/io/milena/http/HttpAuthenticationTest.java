@@ -83,7 +83,12 @@ class HttpAuthenticationTest {
   void servesOnlyHealthAndConsoleFilesWithoutAuthentication() throws Exception {
     List<String> open =
         List.of(
-            "GET /", "GET /health", "GET /health/live", "GET /health/ready", "GET /openapi.json");
+            "GET /",
+            "GET /health",
+            "GET /health/live",
+            "GET /health/ready",
+            "GET /health/safe-to-stop",
+            "GET /openapi.json");
     for (String each : node.node().httpEndpoints()) {
       String[] parts = each.split(" ");
       HttpResponse<String> response =

@@ -61,6 +61,7 @@ class HttpPermissionsTest {
       GET /health                                             | | | OPEN
       GET /health/live                                        | | | OPEN
       GET /health/ready                                       | | | OPEN
+      GET /health/safe-to-stop                                | | | OPEN
       GET /openapi.json                                       | | | OPEN
       GET /console                                            | | | OPEN
       GET /console/{file}                                     | | | OPEN

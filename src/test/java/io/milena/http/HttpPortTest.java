@@ -70,6 +70,11 @@ class HttpPortTest {
     HttpResponse<String> ready = http.get("/health/ready");
     assertThat(ready.statusCode()).isEqualTo(200);
     assertThat(ready.body()).isEqualTo("ready\n");
+    HttpResponse<String> stop = http.get("/health/safe-to-stop?wait=60");
+    assertThat(stop.statusCode()).isEqualTo(200);
+    assertThat(stop.body())
+        .startsWith("safe to stop\n")
+        .contains("unavoidable: the metadata quorum would have 0 of its 1 voters");
   }
 
   @Test

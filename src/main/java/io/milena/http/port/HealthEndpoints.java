@@ -6,17 +6,47 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
 import io.milena.http.Responses;
 import io.milena.http.console.ConsoleEndpoints;
+import io.milena.monitor.health.NodeHealth;
+import io.milena.monitor.health.NodeHealth.StopImpact;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * The liveness and readiness probes. {@code GET /health/live} succeeds when the process serves
- * HTTP. {@code GET /health/ready}, or {@code /health}, succeeds when the Kafka listeners are
- * serving; until then it returns 503 with the number of opened partition logs. {@code GET /} is the
- * REST Proxy's liveness check, and redirects browsers to the console.
+ * The health checks, which need no authentication. {@code GET /health/live} succeeds when the
+ * process serves HTTP. {@code GET /health/ready}, or {@code /health}, succeeds once the Kafka
+ * listeners are serving and the node has rejoined its ISRs. {@code GET /health/safe-to-stop}
+ * succeeds if the other nodes can do without this one. {@code GET /} is the REST Proxy's liveness
+ * check, and redirects browsers to the console.
  */
 final class HealthEndpoints {
 
-  private HealthEndpoints() {}
+  /** Below the default idle timeout, which also closes a connection that awaits a response. */
+  private static final long WAIT_SECONDS_MAX = 60;
+
+  /** Further requests get an immediate response instead of waiting. */
+  private static final int WAITERS_MAX = 16;
+
+  private static final long POLL_MS = 500;
+
+  private final HttpNode node;
+  private final Semaphore waiters = new Semaphore(WAITERS_MAX);
+
+  /**
+   * Readiness is never withdrawn. Otherwise one failure that shrinks many ISRs could remove all
+   * nodes from a load balancer.
+   */
+  private volatile boolean wasReady;
+
+  private HealthEndpoints(HttpNode node) {
+    this.node = node;
+  }
 
   /**
    * Detects a browser. It cannot check for text/html, which Java's HttpURLConnection also accepts.
@@ -26,6 +56,7 @@ final class HealthEndpoints {
   }
 
   static List<Endpoint> of(HttpNode node) {
+    HealthEndpoints health = new HealthEndpoints(node);
     return List.of(
         new Endpoint(
             "GET",
@@ -36,17 +67,80 @@ final class HealthEndpoints {
                         ? ConsoleEndpoints.redirect()
                         : Responses.json(200, Responses.object()))),
         new Endpoint("GET", "/health/live", _ -> Responses.now(Responses.text(200, "live"))),
-        new Endpoint("GET", "/health/ready", _ -> Responses.now(readiness(node))),
-        new Endpoint("GET", "/health", _ -> Responses.now(readiness(node))));
+        new Endpoint("GET", "/health/ready", _ -> Responses.now(health.readiness())),
+        new Endpoint("GET", "/health", _ -> Responses.now(health.readiness())),
+        new Endpoint("GET", "/health/safe-to-stop", health::safeToStop));
   }
 
-  private static HttpResponse readiness(HttpNode node) {
-    HttpNode.Readiness state = node.readiness().get();
-    return state.ready()
-        ? Responses.text(200, "ready")
-        : Responses.text(
+  private NodeHealth health() {
+    return new NodeHealth(node.metadata().image(), node.identity().nodeId());
+  }
+
+  private HttpResponse readiness() {
+    if (!wasReady) {
+      HttpNode.Readiness state = node.readiness().get();
+      if (!state.ready()) {
+        return Responses.text(
             503,
             "starting: %d of %d partition logs are open"
                 .formatted(state.openedLogs(), state.allLogs()));
+      }
+      int behind = health().partitionsCatchingUp();
+      if (behind > 0) {
+        return Responses.text(
+            503, "catching up: not in the ISR of %d partition(s)".formatted(behind));
+      }
+      wasReady = true;
+    }
+    return Responses.text(200, "ready");
+  }
+
+  private CompletionStage<HttpResponse> safeToStop(Exchange exchange) {
+    long waitSeconds = exchange.queryLong("wait", 0, 0, WAIT_SECONDS_MAX);
+    // The client is always anonymous here.
+    Predicate<String> isShown =
+        topic ->
+            !node.isAuthenticationRequired()
+                && exchange.client().allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic);
+    long nowNanos = node.clock().monotonicNanos();
+    if (waitSeconds == 0 || !waiters.tryAcquire()) {
+      return awaitSafety(nowNanos, isShown).thenApply(HealthEndpoints::describe);
+    }
+    return awaitSafety(nowNanos + TimeUnit.SECONDS.toNanos(waitSeconds), isShown)
+        .whenComplete((_, _) -> waiters.release())
+        .thenApply(HealthEndpoints::describe);
+  }
+
+  /** Returns the impact of a stop as soon as it is safe, or at the deadline. */
+  private CompletionStage<StopImpact> awaitSafety(long deadlineNanos, Predicate<String> isShown) {
+    CompletableFuture<StopImpact> result = new CompletableFuture<>();
+    poll(deadlineNanos, isShown, result);
+    return result;
+  }
+
+  private void poll(
+      long deadlineNanos, Predicate<String> isShown, CompletableFuture<StopImpact> result) {
+    var _ =
+        node.quorum()
+            .get()
+            .handle((quorum, _) -> health().stopImpact(quorum, isShown))
+            .whenComplete((impact, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(failure);
+              } else if (impact.isSafe() || node.clock().monotonicNanos() - deadlineNanos >= 0) {
+                result.complete(impact);
+              } else {
+                CompletableFuture.delayedExecutor(POLL_MS, TimeUnit.MILLISECONDS)
+                    .execute(() -> poll(deadlineNanos, isShown, result));
+              }
+            });
+  }
+
+  private static HttpResponse describe(StopImpact impact) {
+    List<String> lines = new ArrayList<>();
+    lines.add(impact.isSafe() ? "safe to stop" : "not safe to stop");
+    impact.risks().forEach(risk -> lines.add("at risk: " + risk));
+    impact.unavoidable().forEach(harm -> lines.add("unavoidable: " + harm));
+    return Responses.text(impact.isSafe() ? 200 : 503, String.join("\n", lines));
   }
 }

@@ -48,9 +48,10 @@ final class Router {
   private static final int UNAUTHORIZED = 401;
   private static final int METHOD_NOT_ALLOWED = 405;
 
-  /** The paths that need no authentication, because they reveal nothing about the cluster. */
+  /** The paths that need no authentication, because they reveal no names or data. */
   private static final Set<String> OPEN =
-      Set.of("/", "/health", "/health/live", "/health/ready", "/openapi.json");
+      Set.of(
+          "/", "/health", "/health/live", "/health/ready", "/health/safe-to-stop", "/openapi.json");
 
   private static final ContentType V2 = ContentTypes.parse("application/vnd.kafka.v2+json");
 
