@@ -27,6 +27,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -447,6 +448,17 @@ public final class LogDirectory implements AutoCloseable {
     } catch (IOException e) {
       throw LogFailedException.of(path, "reading " + BOOT_ID, e);
     }
+  }
+
+  /** Returns whether no node has stored logs here yet, as on a disk that has been replaced. */
+  public boolean isUnused() {
+    return Stream.of(BOOT_ID, CLEAN_SHUTDOWN, RECOVERY_POINTS)
+        .noneMatch(name -> Files.exists(path.resolve(name)));
+  }
+
+  /** Returns the free space of the disk in bytes, or 0 if it cannot be determined. */
+  public long freeBytes() {
+    return path.toFile().getUsableSpace();
   }
 
   /**

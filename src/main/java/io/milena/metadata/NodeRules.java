@@ -63,7 +63,7 @@ final class NodeRules {
     if (known != null && command.history() != null && command.history().predates(known)) {
       removeOldCopyFromElrs(draft, command.nodeId());
     } else if (known == null || command.recordsMayBeLost()) {
-      removeFromElrs(draft, command.nodeId(), known);
+      removeFromElrs(draft, command, known);
     }
     OfflineRules.clearOffline(draft, command.nodeId());
     long nodeEpoch = image.next().nodeEpoch();
@@ -101,12 +101,14 @@ final class NodeRules {
 
   /**
    * Removes a node that may have lost records from each ELR. Sets that contain only {@code fsync}
-   * topics are exempt, because their records were flushed.
+   * topics are exempt, because their records were flushed, unless a log directory was lost.
    *
    * @param before the node's previous registration; null if it starts empty or has been
    *     unregistered
    */
-  private static void removeFromElrs(Draft draft, int nodeId, @Nullable NodeImage before) {
+  private static void removeFromElrs(
+      Draft draft, MetadataCommand.RegisterNode command, @Nullable NodeImage before) {
+    int nodeId = command.nodeId();
     List<ReplicaSetImage> sets =
         setsOf(draft.image(), nodeId).stream()
             .filter(set -> set.elr().contains(nodeId) || set.lastKnownElr().contains(nodeId))
@@ -115,7 +117,9 @@ final class NodeRules {
       return;
     }
     Set<Integer> durable =
-        before == null ? Set.of() : ReplicaSets.durableSets(draft.image(), before);
+        before == null || command.hasLostDirectory()
+            ? Set.of()
+            : ReplicaSets.durableSets(draft.image(), before);
     for (ReplicaSetImage set : sets) {
       if (!durable.contains(set.id())) {
         change(draft, set, Leadership.withoutRecords(set, nodeId, before != null));

@@ -496,6 +496,7 @@ final class NodeStarter {
           KafkaListeners.endpoints(kafka.settings(), config.cluster().address().host()),
           clusterAddress(system),
           directories.mayHaveLostRecords(),
+          directories.hasLostDirectory(),
           data.root());
       registration.addUsers(() -> InitialUsers.of(config));
     }

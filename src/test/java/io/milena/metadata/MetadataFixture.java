@@ -166,6 +166,28 @@ public final class MetadataFixture {
     register(id, Optional.empty(), true);
   }
 
+  /** Registers a node again after one of its disks was replaced. The node remains fenced. */
+  void registerWithEmptyDisk(int id) {
+    MetadataCommand.RegisterNode usual =
+        registration(id, new Uuid(1, nextIncarnation++), Optional.empty());
+    submit(
+        new MetadataCommand.RegisterNode(
+            id,
+            usual.incarnation(),
+            CLUSTER,
+            usual.endpoints(),
+            usual.clusterAddress(),
+            usual.rack(),
+            usual.logDirs(),
+            true,
+            true,
+            usual.features(),
+            0,
+            null,
+            null,
+            true));
+  }
+
   public void start(int id, Optional<String> rack) {
     long nodeEpoch = register(id, rack);
     submit(new MetadataCommand.UnfenceNode(id, nodeEpoch));

@@ -432,6 +432,16 @@ class NodeRulesTest {
   }
 
   @Test
+  void fsyncDurabilityDoesNotSurviveReplacedDisk() {
+    MetadataFixture group =
+        twoReplicas(Map.of("min.insync.replicas", "2", "log.durability", "fsync"));
+    group.fence(1);
+    assertThat(group.setOf("t", 0).elr()).containsExactly(1);
+    group.registerWithEmptyDisk(1);
+    assertThat(group.setOf("t", 0).elr()).isEmpty();
+  }
+
+  @Test
   void fsyncDurabilitySurvivesMachineCrash() {
     MetadataFixture group =
         twoReplicas(Map.of("min.insync.replicas", "2", "log.durability", "fsync"));

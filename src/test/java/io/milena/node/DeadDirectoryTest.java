@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -22,6 +23,7 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.TopicPartitionReplica;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -178,6 +180,34 @@ class DeadDirectoryTest {
           () -> isEverywhereInSync(admin) && leaders(admin).equals(List.of(2, 2, 2, 2)),
           "all is as it was");
       write(producer, 400);
+      replaceDisk(admin, producer);
     }
+  }
+
+  /** Follows docs/operations/replace-a-disk.md for the second disk of node 2. */
+  private void replaceDisk(Admin admin, KafkaProducer<String, String> producer) throws Exception {
+    Path two = directory(2, "two");
+    List<Integer> lost = inDirectory(admin, 2, two);
+    nodes.get(2).close();
+    Utils.delete(two.toFile());
+    Files.createDirectory(two);
+    start(2);
+    Await.until(() -> isEverywhereInSync(admin), "the replicas are copied again");
+    write(producer, 400);
+    assertThat(inDirectory(admin, 2, two)).isNotEmpty();
+    for (int partition : lost) {
+      Await.until(
+          () -> Files.mismatch(segment(2, partition), segment(1, partition)) < 0,
+          "the same records on both nodes");
+    }
+  }
+
+  private Path segment(int node, int partition) {
+    return Stream.of("one", "two")
+        .map(name -> directory(node, name).resolve(TOPIC + "-" + partition))
+        .filter(Files::exists)
+        .findFirst()
+        .orElseThrow()
+        .resolve("00000000000000000000.log");
   }
 }

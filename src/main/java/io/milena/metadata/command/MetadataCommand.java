@@ -64,6 +64,8 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
    * @param heapBytes the maximum heap size; 0 if not reported
    * @param settings the static settings that other nodes need to know; null from an older release
    * @param history what the data directory knows of its earlier registrations; null if nothing
+   * @param hasLostDirectory true if a log directory was replaced or removed, so that even flushed
+   *     records may have been lost; false from an older release
    */
   record RegisterNode(
       int nodeId,
@@ -78,8 +80,42 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       @Nullable Map<String, ClusterFeatures.Levels> features,
       long heapBytes,
       @Nullable Map<String, String> settings,
-      @Nullable RegistrationHistory history)
-      implements MetadataCommand<MetadataReply.NodeRegistered> {}
+      @Nullable RegistrationHistory history,
+      boolean hasLostDirectory)
+      implements MetadataCommand<MetadataReply.NodeRegistered> {
+
+    /** Creates the registration of a node that has all of its log directories. */
+    public RegisterNode(
+        int nodeId,
+        Uuid incarnation,
+        Uuid clusterId,
+        List<NodeImage.Endpoint> endpoints,
+        NodeImage.ClusterAddress clusterAddress,
+        Optional<String> rack,
+        List<Uuid> logDirs,
+        boolean recordsMayBeLost,
+        boolean fsyncByDefault,
+        @Nullable Map<String, ClusterFeatures.Levels> features,
+        long heapBytes,
+        @Nullable Map<String, String> settings,
+        @Nullable RegistrationHistory history) {
+      this(
+          nodeId,
+          incarnation,
+          clusterId,
+          endpoints,
+          clusterAddress,
+          rack,
+          logDirs,
+          recordsMayBeLost,
+          fsyncByDefault,
+          features,
+          heapBytes,
+          settings,
+          history,
+          false);
+    }
+  }
 
   /**
    * The registrations that a data directory knows of. If the quorum has a later one, the directory

@@ -93,6 +93,7 @@ public final class Registration {
    * @param clusterAddress the address at which other nodes reach its actor system
    * @param mayHaveLostRecords whether its logs may have lost records that were written but not
    *     flushed
+   * @param hasLostDirectory whether a log directory was replaced or removed
    * @param dataDirectory stores the history of registrations
    * @throws NodeIdTakenException if another node has its ID
    * @throws StartupException if the quorum rejects it, or if the wait is aborted
@@ -101,6 +102,7 @@ public final class Registration {
       List<NodeImage.Endpoint> endpoints,
       NodeImage.ClusterAddress clusterAddress,
       boolean mayHaveLostRecords,
+      boolean hasLostDirectory,
       Path dataDirectory) {
     RegistrationFile history = new RegistrationFile(dataDirectory);
     MetadataCommand.RegisterNode command =
@@ -118,7 +120,8 @@ public final class Registration {
             ClusterFeatures.ofThisRelease(),
             Runtime.getRuntime().maxMemory(),
             RegisteredSettings.select(staticConfig),
-            history.beginAttempt(self.incarnation()));
+            history.beginAttempt(self.incarnation()),
+            hasLostDirectory);
     if (clusterIdentity.copyOf().isPresent()) {
       MetadataReply.Done renamed =
           submitUntilDecided(

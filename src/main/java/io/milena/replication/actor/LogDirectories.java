@@ -7,6 +7,7 @@ import io.milena.replication.actor.replica.ReplicaHandle;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,11 @@ public final class LogDirectories {
   /** The maximum number of directory preferences for partitions that have no replica here yet. */
   private static final int PREFERRED_MAX = 100_000;
 
+  /** Free space is compared in these units, so that directories on one disk count as equal. */
+  private static final long SPACE_UNIT_BYTES = 64L << 20;
+
   private final List<Path> paths;
+  private final Map<LogDirectory, Long> freeBytes = new ConcurrentHashMap<>();
   private final Map<LogDirectory, StartCheckpoints> usable = new ConcurrentHashMap<>();
   private final List<LogDirectory> ordered;
   private final Map<TopicPartition, LogDirectory> preferred = new ConcurrentHashMap<>();
@@ -61,6 +66,7 @@ public final class LogDirectories {
       }
     }
     this.ordered = List.copyOf(alive);
+    alive.forEach(this::measure);
     this.anyDeadAtStart = alive.size() < paths.size();
     if (alive.isEmpty()) {
       allFailed.complete(null);
@@ -222,6 +228,14 @@ public final class LogDirectories {
   }
 
   /**
+   * Returns whether a directory that had logs may have been removed or replaced by an empty one. A
+   * directory that is added to {@code log.dirs} is marked as in use before this is called.
+   */
+  public boolean hasLostDirectory() {
+    return hasAbandonedDirectory || usable().stream().anyMatch(LogDirectory::isUnused);
+  }
+
+  /**
    * Ends the startup phase and marks the directories as in use.
    *
    * @throws LogFailedException if no directory is usable
@@ -282,9 +296,9 @@ public final class LogDirectories {
   }
 
   /**
-   * Chooses the directory for a new log and assigns it to the replica. As in Kafka, this is the
-   * preferred directory if there is one, and otherwise the one with the fewest logs. Returns null
-   * during startup if a directory has failed, because the log may already exist there.
+   * Chooses the directory for a new log and assigns it to the replica. This is the preferred
+   * directory if there is one, and otherwise {@link #choose} decides. Returns null during startup
+   * if a directory has failed, because the log may already exist there.
    *
    * @param replicas all replicas of the node
    */
@@ -295,7 +309,7 @@ public final class LogDirectories {
     }
     LogDirectory chosen = preferred.remove(replica.partition());
     if (chosen == null || !isUsable(chosen) || isCordoned(chosen.path())) {
-      chosen = withFewest(replicas);
+      chosen = withMostSpace(replicas);
     }
     if (chosen != null) {
       replica.directory(chosen);
@@ -303,7 +317,7 @@ public final class LogDirectories {
     return chosen;
   }
 
-  private @Nullable LogDirectory withFewest(Collection<ReplicaHandle> replicas) {
+  private @Nullable LogDirectory withMostSpace(Collection<ReplicaHandle> replicas) {
     List<LogDirectory> uncordoned =
         usable().stream().filter(directory -> !isCordoned(directory.path())).toList();
     // A replica that was assigned before the last directory was cordoned still needs a log.
@@ -319,10 +333,32 @@ public final class LogDirectories {
         counts.computeIfPresent(directory, (_, count) -> count + 1);
       }
     }
-    return counts.entrySet().stream()
-        .min(Map.Entry.comparingByValue())
+    return choose(counts, directory -> freeBytes.getOrDefault(directory, 0L));
+  }
+
+  /**
+   * Returns the directory with the most free space per log, counting the new one. Free space alone
+   * would put all partitions of a new topic on one disk, because they are empty at first. With
+   * equal free space this is the directory with the fewest logs, as in Kafka.
+   *
+   * @param logs the number of logs in each candidate; of equal candidates, the first is chosen
+   */
+  static <D> @Nullable D choose(Map<D, Long> logs, ToLongFunction<D> freeBytes) {
+    return logs.entrySet().stream()
+        .min(
+            Comparator.comparingDouble(each -> {
+              long units = freeBytes.applyAsLong(each.getKey()) / SPACE_UNIT_BYTES;
+              return (each.getValue() + 1.0) / (units + 1.0);
+            }))
         .map(Map.Entry::getKey)
         .orElse(null);
+  }
+
+  /** Updates the free space of a directory, so that placing a log need not wait for any disk. */
+  void measure(LogDirectory directory) {
+    if (paths.size() > 1) {
+      freeBytes.put(directory, directory.freeBytes());
+    }
   }
 
   /** Sets the preferred directory for a partition that has no replica on this node yet. */

@@ -55,8 +55,8 @@ final class ReplicaMaintenance {
   }
 
   /**
-   * Checkpoints the high watermarks, checks that the logs still exist, and closes idle files. This
-   * method blocks on I/O.
+   * Checkpoints the high watermarks, measures free space, checks that the logs still exist, and
+   * closes idle files. This method blocks on I/O.
    */
   void checkpointHighWatermarks() {
     OpenFiles.ofProcess().closeIdle();
@@ -65,6 +65,7 @@ final class ReplicaMaintenance {
     if (!isWritten && checkpoints.writeHighWatermarks()) {
       written = now;
     }
+    directories.usable().forEach(directories::measure);
     for (LogDirectory directory : directories.usable()) {
       if (isWritten && !directories.check(directory)) {
         continue; // The directory has failed. It was probed because no checkpoint write has tested
