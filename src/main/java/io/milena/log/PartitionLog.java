@@ -323,12 +323,14 @@ public final class PartitionLog implements ReplicatedLog {
     private final boolean forceDirectory;
     private final LogState log;
     private final List<Segment> flushed;
-    private final long offset;
+    private final int savedEpoch;
+    private volatile long offset;
 
     PendingFlush(LogState log, List<Segment> flushed, long offset) {
       this.log = log;
       this.flushed = flushed;
       this.unsealed = flushed.contains(log.segments.active()) ? log.segments.active() : null;
+      this.savedEpoch = log.epochs.latestEpoch();
       this.offset = offset;
       this.truncationsBefore = log.truncations;
       this.directoryChanges = log.directoryChanges;
@@ -346,6 +348,7 @@ public final class PartitionLog implements ReplicatedLog {
 
     /** Syncs the files, blocking until the disk is done. May be called from any thread. */
     public void run() {
+      includeLaterAppends();
       try {
         for (Segment segment : flushed) {
           segment.flush();
@@ -355,6 +358,20 @@ public final class PartitionLog implements ReplicatedLog {
         }
       } catch (IOException e) {
         throw LogFailedException.of(log.directory, "flushing", e);
+      }
+    }
+
+    /**
+     * Extends the flush to the records that were appended while it waited for its turn. Syncing the
+     * active segment covers them anyway, because a view is published only after its records are
+     * written. A new segment or leader epoch needs other files to be synced, so it must wait for
+     * the next flush. A truncation voids the whole flush when it is completed.
+     */
+    private void includeLaterAppends() {
+      PublishedView now = log.view;
+      Segment active = now.segments()[now.segments().length - 1];
+      if (active.equals(unsealed) && now.latestLeaderEpoch() == savedEpoch) {
+        offset = now.logEndOffset();
       }
     }
   }

@@ -414,6 +414,23 @@ class PartitionLogTest {
     assertThat(log.recoveryPoint()).isEqualTo(log.logEndOffset());
   }
 
+  @Test
+  void flushCoversAppendsUntilItRunsButNotThoseOfANewEpoch() {
+    appendAt(NOW_MS);
+    PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
+    appendAt(NOW_MS);
+    flush.run();
+    appendAt(NOW_MS);
+    log.completeFlush(flush);
+    assertThat(log.recoveryPoint()).isEqualTo(6);
+
+    flush = log.prepareFlush(log.logEndOffset());
+    log.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 1), 1, AppendOrigin.CLIENT, NOW_MS);
+    flush.run();
+    log.completeFlush(flush);
+    assertThat(log.recoveryPoint()).as("the new epoch is not checkpointed").isEqualTo(9);
+  }
+
   private AppendOutcome appendAt(long nowMs) {
     return log.appendAsLeader(LogFixtures.batch(NOW_MS, 3, 50), 0, AppendOrigin.CLIENT, nowMs);
   }
