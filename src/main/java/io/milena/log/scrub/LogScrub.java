@@ -74,7 +74,7 @@ public final class LogScrub {
    * Verifies and repairs the segment that contains an offset, including its transaction index. If
    * the segment is deleted, truncated or compacted meanwhile, the rest of it may be left out.
    *
-   * @param pace is told the number of bytes read; if it returns false, the rest is left out
+   * @param pace receives the number of bytes read; if it returns false, the rest is left out
    * @return the base offset of the next segment, or empty if this was the active segment
    * @throws UnreadableSegmentException if the segment's files cannot be read
    * @throws IOException if the log is no longer available

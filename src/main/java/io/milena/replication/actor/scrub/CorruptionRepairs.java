@@ -36,8 +36,8 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   private static final int THREADS = 4;
 
   /**
-   * The limit on tracked requests, beyond which readers are told to retry, and on tracked corrupt
-   * ranges, beyond which they are logged and left to the next pass.
+   * The limit on tracked requests, beyond which readers must retry, and on tracked corrupt ranges,
+   * beyond which they are logged and left to the next pass.
    */
   private static final int TRACKED_MAX = 1_024;
 
