@@ -3,7 +3,7 @@ package io.milena.cli.service;
 import static java.util.stream.Collectors.joining;
 
 import io.milena.cli.Installation;
-import io.milena.files.ServiceDirectory;
+import io.milena.common.ServiceDirectory;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

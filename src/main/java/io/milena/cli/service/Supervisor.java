@@ -2,9 +2,9 @@ package io.milena.cli.service;
 
 import io.milena.cli.ExitCode;
 import io.milena.cli.Installation;
+import io.milena.common.ServiceDirectory;
 import io.milena.files.AtomicFileWriter;
 import io.milena.files.PidFile;
-import io.milena.files.ServiceDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

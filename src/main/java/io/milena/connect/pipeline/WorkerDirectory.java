@@ -1,6 +1,6 @@
 package io.milena.connect.pipeline;
 
-import io.milena.files.ServiceDirectory;
+import io.milena.common.ServiceDirectory;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;

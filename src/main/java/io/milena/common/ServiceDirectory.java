@@ -1,4 +1,4 @@
-package io.milena.files;
+package io.milena.common;
 
 import java.nio.file.Path;
 
@@ -18,7 +18,7 @@ public interface ServiceDirectory {
     return path().resolve("started.properties");
   }
 
-  /** Returns the {@link PidFile} of the service. */
+  /** Returns the file with the process ID. It is locked while the service runs. */
   default Path pid() {
     return path().resolve(kind() + ".pid");
   }
