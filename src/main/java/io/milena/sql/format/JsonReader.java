@@ -34,10 +34,13 @@ final class JsonReader {
   }
 
   private final JsonStyle style;
+  private final boolean truncates;
   private final ValueReader root;
 
-  JsonReader(SqlType type, JsonStyle style) {
+  /** Creates a reader that either truncates or rejects a fraction where it expects an integer. */
+  JsonReader(SqlType type, JsonStyle style, boolean truncates) {
     this.style = style;
+    this.truncates = truncates;
     this.root = reader(type);
   }
 
@@ -89,8 +92,13 @@ final class JsonReader {
   }
 
   private Object scalar(JsonParser in, SqlType type) throws IOException {
-    if (!in.currentToken().isScalarValue()) {
+    if (!in.currentToken().isScalarValue()
+        || (type == Primitive.BOOLEAN && !in.currentToken().isBoolean())) {
       throw Scalars.mismatch(string(in), type);
+    } else if (truncates
+        && in.hasToken(JsonToken.VALUE_NUMBER_FLOAT)
+        && (type == Primitive.INTEGER || type == Primitive.BIGINT)) {
+      return Scalars.truncate(in.getText(), type);
     }
     return Scalars.parse(in.getText(), type, style);
   }
@@ -161,7 +169,11 @@ final class JsonReader {
 
   private ValueReader map(SqlType.MapOf type) {
     ValueReader values = reader(type.value());
+    ValueReader keys = reader(type.key());
     return in -> {
+      if (style == JsonStyle.AVRO && in.hasToken(JsonToken.START_ARRAY)) {
+        return pairs(in, keys, values, type);
+      }
       require(in, JsonToken.START_OBJECT, type);
       Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
       for (String name; (name = in.nextFieldName()) != null; ) {
@@ -170,6 +182,31 @@ final class JsonReader {
       }
       return entries;
     };
+  }
+
+  /** ksqlDB and Connect write a map to Avro as an array of records with a key and a value. */
+  private static Object pairs(JsonParser in, ValueReader keys, ValueReader values, SqlType type)
+      throws IOException {
+    Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
+    while (in.nextToken() != JsonToken.END_ARRAY) {
+      require(in, JsonToken.START_OBJECT, type);
+      Object key = nextField(in, "key", keys);
+      Object value = nextField(in, "value", values);
+      if (key == null || in.nextToken() != JsonToken.END_OBJECT) {
+        throw new InvalidPayloadException("an entry of a map has a NULL key or a third field");
+      }
+      entries.put(key, value);
+    }
+    return entries;
+  }
+
+  private static @Nullable Object nextField(JsonParser in, String name, ValueReader reader)
+      throws IOException {
+    if (!name.equals(in.nextFieldName())) {
+      throw new InvalidPayloadException("an entry of a map has no " + name);
+    }
+    in.nextToken();
+    return field(name, reader, in);
   }
 
   private static void require(JsonParser in, JsonToken token, SqlType type) throws IOException {

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param isWrapped whether the data is an object with a field for each column, as opposed to the
  *     value of the only column
  * @param path the names of the nested fields that contain the data
+ * @param hasConnectSchema whether each record has the envelope that {@link ConnectJson} reads
+ * @param truncates whether a fraction is discarded for an integer column
  * @param delimiter the delimiter of the format DELIMITED
  * @param schemaName the full name of the record or message in a generated schema
  */
@@ -25,6 +27,8 @@ record Layout(
     List<Column> columns,
     boolean isWrapped,
     List<String> path,
+    boolean hasConnectSchema,
+    boolean truncates,
     String delimiter,
     String schemaName) {
 
@@ -48,6 +52,11 @@ record Layout(
         columns,
         isWrapped,
         path == null ? List.of() : List.of(path.split("/")),
+        options.containsKey(connectSchemaOption(isKey)),
+        // ksqlDB truncates, but a user has not chosen the types of an undeclared topic.
+        format == Format.JSON
+            && !isKey
+            && !definition.columns().contains(TopicInference.HEADERS_COLUMN),
         options.getOrDefault(part + "_DELIMITER", ","),
         options.getOrDefault(
             part + "_SCHEMA_FULL_NAME",
@@ -64,6 +73,11 @@ record Layout(
   /** Returns the name of the format option with the {@link #path}, separated by slashes. */
   static String pathOption(boolean isKey) {
     return isKey ? "KEY_PATH" : "VALUE_PATH";
+  }
+
+  /** Returns the name of the format option whose presence sets {@link #hasConnectSchema}. */
+  static String connectSchemaOption(boolean isKey) {
+    return isKey ? "KEY_CONNECT_SCHEMA" : "VALUE_CONNECT_SCHEMA";
   }
 
   /** Returns the type of the data. */

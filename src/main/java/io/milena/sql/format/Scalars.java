@@ -79,6 +79,14 @@ final class Scalars {
     };
   }
 
+  /** Parses a number as an INTEGER or a BIGINT, and discards its fraction. */
+  static Object truncate(String text, SqlType type) {
+    if (!ExactJson.isBoundedNumber(text)) {
+      throw mismatch(text, type);
+    }
+    return parse(new BigDecimal(text).toBigInteger().toString(), type, JsonStyle.RECORD);
+  }
+
   private static boolean isInteger(String text) {
     return INTEGER.matcher(text).matches();
   }

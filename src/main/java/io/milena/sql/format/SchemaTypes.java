@@ -57,17 +57,36 @@ public final class SchemaTypes {
    * @throws InvalidPayloadException if the schema is too large or cannot be used
    */
   public static SqlType of(ParsedSchema schema) {
+    return of(schema, null);
+  }
+
+  /**
+   * Like {@link #of(ParsedSchema)}, but for the Protobuf message with a full name, if it exists.
+   */
+  static SqlType of(ParsedSchema schema, @Nullable String message) {
     try {
       SchemaTypes types = new SchemaTypes(schema);
       return switch (schema) {
         case AvroSchema avro -> types.avro(avro.schema());
-        case ProtobufSchema protobuf ->
-            types.message(protobuf.descriptor().getMessageTypes().getFirst());
+        case ProtobufSchema protobuf -> {
+          List<Descriptor> messages = protobuf.descriptor().getMessageTypes();
+          yield types.message(
+              withNested(messages)
+                  .filter(each -> each.getFullName().equals(message))
+                  .findFirst()
+                  .orElse(messages.getFirst()));
+        }
         case JsonSchema json -> types.json(json.root(), json.referenceResolver());
       };
     } catch (InvalidSchemaException invalid) {
       throw new InvalidPayloadException("the schema cannot be used: " + invalid.getMessage());
     }
+  }
+
+  private static Stream<Descriptor> withNested(List<Descriptor> messages) {
+    return messages.stream()
+        .flatMap(
+            message -> Stream.concat(Stream.of(message), withNested(message.getNestedTypes())));
   }
 
   /**
@@ -114,12 +133,12 @@ public final class SchemaTypes {
     return result;
   }
 
-  private static SqlType struct(Stream<SqlType.Field> fields) {
+  static SqlType struct(Stream<SqlType.Field> fields) {
     List<SqlType.Field> all = fields.toList();
     return all.isEmpty() ? Primitive.STRING : new SqlType.Struct(all);
   }
 
-  private static SqlType decimal(@Nullable Object precision, @Nullable Object scale) {
+  static SqlType decimal(@Nullable Object precision, @Nullable Object scale) {
     if (!String.valueOf(scale).matches("\\d{1,2}")) {
       return ANY_DECIMAL;
     }

@@ -35,21 +35,26 @@ final class StructuredCodec implements FieldsCodec {
     for (String name : layout.path().reversed()) {
       type = new SqlType.Struct(List.of(new SqlType.Field(name, type)));
     }
-    this.reader = new JsonReader(type, JsonStyle.of(layout.format()));
+    this.reader = new JsonReader(type, JsonStyle.of(layout.format()), layout.truncates());
   }
 
   @Override
   public @Nullable List<?> decode(byte[] data, Header[] headers) {
-    Object value =
-        layout.format().hasSchema()
-            ? reader.read(toJson(data, headers), 0)
-            : reader.read(
-                data,
-                data.length > SCHEMA_ID_PREFIX_BYTES && data[0] == 0 ? SCHEMA_ID_PREFIX_BYTES : 0);
+    Object value = read(data, headers);
     for (int i = 0; i < layout.path().size() && value != null; i++) {
       value = ((List<?>) value).getFirst();
     }
     return value == null || layout.isWrapped() ? (List<?>) value : List.of(value);
+  }
+
+  private @Nullable Object read(byte[] data, Header[] headers) {
+    if (layout.format().hasSchema()) {
+      return reader.read(toJson(data, headers), 0);
+    } else if (layout.hasConnectSchema()) {
+      return reader.read(ConnectJson.decode(data), 0);
+    }
+    return reader.read(
+        data, data.length > SCHEMA_ID_PREFIX_BYTES && data[0] == 0 ? SCHEMA_ID_PREFIX_BYTES : 0);
   }
 
   private byte[] toJson(byte[] data, Header[] headers) {

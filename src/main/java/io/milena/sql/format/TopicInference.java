@@ -17,6 +17,7 @@ import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -160,6 +161,7 @@ public final class TopicInference {
 
   private List<byte[]> data(boolean isKey) {
     return sample.stream()
+        .sorted(Comparator.comparingLong(ConsumerRecord::timestamp))
         .map(record -> isKey ? record.key() : record.value())
         .filter(Objects::nonNull)
         .toList();
@@ -168,38 +170,51 @@ public final class TopicInference {
   /** Returns null if there is neither data nor a schema. Keys are text, even if they are JSON. */
   private @Nullable Shape shape(boolean isKey) {
     List<byte[]> data = data(isKey);
-    Optional<SchemaLookup.Entry> schema = schema(isKey, data.size());
+    List<Envelope> envelopes = envelopes(isKey);
+    Optional<SchemaLookup.Entry> schema =
+        envelopes.size() * 2 < data.size() ? Optional.empty() : schema(isKey, envelopes);
     if (schema.isPresent()) {
-      return new Shape(schema.get().format(), SchemaTypes.of(schema.get().schema()), List.of());
+      return new Shape(
+          schema.get().format(),
+          SchemaTypes.of(schema.get().schema(), messageName(envelopes)),
+          List.of());
     }
     if (data.isEmpty()) {
       return null;
     }
     Shape primitive = new Shape(Format.KAFKA, primitiveType(data), List.of());
-    return isKey ? primitive : json(data).orElse(primitive);
+    return isKey ? primitive : json(false).orElse(primitive);
   }
 
   private Shape asJson(Shape key) {
-    return key.format() == Format.KAFKA ? json(data(true)).orElse(key) : key;
+    return key.format() == Format.KAFKA ? json(true).orElse(key) : key;
   }
 
-  /**
-   * Returns the subject's latest schema, or else that of the last record, if most records have one.
-   */
-  private Optional<SchemaLookup.Entry> schema(boolean isKey, int count) {
-    List<Envelope> envelopes =
-        sample.stream()
-            .flatMap(record ->
-                Stream.ofNullable(isKey ? record.key() : record.value())
-                    .flatMap(bytes ->
-                        Envelope.of(ByteBuffer.wrap(bytes), record.headers().toArray(), isKey)
-                            .stream()))
-            // A binary BIGINT usually begins with zeros, like an envelope with the ID 0.
-            .filter(envelope -> envelope.guid() != null || envelope.id() > 0)
-            .toList();
-    if (envelopes.size() * 2 < count) {
-      return Optional.empty();
+  private List<Envelope> envelopes(boolean isKey) {
+    return sample.stream()
+        .flatMap(record ->
+            Stream.ofNullable(isKey ? record.key() : record.value())
+                .flatMap(bytes ->
+                    Envelope.of(ByteBuffer.wrap(bytes), record.headers().toArray(), isKey)
+                        .stream()))
+        // A binary BIGINT usually begins with zeros, like an envelope with the ID 0.
+        .filter(envelope -> envelope.guid() != null || envelope.id() > 0)
+        .toList();
+  }
+
+  /** A Protobuf schema can have several messages, and only the records say which one they use. */
+  private @Nullable String messageName(List<Envelope> envelopes) {
+    try {
+      return envelopes.isEmpty()
+          ? null
+          : envelopes.getLast().open(schemas.of(topic, envelopes.getLast()).codec()).codec().name();
+    } catch (InvalidPayloadException _) {
+      return null;
     }
+  }
+
+  /** Returns the subject's latest schema, or else that of the last record. */
+  private Optional<SchemaLookup.Entry> schema(boolean isKey, List<Envelope> envelopes) {
     return schemas
         .latest(topic, isKey)
         .or(() -> {
@@ -214,7 +229,8 @@ public final class TopicInference {
   }
 
   /** Returns the shape of JSON objects, if at least half of the data consists of them. */
-  private static Optional<Shape> json(List<byte[]> data) {
+  private Optional<Shape> json(boolean isKey) {
+    List<byte[]> data = data(isKey);
     List<JsonNode> objects =
         data.stream().map(TopicInference::parse).filter(JsonNode::isObject).toList();
     if (objects.size() * 2 < data.size()) {
@@ -222,10 +238,15 @@ public final class TopicInference {
     }
     Shape shape = new Shape(Format.JSON, JsonInference.typeOf(objects), List.of());
     // Connect's JsonConverter puts the data next to its schema.
-    return Optional.of(
-        shape.has("schema", "payload") && shape.fields().size() == 2
-            ? shape.inside("payload")
-            : shape);
+    if (!shape.has("schema", "payload") || shape.fields().size() != 2) {
+      return Optional.of(shape);
+    }
+    JsonNode schema = objects.getLast().path("schema");
+    if (!schema.has("type")) {
+      return Optional.of(shape.inside("payload"));
+    }
+    options.put(Layout.connectSchemaOption(isKey), "true");
+    return Optional.of(new Shape(Format.JSON, ConnectJson.type(schema), List.of("payload")));
   }
 
   private static JsonNode parse(byte[] data) {

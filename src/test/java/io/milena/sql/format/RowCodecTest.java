@@ -189,12 +189,12 @@ class RowCodecTest {
       quoteCharacter = '`',
       textBlock =
           """
-          INT           | {"v":1.5}          | v: '1.5' is not a value of type INTEGER
+          INT           | {"v":"1.5"}        | v: '1.5' is not a value of type INTEGER
           INT           | {"v":2147483648}   | is not a value of type INTEGER
           BIGINT        | {"v":1e999999999}  | is not a value of type BIGINT
           DECIMAL(3, 1) | {"v":1.25}         | is not a value of type DECIMAL(3, 1)
           DECIMAL(3, 1) | {"v":100}          | is not a value of type DECIMAL(3, 1)
-          BOOLEAN       | {"v":"yes"}        | is not a value of type BOOLEAN
+          BOOLEAN       | {"v":"true"}       | is not a value of type BOOLEAN
           ARRAY<INT>    | {"v":{"a":1}}      | is not a value of type ARRAY<INTEGER>
           ARRAY<INT>    | {"v":[1            | cannot be read as JSON
           INT           | {"v":1} {}         | more text follows
@@ -205,6 +205,28 @@ class RowCodecTest {
     assertThatThrownBy(() -> schemas.decode(json("v " + type), record(null, value)))
         .isInstanceOf(InvalidPayloadException.class)
         .hasMessageContaining(reason);
+  }
+
+  @Test
+  void truncatesAFractionForADeclaredIntegerColumn() {
+    assertThat(schemas.decode(json("i INT, l BIGINT"), record(null, "{\"i\":-1.9,\"l\":2.55e1}")))
+        .isEqualTo("{'I':-1,'L':25}");
+  }
+
+  @Test
+  void readsAnAvroArrayOfEntriesAsAMap() {
+    String schema =
+        """
+        {"type":"record","name":"R","fields":[{"name":"m","type":{"type":"array","items":
+          {"type":"record","name":"Entry","fields":[{"name":"key","type":["null","string"]},{"name":"value","type":["null","int"]}]}}}]}
+        """;
+    byte[] value = schemas.value("AVRO", schema, "{\"m\":[{\"key\":\"a\",\"value\":1}]}");
+
+    assertThat(
+            schemas.decode(
+                define("STREAM", "m MAP<STRING, INT>", "VALUE_FORMAT = 'AVRO'"),
+                record(null, value)))
+        .isEqualTo("{'M':{'a':1}}");
   }
 
   @Test

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
@@ -82,6 +83,51 @@ class TopicInferenceTest {
     assertThat(schemas.decode(definition, update)).isEqualTo("{'id':7,'name':'ana'}");
     assertThat(schemas.decode(definition, delete)).isEqualTo("-{'id':7,'name':null}");
     assertThat(RowCodec.isWritable(definition)).isFalse();
+  }
+
+  @Test
+  void takesTheLogicalTypesOfConnectJsonFromTheSchemaOfEachRecord() {
+    String key =
+        "{'schema':{'type':'struct','fields':[{'field':'day','type':'int32','name':'io.debezium.time.Date'}]},'payload':{'day':1}}";
+    String value =
+        """
+        {'schema':{'type':'struct','fields':[{'field':'before'},{'field':'source'},{'field':'op'},{'field':'after','type':'struct','fields':[
+          {'field':'price','type':'bytes','name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'%d','connect.decimal.precision':'6'}},
+          {'field':'rate','type':'struct','name':'io.debezium.data.VariableScaleDecimal'},
+          {'field':'at','type':'array','items':{'type':'int64','name':'io.debezium.time.MicroTimestamp'}}]}]},
+         'payload':{'after':{'price':'A+c=','rate':{'scale':1,'value':'/w=='},'at':[1500000,null]},'op':'c'}}
+        """;
+
+    Definition definition = infer(json(key, value.formatted(1)), json(key, value.formatted(2)));
+
+    assertThat(columns(definition))
+        .isEqualTo("day DATE KEY, price DECIMAL(6, 2), rate DECIMAL(38, 10), at ARRAY<TIMESTAMP>");
+    assertThat(schemas.decode(definition, json(key, value.formatted(1))))
+        .isEqualTo(
+            "{'day':'1970-01-02','price':99.90,'rate':-0.1000000000,'at':['1970-01-01T00:00:01.500',null]}");
+  }
+
+  @Test
+  void doesNotTruncateAFractionThatTheSampleLacked() {
+    Definition definition = infer(json("k", "{'n':1}"));
+
+    assertThatThrownBy(() -> schemas.decode(definition, json("k", "{'n':1.5}")))
+        .isInstanceOf(InvalidPayloadException.class);
+  }
+
+  @Test
+  void usesTheProtobufMessageOfTheRecords() {
+    SchemaLookup.Entry schema =
+        schemas.register(
+            "t",
+            false,
+            "PROTOBUF",
+            "syntax = \"proto3\"; message Address { string city = 1; } message Order { int32 qty ="
+                + " 1; }");
+    var record =
+        record(null, Envelope.write(schema.id(), schema.codec().message("Order"), "{\"qty\":2}"));
+
+    assertThat(schemas.decode(infer(record), record)).isEqualTo("{'qty':2}");
   }
 
   @Test
