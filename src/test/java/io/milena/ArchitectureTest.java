@@ -47,7 +47,7 @@ class ArchitectureTest {
 
   /** The parser and the translator of ksqlDB's dialect, which do not depend on Flink. */
   private static final String SQL_DIALECT =
-      "io.milena.sql.[model|syntax|expression|function|plan|translate]";
+      "io.milena.sql.[model|syntax|expression|function|state|plan|translate]";
 
   /** The code that runs only in the SQL server. */
   private static final String SQL_SERVER =
@@ -239,7 +239,7 @@ class ArchitectureTest {
               GROUP_RULES,
               "io.milena.transaction",
               SHARE_RULES,
-              "io.milena.sql.[model|syntax|expression|plan|translate]",
+              "io.milena.sql.[model|syntax|expression|state|plan|translate]",
               "io.milena.schema")
           .should()
           .dependOnClassesThat()

@@ -82,3 +82,46 @@ SELECT * FROM jn_contacts;
 SELECT * FROM jn_located;
 ~ ["ana",null]
 ~ ["bo","IT"]
+
+-- A record is joined with the row as of its time, by the key or by another column. Before the table's first record, it gets the current row.
+CREATE TABLE jn_prices (item STRING PRIMARY KEY, price INT) WITH (KAFKA_TOPIC = 'jn_prices', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+CREATE STREAM jn_sales (item STRING KEY, paid INT) WITH (KAFKA_TOPIC = 'jn_sales', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+> jn_prices 10 tea {"price": 1}
+> jn_prices 20 tea {"price": 2}
+> jn_prices 30 jam {"price": 1}
+> jn_prices 40 tea null
+> jn_sales 5 jam {"paid": 1}
+> jn_sales 19 tea {"paid": 1}
+> jn_sales 20 tea {"paid": 1}
+> jn_sales 25 jam {"paid": 2}
+> jn_sales 40 tea {"paid": 1}
+SELECT COUNT(*) FROM jn_prices;
+< [1]
+SELECT s.ROWTIME, price FROM jn_sales s LEFT JOIN jn_prices p ON s.item = p.item EMIT CHANGES;
+< [5,1]
+< [19,1]
+< [20,2]
+< [25,null]
+< [40,null]
+SELECT s.ROWTIME, p.item FROM jn_sales s JOIN jn_prices p ON paid = price EMIT CHANGES;
+< [5,"jam"]
+< [19,"tea"]
+< [25,"tea"]
+< [40,"jam"]
+
+-- Without a grace period, an outer join emits a row without a match at once, and again when it gets one.
+CREATE STREAM jn_calls (id STRING KEY, n INT) WITH (KAFKA_TOPIC = 'jn_calls', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+CREATE STREAM jn_answers (id STRING KEY, m INT) WITH (KAFKA_TOPIC = 'jn_answers', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+CREATE STREAM jn_answered AS SELECT c.id, n, m FROM jn_calls c LEFT JOIN jn_answers a WITHIN 5 SECONDS ON c.id = a.id;
+> jn_calls 1000 a {"n": 1}
+? JN_ANSWERED
+< 1000 a {"N":1,"M":null}
+> jn_answers 6001 a {"m": 1}
+> jn_answers 6000 a {"m": 2}
+? JN_ANSWERED
+< 1000 a {"N":1,"M":null}
+< 6000 a {"N":1,"M":2}
+SELECT o.id, paid, kg FROM jn_orders o LEFT JOIN jn_payments p WITHIN 5 SECONDS ON o.id = p.id
+  JOIN jn_parcels x WITHIN 5 SECONDS ON o.id = x.id WHERE paid IS NOT NULL EMIT CHANGES;
+~ ["o1",20,7]
+~ ["o9",1,9]

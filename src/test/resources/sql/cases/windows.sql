@@ -76,3 +76,12 @@ SELECT who, WINDOWSTART, WINDOWEND, COUNT(*), LATEST_BY_OFFSET(page) FROM wn_cli
 < ["ana",1000,1000,1,"a"]
 < ["ana",5000,9000,3,"late"]
 < ["bo",11999,12000,2,"e"]
+
+-- COUNT_DISTINCT has a state of its own for each call and window.
+SELECT WINDOWSTART, COUNT_DISTINCT(who), COUNT_DISTINCT(LEN(page)), HISTOGRAM(who)['ana'] FROM wn_clicks
+  WINDOW TUMBLING (SIZE 1 MINUTE) WHERE page <> 'b' AND page <> 'e' EMIT CHANGES;
+< [0,1,1,1]
+< [0,2,1,1]
+< [0,2,1,2]
+< [0,2,2,3]
+< [60000,1,1,null]

@@ -22,8 +22,7 @@ final class SqlSession implements AutoCloseable {
   private static final Duration ROWS_TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern CREATE =
       Pattern.compile("CREATE (STREAM|TABLE|TYPE) (`[^`]+`|\\w+)");
-  private static final Pattern SET =
-      Pattern.compile("SET '(sql.dialect|execution.runtime-mode)' = '(.+)';");
+  private static final Pattern SET = Pattern.compile("SET '(.+)' = '(.+)';");
   private static final Pattern DEFINE = Pattern.compile("DEFINE (\\w+) = '(.+)';");
 
   private final SqlServerProcess server = SqlServerProcess.shared();

@@ -100,7 +100,6 @@ public final class FlinkDialect {
                 entry.text(),
                 scans,
                 Map.of(),
-                Map.of(),
                 true,
                 output(query, mode, columns),
                 null,
@@ -118,7 +117,8 @@ public final class FlinkDialect {
             ? Long.valueOf(fetch.longValue(false))
             : null;
     List<Integer> all = IntStream.range(0, columns.size()).boxed().toList();
-    return new Translation.Output(columns, columns.size(), mode == Mode.PUSH, all, limit);
+    return new Translation.Output(
+        columns, columns.size(), mode == Mode.PUSH, all, limit, Translation.Buffering.NONE);
   }
 
   private SqlNode parse() {

@@ -7,12 +7,9 @@ import io.milena.sql.function.Aggregator;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.Routine;
 import io.milena.sql.plan.Translation;
-import java.io.IOException;
-import java.io.ObjectOutputStream;
-import java.io.Serializable;
 import java.util.List;
 import org.apache.flink.table.api.DataTypes;
-import org.apache.flink.table.api.TableEnvironment;
+import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
 import org.apache.flink.table.catalog.DataTypeFactory;
 import org.apache.flink.table.data.GenericRowData;
 import org.apache.flink.table.data.RowData;
@@ -20,7 +17,6 @@ import org.apache.flink.table.functions.AggregateFunction;
 import org.apache.flink.table.functions.FunctionContext;
 import org.apache.flink.table.functions.ScalarFunction;
 import org.apache.flink.table.functions.TableFunction;
-import org.apache.flink.table.functions.UserDefinedFunction;
 import org.apache.flink.table.types.DataType;
 import org.apache.flink.table.types.inference.InputTypeStrategies;
 import org.apache.flink.table.types.inference.TypeInference;
@@ -37,22 +33,21 @@ public final class FlinkRoutines {
 
   private FlinkRoutines() {}
 
-  /** Registers the routines, replacing those of an earlier translation. */
-  public static void register(TableEnvironment environment, Translation translation) {
-    translation
-        .routines()
-        .forEach((name, routine) -> {
-          environment.dropTemporarySystemFunction(name);
-          environment.createTemporarySystemFunction(name, function(name, routine));
-        });
+  /** Registers the routines, in an order in which each refers only to earlier ones. */
+  public static void register(StreamTableEnvironment tables, Translation translation) {
+    translation.routines().forEach((name, routine) -> register(tables, name, routine));
   }
 
-  private static UserDefinedFunction function(String name, Routine routine) {
-    return switch (routine) {
-      case Routine.Scalar scalar -> new Scalar(name, new Opaque<>(scalar));
-      case Routine.Table table -> new Table(name, new Opaque<>(table.rows()));
-      case Routine.Aggregate aggregate -> new Aggregate(new Opaque<>(aggregate));
-    };
+  private static void register(StreamTableEnvironment tables, String name, Routine routine) {
+    switch (routine) {
+      case Routine.Scalar scalar ->
+          tables.createTemporarySystemFunction(name, new Scalar(name, new Opaque<>(scalar)));
+      case Routine.Table table ->
+          tables.createTemporarySystemFunction(name, new Table(name, new Opaque<>(table.rows())));
+      case Routine.Aggregate aggregate ->
+          tables.createTemporarySystemFunction(name, new Aggregate(new Opaque<>(aggregate)));
+      case Routine.Operator operator -> ProcessorOperator.register(tables, name, operator);
+    }
   }
 
   private static TypeInference.Builder signature(List<SqlType> arguments, SqlType result) {
@@ -64,19 +59,6 @@ public final class FlinkRoutines {
 
   private static List<SqlType> inputs(Routine.Scalar routine) {
     return routine.inputs().stream().map(Slot::type).toList();
-  }
-
-  /** Stops Flink's closure cleaner, which fails on the private fields of the JDK's classes. */
-  private static final class Opaque<T extends Serializable> implements Serializable {
-    private final T value;
-
-    Opaque(T value) {
-      this.value = value;
-    }
-
-    private void writeObject(ObjectOutputStream out) throws IOException {
-      out.defaultWriteObject();
-    }
   }
 
   /** Calls a {@link Routine.Scalar}. */

@@ -155,7 +155,9 @@ final class Definitions {
         && isKept(request, existing, create.ifExists(), create.kind(), create.name())) {
       return Entities.status(request, label(existing.definition()) + " already exists.", null);
     }
-    Translation translation = Translator.createAs(create, request.catalog());
+    Translation translation =
+        Setting.applyCache(
+            Translator.createAs(create, request.catalog()), request.session().settings());
     Translation.Sink sink = requireNonNull(translation.sink());
     Definition definition = sink.definition();
     String prefix =

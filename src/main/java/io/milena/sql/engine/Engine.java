@@ -177,7 +177,11 @@ public final class Engine implements AutoCloseable {
     }
     switch (Parser.parse(substituted, request.stored().customTypes())) {
       case Statement.Select select ->
-          queries.select(request, Translator.select(select.query(), request.catalog()), sink);
+          queries.select(
+              request,
+              Setting.applyCache(
+                  Translator.select(select.query(), request.catalog()), session.settings()),
+              sink);
       case Statement.Print print -> queries.print(request, print, sink);
       case Statement other ->
           throw new SqlException(

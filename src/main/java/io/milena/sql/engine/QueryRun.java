@@ -75,7 +75,8 @@ final class QueryRun {
   static Translation translate(StoredQuery query) {
     Catalog catalog = TopicCatalog.of(query.definitions());
     return switch (Parser.parse(Script.Entry.of(query.statement()), query.types())) {
-      case Statement.CreateAs create -> Translator.createAs(create, catalog);
+      case Statement.CreateAs create ->
+          Setting.applyCache(Translator.createAs(create, catalog), query.properties());
       case Statement.InsertSelect insert -> Translator.insertInto(insert, catalog);
       default ->
           throw new StatementException(

@@ -2,6 +2,7 @@ package io.milena.sql.engine;
 
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.Names;
+import io.milena.sql.plan.Translation;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -17,9 +18,10 @@ public enum Setting {
   DIALECT("sql.dialect", "ksql", "ksql|flink"),
   /** Applies to Flink's dialect, which has no EMIT clause. */
   RUNTIME_MODE("execution.runtime-mode", "batch", "batch|streaming"),
-  /** Scripts for ksqlDB set the remaining properties. A cache only permits omitting updates. */
+  /** Any size above 0 enables the cache, which has a fixed number of rows. */
   CACHE_BYTES("cache.max.bytes.buffering", "0", "\\d{1,18}"),
   STATE_CACHE_BYTES("statestore.cache.max.bytes", "0", "\\d{1,18}"),
+  /** Scripts for ksqlDB set the remaining properties. */
   TABLE_SCANS("ksql.query.pull.table.scan.enabled", "true", "true"),
   SUPPRESSION("ksql.suppress.enabled", "true", "true");
 
@@ -78,6 +80,14 @@ public enum Setting {
                       : pattern.replace("|", " or ")));
     }
     return lowerCase;
+  }
+
+  /** Adds a record cache to a query if the settings ask for one. */
+  static Translation applyCache(Translation query, Map<String, String> settings) {
+    return Stream.of(CACHE_BYTES, STATE_CACHE_BYTES)
+            .anyMatch(size -> Long.parseLong(size.in(settings)) > 0)
+        ? query.withCache(Long.parseLong(COMMIT_INTERVAL.in(settings)))
+        : query;
   }
 
   /** Returns the value in {@linkplain #validated(Map) validated} settings, or the default. */

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.milena.sql.kafka.MaterializedTable;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
@@ -18,12 +19,15 @@ import org.apache.flink.table.connector.source.InputFormatProvider;
 import org.apache.flink.table.connector.source.LookupTableSource;
 import org.apache.flink.table.connector.source.ScanTableSource;
 import org.apache.flink.table.connector.source.lookup.LookupFunctionProvider;
+import org.apache.flink.table.data.GenericRowData;
 import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.functions.FunctionContext;
 import org.apache.flink.table.functions.LookupFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Scans or looks up the current rows of a table, which a {@link MaterializedTable} holds. */
+/**
+ * Scans the current rows of a table, or looks up its rows, which a {@link MaterializedTable} holds.
+ */
 record CurrentRowsSource(Definition definition, String jobId)
     implements ScanTableSource, LookupTableSource {
 
@@ -95,6 +99,10 @@ record CurrentRowsSource(Definition definition, String jobId)
     private final int[] columns;
     private final Rows rows;
     private final Rows keys;
+
+    /** Whether the last value of a key is the time in {@link Scan#AS_OF}. */
+    private final boolean hasTime;
+
     private transient TableCache.@Nullable Lease lease;
     private transient @Nullable Progress progress;
     private long refreshedAfter = -1;
@@ -102,9 +110,10 @@ record CurrentRowsSource(Definition definition, String jobId)
     Lookup(Definition definition, String jobId, int[] columns) {
       this.definition = definition;
       this.jobId = jobId;
-      this.columns = columns;
       this.rows = Rows.of(definition.scannedColumns());
-      this.keys = new Rows(Arrays.stream(columns).mapToObj(rows.types()::get).toList());
+      this.hasTime = columns[columns.length - 1] == rows.types().size();
+      this.columns = Arrays.copyOf(columns, columns.length - (hasTime ? 1 : 0));
+      this.keys = new Rows(Arrays.stream(this.columns).mapToObj(rows.types()::get).toList());
     }
 
     @Override
@@ -112,6 +121,9 @@ record CurrentRowsSource(Definition definition, String jobId)
       JobContext job = JobContext.of(jobId);
       progress = job.progress();
       lease = job.lease(definition);
+      if (hasTime) {
+        lease.table().keepHistory();
+      }
     }
 
     @Override
@@ -122,9 +134,14 @@ record CurrentRowsSource(Definition definition, String jobId)
         table.refresh();
         refreshedAfter = fetches;
       }
-      return table.lookUp(columns, keys.fromFlink(key)).stream()
-          .<RowData>map(row -> rows.toFlink(row, 0))
-          .toList();
+      long time = hasTime ? key.getLong(columns.length) : Long.MAX_VALUE;
+      List<RowData> found = new ArrayList<>();
+      for (List<?> row : table.lookUp(columns, keys.fromFlink(key), time)) {
+        GenericRowData converted = rows.toFlink(row, 1);
+        converted.setField(row.size(), time);
+        found.add(converted);
+      }
+      return found;
     }
 
     @Override

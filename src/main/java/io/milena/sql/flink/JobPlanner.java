@@ -44,7 +44,7 @@ public final class JobPlanner {
     this.context = context;
     boolean isBatch = translation.mode() == Mode.ONE_SHOT;
     Map<String, String> settings = settings(isBatch);
-    settings.putAll(translation.settings());
+
     settings.putAll(overrides);
     Configuration configuration = Configuration.fromMap(settings);
     environment = new StreamExecutionEnvironment(configuration);

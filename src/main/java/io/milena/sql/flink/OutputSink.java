@@ -27,7 +27,9 @@ record OutputSink(Translation.Output output, Sink<RowData> sink) implements Dyna
     int[] key = output.key().stream().mapToInt(Integer::intValue).toArray();
     return output.updating()
         ? rows.transform(
-            "merge updates", rows.getType(), new UpdateMerger(Rows.of(output.columns()), key))
+            "merge updates",
+            rows.getType(),
+            new UpdateMerger(Rows.of(output.columns()), key, output.buffering()))
         : rows;
   }
 

@@ -73,6 +73,9 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
           .column(Scan.EVENT_TIME, DataTypes.TIMESTAMP(3))
           .watermark(Scan.EVENT_TIME, "SOURCE_WATERMARK()");
     }
+    if (scan.kind() == Scan.Kind.LOOKUP) {
+      schema.column(Scan.AS_OF, DataTypes.BIGINT());
+    }
     return schema.build();
   }
 

@@ -1,6 +1,10 @@
 package io.milena.sql.flink;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.plan.Translation;
+import io.milena.sql.state.UpdateBuffer;
 import java.util.List;
 import org.apache.flink.streaming.api.operators.AbstractStreamOperator;
 import org.apache.flink.streaming.api.operators.OneInputStreamOperator;
@@ -11,83 +15,63 @@ import org.apache.flink.table.data.RowData;
 import org.apache.flink.types.RowKind;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Turns Flink's changelog into upserts and deletes. Flink expresses an update as a retraction and a
- * new row, but a retraction alone, as after HAVING, is a deletion. This operator therefore holds a
- * retraction back, and drops it if the next row has the same key.
- */
+/** Passes the rows of an updating query through an {@link UpdateBuffer}. */
 final class UpdateMerger extends AbstractStreamOperator<RowData>
     implements OneInputStreamOperator<RowData, RowData> {
 
-  /** A retraction becomes a deletion if no row follows for between one and two such periods. */
-  private static final long HOLD_MS = 50;
-
   private final Rows rows;
   private final int[] key;
-  private transient @Nullable List<@Nullable Object> retracted;
+  private final Translation.Buffering buffering;
+  private transient @Nullable UpdateBuffer<RowData> buffer;
   private transient boolean hasTimer;
 
-  UpdateMerger(Rows rows, int[] key) {
+  UpdateMerger(Rows rows, int[] key, Translation.Buffering buffering) {
     this.rows = rows;
     this.key = key;
+    this.buffering = buffering;
+  }
+
+  @Override
+  public void open() {
+    buffer = new UpdateBuffer<>(buffering.policy(), row -> output.collect(new StreamRecord<>(row)));
   }
 
   @Override
   public void processElement(StreamRecord<RowData> element) {
-    RowData row = element.getValue();
-    if (isRetraction(row)) {
-      emitDeletion();
-      retracted = rows.fromFlink(row);
-      startTimer();
-      return;
-    }
-    if (retracted != null
-        && RowCodec.select(retracted, key).equals(RowCodec.select(rows.fromFlink(row), key))) {
-      retracted = null;
-    }
-    emitDeletion();
-    output.collect(element);
+    List<@Nullable Object> values = rows.fromFlink(element.getValue());
+    boolean isRetraction = isRetraction(element.getValue());
+    GenericRowData copy = rows.toFlink(values, 0);
+    copy.setRowKind(isRetraction ? RowKind.DELETE : RowKind.UPDATE_AFTER);
+    requireNonNull(buffer).add(RowCodec.select(values, key), copy, isRetraction);
+    startTimer();
   }
 
   static boolean isRetraction(RowData row) {
     return row.getRowKind() == RowKind.DELETE || row.getRowKind() == RowKind.UPDATE_BEFORE;
   }
 
-  @SuppressWarnings("ReferenceEquality") // A later retraction can have the same values.
   private void startTimer() {
-    if (hasTimer || retracted == null) {
+    if (hasTimer || requireNonNull(buffer).isEmpty()) {
       return;
     }
     hasTimer = true;
-    List<@Nullable Object> held = retracted;
     ProcessingTimeService time = getProcessingTimeService();
     time.registerTimer(
-        time.getCurrentProcessingTime() + HOLD_MS,
+        time.getCurrentProcessingTime() + buffering.periodMs(),
         _ -> {
           hasTimer = false;
-          if (retracted == held) {
-            emitDeletion();
-          }
+          requireNonNull(buffer).onPeriodEnd();
           startTimer();
         });
   }
 
-  private void emitDeletion() {
-    if (retracted != null) {
-      GenericRowData deletion = rows.toFlink(retracted, 0);
-      deletion.setRowKind(RowKind.DELETE);
-      retracted = null;
-      output.collect(new StreamRecord<>(deletion));
-    }
-  }
-
   @Override
   public void prepareSnapshotPreBarrier(long checkpointId) {
-    emitDeletion();
+    requireNonNull(buffer).flush();
   }
 
   @Override
   public void finish() {
-    emitDeletion();
+    requireNonNull(buffer).flush();
   }
 }

@@ -37,6 +37,17 @@ public interface Aggregator extends Serializable {
     return null;
   }
 
+  /**
+   * An aggregator of distinct values. A caller can avoid its large state by removing duplicates.
+   */
+  interface Distinct extends Aggregator {
+    /** Returns the type of the values. */
+    SqlType type();
+
+    /** Returns the aggregator that has the same result if it gets each value only once. */
+    Aggregator ofNewValues();
+  }
+
   /** An aggregator that can aggregate a table, whose rows are replaced and deleted. */
   interface Retractable extends Aggregator {
     /** Returns the state without a row that was added earlier. */

@@ -11,6 +11,7 @@ import io.milena.sql.model.SqlType.Primitive;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +73,29 @@ final class Aggregators {
     }
   }
 
+  /** Adds BIGINT values as doubles, which cannot overflow. */
+  record EstimatedSum() implements Aggregator {
+    @Override
+    public SqlType stateType() {
+      return Primitive.DOUBLE;
+    }
+
+    @Override
+    public Object add(@Nullable Object state, Object input) {
+      return merge(state == null ? 0.0 : state, ((Long) input).doubleValue());
+    }
+
+    @Override
+    public Object merge(Object first, Object second) {
+      return (Double) first + (Double) second;
+    }
+
+    @Override
+    public String flinkCall() {
+      return "SUM(CAST(%s AS DOUBLE))";
+    }
+  }
+
   /** Keeps the greatest (sign 1) or the least (sign -1) value. */
   record Extreme(SqlType stateType, int sign) implements Aggregator {
     @Override
@@ -92,8 +116,13 @@ final class Aggregators {
     }
   }
 
-  /** Counts the distinct values. Only session windows use this instead of Flink's function. */
-  record CountDistinct(SqlType type) implements Aggregator {
+  /** Counts the distinct values. Only session windows use its state. */
+  record CountDistinct(SqlType type) implements Aggregator.Distinct {
+    @Override
+    public Aggregator ofNewValues() {
+      return new Count();
+    }
+
     @Override
     public SqlType stateType() {
       return new ArrayOf(type);
@@ -171,10 +200,68 @@ final class Aggregators {
       double[] s = state == null ? new double[3] : numbers(state);
       return s[0] < 2 ? null : Math.sqrt(Math.max(0, s[2]) / (s[0] - 1));
     }
+  }
 
-    private static double[] numbers(Object state) {
-      return ((List<?>) state).stream().mapToDouble(number -> (Double) number).toArray();
+  /**
+   * The correlation, from the count, both means, and the sums of the products xx, yy and xy of the
+   * deviations.
+   */
+  record Correlation() implements Aggregator.Retractable {
+    @Override
+    public SqlType stateType() {
+      return new ArrayOf(Primitive.DOUBLE);
     }
+
+    @Override
+    public SqlType resultType() {
+      return Primitive.DOUBLE;
+    }
+
+    @Override
+    public Object add(@Nullable Object state, Object input) {
+      return state == null ? single(1, input) : merge(state, single(1, input));
+    }
+
+    @Override
+    public Object remove(Object state, Object input) {
+      return merge(state, single(-1, input));
+    }
+
+    private static List<Double> single(double count, Object pair) {
+      return List.of(count, numbers(pair)[0], numbers(pair)[1], 0.0, 0.0, 0.0);
+    }
+
+    @Override
+    public Object merge(Object first, Object second) {
+      double[] a = numbers(first);
+      double[] b = numbers(second);
+      double count = a[0] + b[0];
+      if (count == 0) {
+        return Collections.nCopies(a.length, 0.0);
+      }
+      double dx = b[1] - a[1];
+      double dy = b[2] - a[2];
+      double weight = a[0] * b[0] / count;
+      return List.of(
+          count,
+          a[1] + dx * b[0] / count,
+          a[2] + dy * b[0] / count,
+          a[3] + b[3] + dx * dx * weight,
+          a[4] + b[4] + dy * dy * weight,
+          a[5] + b[5] + dx * dy * weight);
+    }
+
+    @Override
+    public @Nullable Object result(@Nullable Object state) {
+      double[] s = state == null ? new double[6] : numbers(state);
+      return s[0] < 2 || s[3] <= 0 || s[4] <= 0
+          ? null
+          : Math.clamp(s[5] / Math.sqrt(s[3] * s[4]), -1, 1);
+    }
+  }
+
+  private static double[] numbers(Object array) {
+    return ((List<?>) array).stream().mapToDouble(number -> (Double) number).toArray();
   }
 
   record Histogram() implements Aggregator.Retractable {
@@ -263,9 +350,16 @@ final class Aggregators {
 
     private boolean precedes(List<?> a, List<?> b) {
       if (keep == Keep.GREATEST) {
-        return Values.compare(requireNonNull(a.getFirst()), requireNonNull(b.getFirst())) > 0;
+        return Values.compare(rank(a), rank(b)) > 0;
       }
       return Arrays.compare(arrival(a), arrival(b)) < 0;
+    }
+
+    /** A struct is ranked by its first field. */
+    private static Object rank(List<?> item) {
+      return item.getFirst() instanceof List<?> struct
+          ? rank(struct)
+          : requireNonNull(item.getFirst());
     }
 
     private static long[] arrival(List<?> item) {

@@ -1,14 +1,21 @@
 package io.milena.sql.kafka;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
+import io.milena.sql.state.TableHistory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -28,6 +35,8 @@ public final class MaterializedTable implements AutoCloseable {
 
   private static final int COLUMN_OVERHEAD_BYTES = 24;
   private static final int HEAP_BYTES_PER_RECORD_BYTE = 2;
+
+  private static final long HISTORY_BYTES_MAX = 16 << 20;
 
   private record Row(List<@Nullable Object> values, long bytes) {}
 
@@ -64,6 +73,15 @@ public final class MaterializedTable implements AutoCloseable {
   /** The next offset to apply. After a failure, it is before the consumer's position. */
   private final Map<TopicPartition, Long> applied = new HashMap<>();
 
+  /** The partitions in which compaction or retention may have removed the earlier rows of a key. */
+  private final Set<TopicPartition> incomplete = new HashSet<>();
+
+  /** The offsets before which invalid records were reported, before the topic was read again. */
+  private final Map<TopicPartition, Long> reported = new HashMap<>();
+
+  private final int rowtimeColumn;
+  private @Nullable TableHistory history;
+  private long historyBytes;
   private long bytes;
 
   /**
@@ -80,6 +98,7 @@ public final class MaterializedTable implements AutoCloseable {
     this.keyColumns = RowCodec.identityIndexes(definition);
     this.skipped = new SkippedRecords(cluster.deadLetters(), false);
     this.memory = memory;
+    this.rowtimeColumn = definition.scannedColumns().indexOf(Column.ROWTIME);
     this.consumer = cluster.consumer(topic.partitions());
   }
 
@@ -100,7 +119,24 @@ public final class MaterializedTable implements AutoCloseable {
     }
   }
 
+  /** Reads the topic again unless the table already has a history, and keeps one from now on. */
+  public synchronized void keepHistory() {
+    if (history == null) {
+      history = new TableHistory(HISTORY_BYTES_MAX);
+      List.copyOf(rows.keySet()).forEach(key -> replace(key, null));
+      reported.putAll(applied);
+      applied.clear();
+      incomplete.clear();
+      consumer.seekToBeginning(consumer.assignment());
+      refresh();
+    }
+  }
+
   private void apply(ConsumerRecord<byte[], byte[]> record) {
+    TopicPartition partition = new TopicPartition(topic, record.partition());
+    if (record.offset() != applied.getOrDefault(partition, 0L)) {
+      incomplete.add(partition);
+    }
     try {
       RowCodec.Decoded decoded = codec.decode(record);
       List<?> key = RowCodec.select(decoded.row(), keyColumns);
@@ -109,11 +145,30 @@ public final class MaterializedTable implements AutoCloseable {
               + (long) COLUMN_OVERHEAD_BYTES * decoded.row().size()
               + (long) HEAP_BYTES_PER_RECORD_BYTE
                   * (record.serializedKeySize() + record.serializedValueSize());
+      if (history != null) {
+        remember(history, key, (Long) requireNonNull(decoded.row().get(rowtimeColumn)), partition);
+      }
       replace(key, decoded.isTombstone() ? null : new Row(decoded.row(), size));
     } catch (InvalidPayloadException invalid) {
-      skipped.add(record, String.valueOf(invalid.getMessage()));
+      if (record.offset() >= reported.getOrDefault(partition, 0L)) {
+        skipped.add(record, String.valueOf(invalid.getMessage()));
+      }
     }
-    applied.put(new TopicPartition(topic, record.partition()), record.offset() + 1);
+    applied.put(partition, record.offset() + 1);
+  }
+
+  private void remember(TableHistory history, List<?> key, long time, TopicPartition partition) {
+    Row old = rows.get(key);
+    history.onRecord(time);
+    if (old != null) {
+      history.add(key, time, old.values(), old.bytes());
+    } else if (!incomplete.contains(partition)) {
+      history.add(key, time, null, 0);
+    }
+    long growth = history.bytes() - historyBytes;
+    memory.accept(growth);
+    bytes += growth;
+    historyBytes += growth;
   }
 
   private void replace(List<?> key, @Nullable Row row) {
@@ -144,6 +199,31 @@ public final class MaterializedTable implements AutoCloseable {
             ? Stream.ofNullable(rows.get(values))
             : index(columns).entries().getOrDefault(values, Map.of()).values().stream();
     return found.map(Row::values).toList();
+  }
+
+  /** Like {@link #lookUp(int[], List)}, but as of an event time if the table keeps its history. */
+  public synchronized List<List<@Nullable Object>> lookUp(
+      int[] columns, List<?> values, long time) {
+    if (history == null) {
+      return lookUp(columns, values);
+    }
+    Set<List<?>> keys = new LinkedHashSet<>();
+    if (Arrays.equals(columns, keyColumns)) {
+      keys.add(values);
+    } else {
+      keys.addAll(index(columns).entries().getOrDefault(values, Map.of()).keySet());
+      keys.addAll(history.keysWith(Arrays.stream(columns).boxed().toList(), values));
+    }
+    List<List<@Nullable Object>> found = new ArrayList<>();
+    for (List<?> key : keys) {
+      Row current = rows.get(key);
+      List<@Nullable Object> row =
+          history.rowAt(key, time, current == null ? null : current.values());
+      if (row != null && RowCodec.select(row, columns).equals(values)) {
+        found.add(row);
+      }
+    }
+    return found;
   }
 
   private Index index(int[] columns) {

@@ -5,14 +5,16 @@ import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
 import io.milena.sql.function.Aggregator;
 import io.milena.sql.model.SqlType;
+import io.milena.sql.state.Processor;
 import java.io.Serializable;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A function that the generated SQL calls. Flink plans the scans, joins, groups and windows of a
- * query, but each expression is a routine, so that it has ksqlDB's semantics and cannot fail a job.
+ * A function or a view that the generated SQL refers to. Flink plans the scans, joins, groups and
+ * windows of a query, but each expression is a routine, so that it has ksqlDB's semantics and
+ * cannot fail a job.
  */
 public sealed interface Routine extends Serializable {
 
@@ -48,4 +50,20 @@ public sealed interface Routine extends Serializable {
 
   /** An aggregate function with one argument. */
   record Aggregate(SqlType input, Aggregator aggregator) implements Routine {}
+
+  /**
+   * A view that a processor computes from another query. It has the key columns and the results.
+   *
+   * @param sql a SELECT of the key columns, the stream time and the inputs, which are named f0, f1
+   *     and so on
+   * @param updating whether the processor retracts rows
+   */
+  record Operator(
+      String sql,
+      List<SqlType> keys,
+      List<SqlType> inputs,
+      Processor processor,
+      List<SqlType> results,
+      boolean updating)
+      implements Routine {}
 }

@@ -17,6 +17,11 @@ public record Scan(String name, Definition definition, Kind kind, @Nullable Long
   /** The name of the column that has ROWTIME as a TIMESTAMP(3) with a watermark. */
   public static final String EVENT_TIME = "$rowtime";
 
+  /**
+   * The name of the last column of a lookup, a BIGINT that selects the rows as of an event time.
+   */
+  public static final String AS_OF = "$asof";
+
   /** The ways to read a topic. */
   public enum Kind {
     /** The records of a stream. The order of each partition must be preserved. */
@@ -25,7 +30,7 @@ public record Scan(String name, Definition definition, Kind kind, @Nullable Long
     CHANGELOG,
     /** The current rows of a table, in a one-shot query. */
     SNAPSHOT,
-    /** The current rows of a table, which a join looks up by the values of any columns. */
+    /** The rows of a table, which a join looks up by the values of any columns. */
     LOOKUP
   }
 }

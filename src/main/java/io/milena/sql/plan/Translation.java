@@ -2,6 +2,8 @@ package io.milena.sql.plan;
 
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
+import io.milena.sql.state.UpdateBuffer;
+import java.io.Serializable;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param sql one SELECT, which contains no literal of the statement
  * @param scans the tables that the SQL reads. The first is the leftmost source.
  * @param routines the functions that the SQL calls, by name
- * @param settings the Flink options that the query needs
  * @param stateful whether the job keeps state besides its offsets
  * @param direct a way to run a one-shot query on a table without Flink, if there is one
  */
@@ -22,7 +23,6 @@ public record Translation(
     String sql,
     List<Scan> scans,
     Map<String, Routine> routines,
-    Map<String, String> settings,
     boolean stateful,
     Output output,
     @Nullable Sink sink,
@@ -45,7 +45,32 @@ public record Translation(
       int visible,
       boolean updating,
       List<Integer> key,
-      @Nullable Long limit) {}
+      @Nullable Long limit,
+      Buffering buffering) {}
+
+  /**
+   * The changes of an updating query that are held back, and the period after which they are
+   * emitted.
+   */
+  public record Buffering(UpdateBuffer.Policy policy, long periodMs) implements Serializable {
+    private static final long BRIEF_MS = 50;
+
+    /** Emits each update. */
+    public static final Buffering NONE = new Buffering(UpdateBuffer.Policy.RETRACTION, BRIEF_MS);
+
+    /** Hides the transient rows of an outer join of two tables. */
+    public static final Buffering OUTER_JOIN =
+        new Buffering(UpdateBuffer.Policy.REPLACEMENTS, BRIEF_MS);
+  }
+
+  /** Returns this query with a cache that emits the last update of each key once per period. */
+  public Translation withCache(long periodMs) {
+    Buffering cache = new Buffering(UpdateBuffer.Policy.ALL, periodMs);
+    Output cached =
+        new Output(
+            output.columns, output.visible, output.updating, output.key, output.limit, cache);
+    return new Translation(mode, sql, scans, routines, stateful, cached, sink, direct);
+  }
 
   /**
    * A stream or a table, with the settings to use if its topic must be created. The settings are

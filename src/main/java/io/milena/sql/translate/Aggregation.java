@@ -130,7 +130,7 @@ final class Aggregation {
   }
 
   /** Groups the rows. No more aggregate calls can be added afterward. */
-  Relation apply(boolean isOutermost) {
+  Relation apply() {
     Term updates = add(new Updates(), Term.of(input.time().rowtime()));
     Stage stage = input.stage();
     List<Slot> keySlots = keys.stream().map(KeyColumn::slot).toList();
@@ -143,7 +143,7 @@ final class Aggregation {
     if (window == null || bounds == null) {
       grouping.byKey();
     } else {
-      grouping.byWindow(window, query.emit(), bounds, isOutermost);
+      grouping.byWindow(window, query.emit(), bounds);
     }
     plan.markStateful();
     Slot rowtime = stage.compute(Column.ROWTIME.name(), Operators.field(updates, 0));

@@ -5,16 +5,18 @@ import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
 import io.milena.sql.function.Aggregator;
 import io.milena.sql.model.SqlException;
-import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.Window;
+import io.milena.sql.state.FixedWindows;
+import io.milena.sql.state.Processor;
+import io.milena.sql.state.SessionWindows;
+import io.milena.sql.state.Sessions;
 import io.milena.sql.syntax.Query;
 import io.milena.sql.syntax.Query.WindowClause;
 import io.milena.sql.translate.Relation.Bounds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Writes the SQL that groups rows. Afterward they have only the keys, bounds and results. */
 final class Grouping {
@@ -39,28 +41,47 @@ final class Grouping {
     groupBy(keys, calls(measures));
   }
 
-  /**
-   * Groups by key and window.
-   *
-   * @param isOutermost whether no later operation has state that must not expire
-   */
-  void byWindow(WindowClause window, Query.Emit emit, Bounds bounds, boolean isOutermost) {
+  void byWindow(WindowClause window, Query.Emit emit, Bounds bounds) {
     if (emit == Query.Emit.FINAL) {
       closedWindows(window, bounds);
       return;
     }
     long graceMs = Windows.graceMs(window, emit, plan.mode());
-    if (plan.isContinuous() && isOutermost) {
-      plan.set("table.exec.state.ttl", Windows.stateTtlMs(window, graceMs) + " ms");
-    }
     if (window.type() == Window.Type.SESSION) {
       sessions(window, graceMs, bounds);
+    } else if (plan.isContinuous()) {
+      // Flink's windows emit nothing until they close.
+      List<Term> arguments = arguments();
+      stage.flatten(Windows.open(window, graceMs, input.time()), bounds.slots());
+      process(
+          new FixedWindows(aggregators(), graceMs),
+          concat(keys, bounds.slots()),
+          arguments,
+          results());
     } else {
-      // Flink's windows emit nothing until they close, but ordinary groups emit every update.
       List<String> calls = calls(measures);
       stage.flatten(Windows.open(window, graceMs, input.time()), bounds.slots());
       groupBy(concat(keys, bounds.slots()), calls);
     }
+  }
+
+  private List<Aggregator> aggregators() {
+    return measures.stream().map(Measure::aggregator).toList();
+  }
+
+  private List<Term> arguments() {
+    return measures.stream().map(m -> Term.of(stage.compute("ARGUMENT", m.argument()))).toList();
+  }
+
+  private List<Slot> results() {
+    return measures.stream().map(Measure::result).toList();
+  }
+
+  private void process(Processor processor, List<Slot> key, List<Term> row, List<Slot> results) {
+    List<Slot> leading = concat(key, List.of(input.time().streamTime()));
+    String sql = stage.select(concat(leading.stream().map(Term::of).toList(), row));
+    stage.replace(
+        plan.process(sql, row.stream().map(Term::type).toList(), key, processor, results, true));
   }
 
   private List<String> calls(List<Measure> called) {
@@ -135,46 +156,16 @@ final class Grouping {
           "A one-shot query cannot apply a grace period to sessions.",
           "Remove GRACE PERIOD, or add EMIT CHANGES.");
     }
-    List<Term> row =
-        new ArrayList<>(
-            List.of(Term.of(input.time().rowtime()), Term.of(input.time().streamTime())));
-    measures.forEach(measure -> row.add(Term.of(stage.compute("ARGUMENT", measure.argument()))));
-    List<Aggregator> aggregators = measures.stream().map(Measure::aggregator).toList();
-    Sessions sessions = new Sessions(aggregators, window.sizeMs(), graceMs, plan.isContinuous());
-    Slot status = plan.slot("STATUS", Primitive.INTEGER);
-    List<Slot> results = concat(List.of(status), measures.stream().map(Measure::result).toList());
-    Term argument = Operators.tuple(row);
+    List<Term> row = concat(List.of(Term.of(input.time().rowtime())), arguments());
+    List<Slot> results = concat(bounds.slots(), results());
+    Sessions sessions = new Sessions(aggregators(), window.sizeMs());
     if (plan.isContinuous()) {
-      stage.flatten(Term.of(runningAggregate(sessions, argument)), concat(bounds.slots(), results));
-      keepLatest(concat(keys, bounds.slots()), results);
-      stage.filter(plan.sql(status) + " <> " + Sessions.DELETED);
+      process(new SessionWindows(sessions, graceMs), keys, row, results);
     } else {
       Slot all = plan.slot("SESSIONS", sessions.resultType());
-      groupBy(keys, calls(List.of(new Measure(sessions, argument, all))));
-      stage.flatten(Term.of(all), concat(bounds.slots(), results));
+      groupBy(keys, calls(List.of(new Measure(sessions, Operators.tuple(row), all))));
+      stage.flatten(Term.of(all), results);
     }
-  }
-
-  /** Adds a column with the aggregate of the rows of the same key, up to the current one. */
-  private Slot runningAggregate(Aggregator aggregator, Term argument) {
-    String call = plan.aggregateCall(aggregator, stage.compute("ARGUMENT", argument));
-    Slot arrival = stage.add("ARRIVAL", Primitive.TIMESTAMP, "PROCTIME()");
-    String partitions = keys.isEmpty() ? "" : "PARTITION BY " + plan.sql(keys);
-    Slot result = plan.slot("RUNNING", aggregator.resultType());
-    stage.replace(
-        "SELECT *, %s OVER (%s ORDER BY %s ROWS UNBOUNDED PRECEDING) AS %s FROM %s"
-            .formatted(call, partitions, plan.sql(arrival), plan.sql(result), stage.from()));
-    return result;
-  }
-
-  /** Turns the rows into a table, in which each replaces the previous one with its identity. */
-  private void keepLatest(List<Slot> identity, List<Slot> values) {
-    Term struct = Operators.tuple(values.stream().map(Term::of).toList());
-    Slot latest = plan.slot("LATEST", struct.type());
-    groupBy(identity, calls(List.of(new Measure(new Latest(struct.type()), struct, latest))));
-    List<Term> fields = new ArrayList<>();
-    values.forEach(_ -> fields.add(Operators.field(Term.of(latest), fields.size())));
-    select(values, fields);
   }
 
   /** Adds columns for slots that expressions refer to already. */
@@ -187,17 +178,5 @@ final class Grouping {
 
   static <T> List<T> concat(List<T> first, List<T> second) {
     return Stream.concat(first.stream(), second.stream()).toList();
-  }
-
-  private record Latest(SqlType stateType) implements Aggregator {
-    @Override
-    public Object add(@Nullable Object state, Object input) {
-      return input;
-    }
-
-    @Override
-    public Object merge(Object first, Object second) {
-      return second;
-    }
   }
 }

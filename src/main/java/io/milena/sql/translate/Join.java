@@ -1,6 +1,7 @@
 package io.milena.sql.translate;
 
 import static io.milena.sql.translate.Grouping.concat;
+import static java.util.Objects.requireNonNull;
 
 import io.milena.sql.expression.Casts;
 import io.milena.sql.expression.Operators;
@@ -8,8 +9,11 @@ import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
+import io.milena.sql.model.Names;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.plan.Scan;
+import io.milena.sql.state.EagerJoin;
 import io.milena.sql.syntax.Expression.Operator;
 import io.milena.sql.syntax.Query;
 import io.milena.sql.syntax.Query.JoinType;
@@ -24,9 +28,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates one JOIN. In a continuous query, a stream looks up the current rows of a table, two
- * streams are an interval join, and two tables are a regular join. A one-shot join is always
- * regular.
+ * Translates one JOIN. In a continuous query, a stream looks up the rows of a table, two streams
+ * are an interval join, and two tables are a regular join. A one-shot join is always regular.
  */
 final class Join {
   private final Plan plan;
@@ -59,13 +62,16 @@ final class Join {
    * Joins the rows.
    *
    * @param lookup the right source, if its scan is a lookup
+   * @param leftmost the source that gives the left rows their time
    */
-  Relation apply(@Nullable Source lookup) {
+  Relation apply(@Nullable Source lookup, Definition leftmost) {
     validate(lookup != null);
-    if (lookup == null) {
-      joinRows();
+    if (lookup != null) {
+      lookUp(lookup, leftmost);
+    } else if (isEager()) {
+      joinEagerly(requireNonNull(clause.within()));
     } else {
-      lookUp(lookup);
+      joinRows();
     }
     Bounds bounds = bounds();
     List<KeyColumn> keys =
@@ -78,6 +84,9 @@ final class Join {
         && clause.type() != JoinType.INNER
         && keys.equals(concat(left.keys(), right.keys()))) {
       plan.markNullable(keys.stream().map(KeyColumn::slot).toList());
+    }
+    if (isTable && clause.type() != JoinType.INNER) {
+      plan.markOuterJoin();
     }
     Definition.Kind kind = isTable ? Definition.Kind.TABLE : Definition.Kind.STREAM;
     return new Relation(stage, kind, fields(keys, bounds, time), keys, bounds, time);
@@ -108,11 +117,74 @@ final class Join {
       throw error(
           "A continuous join of two streams needs a time limit.",
           "Add a clause such as WITHIN 1 HOUR, or declare the right topic with CREATE TABLE.");
-    } else if (within != null && within.graceMs() == null && clause.type() != JoinType.INNER) {
-      throw error(
-          "An outer join of two streams must know how long to wait for a match.",
-          "Add a clause such as GRACE PERIOD 1 MINUTE after WITHIN.");
     }
+  }
+
+  /**
+   * Returns whether a join of two streams cannot be Flink's interval join, which needs watermarks
+   * and waits for them before it emits a row without a match.
+   */
+  private boolean isEager() {
+    Query.Within within = clause.within();
+    if (within == null || !plan.isContinuous()) {
+      return false;
+    }
+    return clause.type() == JoinType.INNER
+        ? left.time().attribute() == null || right.time().attribute() == null
+        : within.graceMs() == null;
+  }
+
+  private void joinEagerly(Query.Within within) {
+    boolean isFull = clause.type() == JoinType.FULL;
+    EagerJoin.Side a = new EagerJoin.Side(left.slots(), isFull || clause.type() == JoinType.LEFT);
+    EagerJoin.Side b = new EagerJoin.Side(right.slots(), isFull || clause.type() == JoinType.RIGHT);
+    List<List<Term>> keys = equalities().stream().map(Equality::unified).toList();
+    String input =
+        eagerInput(
+                left,
+                keys.stream().map(List::getFirst).toList(),
+                struct(a),
+                Term.literal(null, b.type()))
+            + " UNION ALL "
+            + eagerInput(
+                right,
+                keys.stream().map(List::getLast).toList(),
+                Term.literal(null, a.type()),
+                struct(b));
+    Term test =
+        Operators.apply(Operator.AND, concat(List.of(isWithin(within)), condition.others()));
+    long graceMs = Objects.requireNonNullElse(within.graceMs(), Windows.DEFAULT_GRACE_MS);
+    long retentionMs = Math.max(within.beforeMs(), within.afterMs()) + graceMs + 1;
+    stage.replace(
+        plan.process(
+            input,
+            List.of(Primitive.BIGINT, a.type(), b.type()),
+            keys.stream().map(sides -> plan.slot("KEY", sides.getFirst().type())).toList(),
+            new EagerJoin(a, b, test.evaluator(), retentionMs, graceMs),
+            concat(a.slots(), b.slots()),
+            false));
+  }
+
+  private static Term struct(EagerJoin.Side side) {
+    return Operators.tuple(side.slots().stream().map(Term::of).toList());
+  }
+
+  private static String eagerInput(Relation side, List<Term> keys, Term left, Term right) {
+    Time time = side.time();
+    return side.stage()
+        .select(
+            concat(
+                keys, List.of(Term.of(time.streamTime()), Term.of(time.rowtime()), left, right)));
+  }
+
+  private Term isWithin(Query.Within within) {
+    long before = within.beforeMs();
+    long after = within.afterMs();
+    return Term.strict(
+        "WITHIN",
+        Primitive.BOOLEAN,
+        List.of(Term.of(left.time().rowtime()), Term.of(right.time().rowtime())),
+        a -> a.bigint(0) - a.bigint(1) <= before && a.bigint(1) - a.bigint(0) <= after);
   }
 
   private void joinRows() {
@@ -157,12 +229,7 @@ final class Join {
   private List<String> timeTests(Query.Within within) {
     long before = within.beforeMs();
     long after = within.afterMs();
-    Term exact =
-        Term.strict(
-            "WITHIN",
-            Primitive.BOOLEAN,
-            List.of(Term.of(left.time().rowtime()), Term.of(right.time().rowtime())),
-            a -> a.bigint(0) - a.bigint(1) <= before && a.bigint(1) - a.bigint(0) <= after);
+    Term exact = isWithin(within);
     if (!plan.isContinuous()) {
       return List.of(plan.sql(exact));
     }
@@ -170,7 +237,8 @@ final class Join {
     Slot b = right.time().attribute();
     if (a == null || b == null) {
       throw error(
-          "A join of two streams cannot follow a RIGHT or FULL join.",
+          "An outer join with GRACE PERIOD cannot follow a RIGHT or FULL join, or an outer join"
+              + " without one.",
           "Write the first join to a stream with CREATE STREAM AS.");
     }
     String lower = Plan.interval(before + right.time().attributeLagMs(), clause.position());
@@ -188,7 +256,7 @@ final class Join {
     return List.of(bounds, plan.sql(exact));
   }
 
-  private void lookUp(Source table) {
+  private void lookUp(Source table, Definition stream) {
     List<String> tests = new ArrayList<>();
     List<Term> others = new ArrayList<>(condition.others());
     List<Slot> looked = new ArrayList<>();
@@ -207,6 +275,11 @@ final class Join {
       throw error(
           "A table can be looked up only by its columns.",
           "Compare an expression of the stream with a plain column of the table.");
+    }
+    // The time in a column cannot be compared with the time at which a record was written.
+    if ((stream.timestamp() == null) == (table.definition().timestamp() == null)) {
+      tests.add(
+          plan.sql(left.time().rowtime()) + " = " + table.table() + "." + Names.quote(Scan.AS_OF));
     }
     table.slots().forEach(slot -> plan.define(slot, table.column(slot)));
     others.forEach(test -> tests.add(plan.sql(test)));
@@ -240,7 +313,7 @@ final class Join {
         stage.compute(Column.ROWTIME.name(), latest),
         either(a.streamTime(), b.streamTime()),
         either(a.offset(), b.offset()),
-        keepsLeft() ? a.attribute() : null,
+        keepsLeft() && !isEager() ? a.attribute() : null,
         a.attributeLagMs() + (within == null ? 0 : within.afterMs()));
   }
 

@@ -15,6 +15,7 @@ import io.milena.sql.plan.Mode;
 import io.milena.sql.plan.Routine;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
+import io.milena.sql.state.Processor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,13 +26,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the scans, routines and settings of one statement, and writes the SQL for its terms.
- * Each slot is a column with a name that is unique in the statement, so that the generated SQL
- * needs no qualified names.
+ * Collects the scans and routines of one statement, and writes the SQL for its terms. Each slot is
+ * a column with a name that is unique in the statement, so that the generated SQL needs no
+ * qualified names.
  */
 final class Plan {
   private static final int MAX_NAME_LENGTH = 30;
@@ -40,11 +40,12 @@ final class Plan {
   private final Mode mode;
   private final List<Scan> scans = new ArrayList<>();
   private final Map<String, Routine> routines = new LinkedHashMap<>();
-  private final Map<String, String> settings = new TreeMap<>();
+
   private final Map<Slot, String> definitions = new HashMap<>();
   private final Set<Slot> nullableKeys = new HashSet<>();
   private int slots;
   private boolean stateful;
+  private Translation.Buffering buffering = Translation.Buffering.NONE;
 
   Plan(Mode mode) {
     this.mode = mode;
@@ -87,8 +88,36 @@ final class Plan {
     return scans.size();
   }
 
-  void set(String flinkOption, String value) {
-    settings.put(flinkOption, value);
+  /** Records that the query has an outer join of two tables. */
+  void markOuterJoin() {
+    buffering = Translation.Buffering.OUTER_JOIN;
+  }
+
+  Translation.Buffering buffering() {
+    return buffering;
+  }
+
+  /** Adds an operator, and returns a SELECT of its result that names the columns after slots. */
+  String process(
+      String input,
+      List<SqlType> inputTypes,
+      List<Slot> keys,
+      Processor processor,
+      List<Slot> results,
+      boolean updating) {
+    String name = "PROCESSED_" + routines.size();
+    routines.put(
+        name,
+        new Routine.Operator(input, types(keys), inputTypes, processor, types(results), updating));
+    stateful = true;
+    List<String> columns = new ArrayList<>();
+    Grouping.concat(keys, results)
+        .forEach(slot -> columns.add("f" + columns.size() + " AS " + sql(slot)));
+    return "SELECT " + String.join(", ", columns) + " FROM " + name;
+  }
+
+  static List<SqlType> types(List<Slot> columns) {
+    return columns.stream().map(Slot::type).toList();
   }
 
   /** Records the key columns of a table that an outer join can leave NULL. */
@@ -162,7 +191,6 @@ final class Plan {
         sql,
         List.copyOf(scans),
         Collections.unmodifiableMap(routines),
-        Collections.unmodifiableMap(settings),
         stateful,
         output,
         sink,

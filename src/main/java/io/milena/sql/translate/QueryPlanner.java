@@ -65,9 +65,7 @@ final class QueryPlanner {
     }
     if (aggregates) {
       return aggregate(
-          query,
-          new Aggregation(plan, query, rows, keys(query.groupBy(), plain, rows)),
-          isOutermost);
+          query, new Aggregation(plan, query, rows, keys(query.groupBy(), plain, rows)));
     }
     if (!query.partitionBy().isEmpty()) {
       List<Expression> by = query.partitionBy().stream().filter(e -> !isNull(e)).toList();
@@ -98,13 +96,13 @@ final class QueryPlanner {
         && !query.distinct();
   }
 
-  private Planned aggregate(Query query, Aggregation aggregation, boolean isOutermost) {
+  private Planned aggregate(Query query, Aggregation aggregation) {
     Binder binder = new Binder(plan, aggregation.output(), this::subquery, aggregation, null);
     List<Item> items = SelectList.bind(query.select(), binder);
     Expression having = query.having();
     Term condition = having == null ? null : binder.condition(having);
     List<Term> order = order(query, items, binder);
-    Relation groups = aggregation.apply(isOutermost);
+    Relation groups = aggregation.apply();
     if (condition != null) {
       groups.stage().filter(condition);
     }
@@ -149,12 +147,14 @@ final class QueryPlanner {
   }
 
   private Relation from(Query query, @Nullable Long watermarkDelayMs) {
+    int first = sources.size();
     Relation rows = input(query.from(), false, watermarkDelayMs);
+    Definition leftmost = sources.get(first).definition();
     for (Query.Join join : query.joins()) {
       boolean probes = plan.isContinuous() && !rows.isTable();
       Relation right = input(join.source(), probes, watermarkDelayMs);
       boolean isLookup = probes && right.isTable() && join.source() instanceof Query.Named;
-      rows = new Join(plan, join, rows, right).apply(isLookup ? sources.getLast() : null);
+      rows = new Join(plan, join, rows, right).apply(isLookup ? sources.getLast() : null, leftmost);
     }
     return rows;
   }

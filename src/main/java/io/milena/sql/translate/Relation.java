@@ -8,6 +8,7 @@ import io.milena.sql.model.Window;
 import io.milena.sql.syntax.Identifier;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,7 +91,14 @@ record Relation(
     return slots;
   }
 
-  Relation withFields(List<Field> others) {
-    return new Relation(stage, kind, others, keys, window, time);
+  /** Returns the columns that later clauses can read. */
+  List<Slot> slots() {
+    return Stream.of(
+            fields.stream().map(Field::slot).toList(),
+            identity(),
+            List.of(time.rowtime(), time.streamTime(), time.offset()))
+        .flatMap(List::stream)
+        .distinct()
+        .toList();
   }
 }

@@ -65,6 +65,13 @@ final class Stage {
     replace("SELECT * FROM " + from() + " WHERE " + condition);
   }
 
+  /** Returns a SELECT of the values of terms, which are named by their position. */
+  String select(List<Term> terms) {
+    List<String> columns = new ArrayList<>();
+    terms.forEach(term -> columns.add(plan.sql(term) + " AS f" + columns.size()));
+    return "SELECT " + String.join(", ", columns) + " FROM " + from();
+  }
+
   /** Repeats each row for each struct of an array, whose fields become the given columns. */
   void flatten(Term structs, List<Slot> columns) {
     replace(

@@ -96,7 +96,7 @@ public final class Translator {
     List<Column> columns =
         items.stream().map(i -> Column.value(i.name(), i.term().type())).toList();
     Translation.Output output =
-        new Translation.Output(columns, visible, updating, key, query.limit());
+        new Translation.Output(columns, visible, updating, key, query.limit(), plan.buffering());
     return plan.finish(
         sql(items.stream().map(Item::term).toList()), output, null, planned.direct());
   }
@@ -250,7 +250,7 @@ public final class Translator {
             .boxed()
             .toList();
     Translation.Output output =
-        new Translation.Output(columns, values.size(), rows.isTable(), key, null);
+        new Translation.Output(columns, values.size(), rows.isTable(), key, null, plan.buffering());
     return plan.finish(sql(terms), output, sink, null);
   }
 
@@ -280,12 +280,6 @@ public final class Translator {
   }
 
   private String sql(List<Term> terms) {
-    List<String> columns = new ArrayList<>();
-    terms.forEach(term -> columns.add(plan.sql(term) + " AS c" + columns.size()));
-    return "SELECT "
-        + String.join(", ", columns)
-        + " FROM "
-        + rows.stage().from()
-        + planned.suffix();
+    return rows.stage().select(terms) + planned.suffix();
   }
 }

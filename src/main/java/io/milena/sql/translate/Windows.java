@@ -23,12 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class Windows {
   static final long DEFAULT_GRACE_MS = Duration.ofHours(24).toMillis();
 
-  /**
-   * How long the state of a closed window is kept. Flink expires it by the wall clock, so this is
-   * also the longest outage after which a window that is still open continues with its state.
-   */
-  private static final long STATE_MARGIN_MS = Duration.ofDays(7).toMillis();
-
   private static final int MAX_WINDOWS_PER_RECORD = 10_000;
 
   private Windows() {}
@@ -64,10 +58,6 @@ final class Windows {
   static long watermarkDelayMs(WindowClause window, Mode mode) {
     // A record at the very end of the gap still extends a session.
     return graceMs(window, Query.Emit.FINAL, mode) + (window.type() == Window.Type.SESSION ? 1 : 0);
-  }
-
-  static long stateTtlMs(WindowClause window, long graceMs) {
-    return window.sizeMs() + graceMs + STATE_MARGIN_MS;
   }
 
   /** Returns the bounds of the tumbling or hopping windows of a row that are still open. */

@@ -1,0 +1,58 @@
+package io.milena.sql.state;
+
+import io.milena.sql.model.SqlType;
+import java.io.Serializable;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Processes the rows of a stream with state for each key. The state is a map of SQL values. It
+ * expires by event time, when the {@link Horizon} passes it.
+ */
+public interface Processor extends Serializable {
+
+  /** Returns the type of the state. A change makes existing checkpoints unreadable. */
+  SqlType.MapOf stateType();
+
+  /**
+   * Processes a row.
+   *
+   * @param streamTime the latest event time in the row's partition, in milliseconds
+   */
+  void process(List<@Nullable Object> row, long streamTime, Context context);
+
+  /** Deletes the expired state of a key. It is called as requested by {@link Context#expireAt}. */
+  void expire(Context context);
+
+  /** The state and the output of the current key. Values are copied when they are passed in. */
+  interface Context {
+
+    /** Returns the values of the key columns. */
+    List<@Nullable Object> key();
+
+    /** Returns the event time up to which state may have been deleted. */
+    long horizon();
+
+    /** Returns a mutable copy of a value in the state, or null if there is none. */
+    @Nullable Object get(Object name);
+
+    /** Returns a copy of the state. */
+    Map<Object, Object> entries();
+
+    void put(Object name, Object value);
+
+    void remove(Object name);
+
+    void clear();
+
+    /** Requests a call of {@link Processor#expire} after the horizon has reached a time. */
+    void expireAt(long time);
+
+    /** Emits the key columns followed by the given values. */
+    void emit(List<@Nullable Object> values);
+
+    /** Withdraws a row that was emitted with the same values. */
+    void retract(List<@Nullable Object> values);
+  }
+}
