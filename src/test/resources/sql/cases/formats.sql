@@ -2,7 +2,7 @@
 CREATE TYPE fm_place AS STRUCT<city STRING, zip INT>;
 CREATE STREAM fm_avro (id INT KEY, place fm_place, tags ARRAY<STRING>, sizes MAP<STRING, DOUBLE>, day DATE)
   WITH (KAFKA_TOPIC = 'fm_avro', PARTITIONS = 1, VALUE_FORMAT = 'AVRO');
-INSERT INTO fm_avro VALUES (1, STRUCT(city := 'Oslo', zip := 150), ARRAY['a', NULL, 'c'], MAP('x' := 1.5), '2024-02-29');
+INSERT INTO fm_avro VALUES (1, STRUCT(city := 'Oslo', zip := 150, ignored := 1), ARRAY['a', NULL, 'c'], MAP('x' := 1.5), '2024-02-29');
 INSERT INTO fm_avro (id, tags) VALUES (2, ARRAY['d']);
 CREATE STREAM fm_inferred WITH (KAFKA_TOPIC = 'fm_avro', VALUE_FORMAT = 'AVRO');
 SELECT * FROM fm_inferred;
@@ -25,6 +25,11 @@ SELECT id, EXPLODE(tags), EXPLODE(ARRAY[place])->city FROM fm_avro EMIT CHANGES;
 SELECT EXPLODE(ARRAY[place, place]) FROM fm_avro WHERE id = 1;
 < [{"CITY":"Oslo","ZIP":150}]
 < [{"CITY":"Oslo","ZIP":150}]
+SELECT CUBE_EXPLODE(tags) FROM fm_avro WHERE id = 1 EMIT CHANGES;
+< [[null,null,null]]
+< [[null,null,"c"]]
+< [["a",null,null]]
+< [["a",null,"c"]]
 
 -- A topic needs no definition, and its names keep their case.
 > fm_events 1 a {"userName": "ana", "amount": 5}

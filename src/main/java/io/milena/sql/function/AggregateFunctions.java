@@ -2,6 +2,7 @@ package io.milena.sql.function;
 
 import static io.milena.sql.function.Aggregators.MAX_COLLECTED;
 
+import io.milena.sql.expression.Arguments;
 import io.milena.sql.expression.Arithmetic;
 import io.milena.sql.expression.Casts;
 import io.milena.sql.expression.InvalidCallException;
@@ -43,7 +44,8 @@ final class AggregateFunctions {
         (call, terms, _) -> countDistinct(call, terms.getFirst()));
     s.custom(
         "SUM(value N) N",
-        "Adds the values. The sum of no values is 0, and that of decimals has the precision 38.",
+        "Adds the values. The sum of no values is 0, that of decimals has the precision 38, and an"
+            + " overflow is NULL.",
         (call, terms, _) -> sum(call, terms.getFirst()));
     s.custom(
         "AVG(value N) DOUBLE",
@@ -61,6 +63,13 @@ final class AggregateFunctions {
         "STDDEV_SAMPLE(value DOUBLE) DOUBLE",
         "Returns the sample standard deviation.",
         (call, terms, _) -> call.aggregate(new Aggregators.StandardDeviation(), terms.getFirst()));
+    s.custom(
+        "CORRELATION(x DOUBLE, y DOUBLE) DOUBLE",
+        "Returns Pearson's correlation coefficient of the pairs in which neither value is NULL.",
+        (call, terms, _) ->
+            call.aggregate(
+                new Aggregators.Correlation(),
+                Term.strict("PAIR", new SqlType.ArrayOf(Primitive.DOUBLE), terms, Arguments::all)));
     s.custom(
         "HISTOGRAM(value STRING) MAP<STRING,BIGINT>",
         "Counts the occurrences of each of the first 1000 distinct values.",
@@ -88,6 +97,12 @@ final class AggregateFunctions {
         "TOPK(value C, k INTEGER) ARRAY<C>",
         "Returns the k greatest values, in descending order.",
         (call, terms, _) -> top(call, terms, false));
+    s.custom(
+        "TOPK(value C, othersAndK ANY...) ARRAY<STRUCT<sort_col C,col0 ANY>>",
+        "Returns the k greatest values, each with the other values of its row in the fields `col0`,"
+            + " `col1` and so on.",
+        (call, terms, _) ->
+            top(call, List.of(ranked(terms.subList(0, terms.size() - 1)), terms.getLast()), false));
     s.custom(
         "TOPKDISTINCT(value C, k INTEGER) ARRAY<C>",
         "Returns the k greatest distinct values, in descending order.",
@@ -128,7 +143,19 @@ final class AggregateFunctions {
   private static Term sum(CallSite call, Term value) {
     SqlType type = value.type() instanceof Decimal ? accumulated(value.type()) : value.type();
     Term total = Casts.cast(total(call, value), type);
+    if (type == Primitive.BIGINT) {
+      Term estimate = call.aggregate(new Aggregators.EstimatedSum(), value);
+      total = Term.strict("CHECKED", type, List.of(total, estimate), AggregateFunctions::checked);
+    }
     return Operators.coalesce(List.of(total, Casts.cast(Term.literal(0, Primitive.INTEGER), type)));
+  }
+
+  /** A sum of longs wraps around, so it is exact unless it is off by a multiple of 2^64. */
+  private static long checked(Arguments sums) {
+    if (Math.abs(sums.real(1) - sums.real(0)) > 0x1p63) {
+      throw new ArithmeticException("The sum does not fit in a BIGINT");
+    }
+    return sums.bigint(0);
   }
 
   private static Term average(CallSite call, Term value) {
@@ -154,6 +181,18 @@ final class AggregateFunctions {
     Term value = terms.getFirst();
     int limit = limit(terms.getLast());
     return select(call, new Selection(value.type(), Keep.GREATEST, limit, distinct, true), value);
+  }
+
+  /** Returns a struct of the values, or NULL if the first, by which it is ranked, is NULL. */
+  private static Term ranked(List<Term> values) {
+    List<SqlType.Field> fields = new ArrayList<>();
+    for (Term value : values) {
+      fields.add(
+          new SqlType.Field(
+              fields.isEmpty() ? "sort_col" : "col" + (fields.size() - 1), value.type()));
+    }
+    return Term.lenient(
+        "RANKED", new SqlType.Struct(fields), values, a -> a.nullable(0) == null ? null : a.all());
   }
 
   private static Term select(CallSite call, Aggregator selection, Term value) {

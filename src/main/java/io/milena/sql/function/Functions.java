@@ -9,19 +9,25 @@ import io.milena.sql.expression.Patterns;
 import io.milena.sql.expression.Term;
 import io.milena.sql.expression.Values;
 import io.milena.sql.model.Names;
+import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimePatterns;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The table of all functions of ksqlDB's dialect. A statement can call no others, and the function
  * reference is generated from this table.
  */
 public final class Functions {
+  private static final int CUBE_ELEMENTS_MAX = 16;
+
   private static final List<SqlFunction> ALL =
       Stream.of(
               AggregateFunctions.all(),
@@ -65,14 +71,26 @@ public final class Functions {
   /** The functions of other databases that have another name here. */
   private static final Map<String, String> OTHER_NAMES =
       Map.of(
-          "NOW", "UNIX_TIMESTAMP",
-          "ARRAY_AGG", "COLLECT_LIST",
-          "LAST_VALUE", "LATEST_BY_OFFSET",
-          "FIRST_VALUE", "EARLIEST_BY_OFFSET",
-          "JSON_VALUE", "EXTRACTJSONFIELD",
-          "UNNEST", "EXPLODE",
-          "LENGTH", "LEN",
-          "DATE_FORMAT", "FORMAT_TIMESTAMP");
+          "NOW",
+          "UNIX_TIMESTAMP",
+          "ARRAY_AGG",
+          "COLLECT_LIST",
+          "LAST_VALUE",
+          "LATEST_BY_OFFSET",
+          "FIRST_VALUE",
+          "EARLIEST_BY_OFFSET",
+          "JSON_VALUE",
+          "EXTRACTJSONFIELD",
+          "UNNEST",
+          "EXPLODE",
+          "LENGTH",
+          "LEN",
+          "UPPER",
+          "UCASE",
+          "LOWER",
+          "LCASE",
+          "DATE_FORMAT",
+          "FORMAT_TIMESTAMP");
 
   private Functions() {}
 
@@ -160,6 +178,33 @@ public final class Functions {
         "Returns a row for each element. Several calls in one SELECT advance together, and the"
             + " shorter arrays are padded with NULL.",
         (call, terms, _) -> call.explode(terms.getFirst()));
+    s.custom(
+        "CUBE_EXPLODE(array ARRAY<T>) ARRAY<T>",
+        "Returns a row for each way to replace elements with NULL. The array can have 16 elements"
+            + " that are not NULL.",
+        (call, terms, type) ->
+            call.explode(
+                Term.strict("CUBE", new SqlType.ArrayOf(type), terms, a -> cube(a.list(0)))));
     return s.functions();
+  }
+
+  private static List<List<@Nullable Object>> cube(List<@Nullable Object> elements) {
+    int[] present =
+        IntStream.range(0, elements.size()).filter(i -> elements.get(i) != null).toArray();
+    if (present.length > CUBE_ELEMENTS_MAX) {
+      throw new IllegalArgumentException("The array has too many elements");
+    }
+    Values.checkGenerated(((long) elements.size() << present.length) / CUBE_ELEMENTS_MAX);
+    List<List<@Nullable Object>> rows = new ArrayList<>();
+    for (int kept = 0; kept < 1 << present.length; kept++) {
+      List<@Nullable Object> row = new ArrayList<>(elements);
+      for (int bit = 0; bit < present.length; bit++) {
+        if ((kept >> bit & 1) == 0) {
+          row.set(present[present.length - 1 - bit], null);
+        }
+      }
+      rows.add(row);
+    }
+    return rows;
   }
 }

@@ -39,6 +39,10 @@ final class NumberFunctions {
     real(s, "SIN", "sine of an angle in radians", Math::sin);
     real(s, "COS", "cosine of an angle in radians", Math::cos);
     real(s, "TAN", "tangent of an angle in radians", Math::tan);
+    real(s, "COT", "cotangent of an angle in radians", angle -> 1 / Math.tan(angle));
+    real(s, "SINH", "hyperbolic sine", Math::sinh);
+    real(s, "COSH", "hyperbolic cosine", Math::cosh);
+    real(s, "TANH", "hyperbolic tangent", Math::tanh);
     real(s, "ASIN", "inverse sine", Math::asin);
     real(s, "ACOS", "inverse cosine", Math::acos);
     real(s, "ATAN", "inverse tangent", Math::atan);
@@ -148,8 +152,12 @@ final class NumberFunctions {
     }
     double latitude = Math.sin(Math.toRadians(a.real(2) - a.real(0)) / 2);
     double longitude = Math.sin(Math.toRadians(a.real(3) - a.real(1)) / 2);
-    double cosines = Math.cos(Math.toRadians(a.real(0))) * Math.cos(Math.toRadians(a.real(2)));
-    double haversine = latitude * latitude + longitude * longitude * cosines;
+    double haversine =
+        latitude * latitude
+            + longitude
+                * longitude
+                * Math.cos(Math.toRadians(a.real(0)))
+                * Math.cos(Math.toRadians(a.real(2)));
     return 2
         * Math.atan2(Math.sqrt(haversine), Math.sqrt(1 - haversine))
         * radius(a.string(4, "km"));

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * as {@code SLICE(array ARRAY<T>, from INTEGER, [to INTEGER]) ARRAY<T>}.
  *
  * <p>Brackets mark an optional parameter, and {@code ...} one that repeats. A single letter is a
- * type variable: N is a number, C is a type with an order, and the others are any type. UNIT is a
- * keyword such as MINUTES. A lambda has the type {@code (T,U)=>R}.
+ * type variable: N is a number, C is a type with an order, and the others are any type. Each ANY
+ * can be another type. UNIT is a keyword such as MINUTES. A lambda has the type {@code (T,U)=>R}.
  */
 record Signature(String name, List<Parameter> parameters, String result) {
   private static final Pattern CALL = Pattern.compile("(\\w+)\\((.*)\\) (.+)");
@@ -74,7 +74,7 @@ record Signature(String name, List<Parameter> parameters, String result) {
     }
     for (int i = 0; i < call.size(); i++) {
       String type = parameter(i).type;
-      if (!type.contains("=>")) {
+      if (!type.contains("=>") && !type.equals("ANY")) {
         arguments.set(i, Casts.cast(arguments.get(i), resolve(type, variables)));
       }
     }
@@ -101,7 +101,7 @@ record Signature(String name, List<Parameter> parameters, String result) {
   }
 
   private static boolean accepts(String pattern, SqlType type, Map<String, SqlType> variables) {
-    if (type == Primitive.NULL) {
+    if (type == Primitive.NULL || pattern.equals("ANY")) {
       return true;
     } else if (pattern.startsWith("ARRAY<")) {
       return type instanceof ArrayOf array && accepts(inner(pattern), array.element(), variables);

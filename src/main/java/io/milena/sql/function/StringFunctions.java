@@ -1,12 +1,16 @@
 package io.milena.sql.function;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import io.milena.sql.expression.Arguments;
 import io.milena.sql.expression.Patterns;
+import io.milena.sql.expression.Term;
 import io.milena.sql.expression.Values;
+import io.milena.sql.model.SqlType.Primitive;
 import java.io.Serializable;
 import java.net.URI;
 import java.net.URLDecoder;
@@ -74,6 +78,10 @@ final class StringFunctions {
         "CHR(codePoint INTEGER) STRING",
         "Returns a Unicode character.",
         a -> Character.toString(a.integer(0)));
+    s.strict(
+        "CHR(escapes STRING) STRING",
+        "Returns the character of one or two UTF-16 escapes, such as `'\\u00e9'`.",
+        a -> unescape(a.string(0)));
     s.changing("UUID() STRING", "Returns a random UUID.", _ -> UUID.randomUUID().toString());
     s.strict(
         "INSTR(text STRING, part STRING, [position INTEGER], [occurrence INTEGER]) INTEGER",
@@ -167,6 +175,15 @@ final class StringFunctions {
   }
 
   private static void bytes(Section s) {
+    Stream.of("CONCAT", "CONCAT_WS", "SUBSTRING", "LPAD", "RPAD", "SPLIT")
+        .forEach(name -> overloadForBytes(s, name));
+    s.strict(
+        "UUID(bytes BYTES) STRING",
+        "Formats 16 bytes as a UUID.",
+        a -> {
+          ByteBuffer bits = buffer(a, 16);
+          return new UUID(bits.getLong(), bits.getLong()).toString();
+        });
     s.strict("LEN(bytes BYTES) INTEGER", "Returns the number of bytes.", a -> a.bytes(0).length);
     s.strict(
         "TO_BYTES(text STRING, encoding STRING) BYTES",
@@ -188,6 +205,44 @@ final class StringFunctions {
     s.strict("INT" + parameters + "INTEGER", "Reads 4" + order, a -> buffer(a, 4).getInt());
     s.strict("BIGINT" + parameters + "BIGINT", "Reads 8" + order, a -> buffer(a, 8).getLong());
     s.strict("DOUBLE" + parameters + "DOUBLE", "Reads 8" + order, a -> buffer(a, 8).getDouble());
+  }
+
+  /** Applies a function on strings to bytes, by treating each byte as a character. */
+  private static void overloadForBytes(Section s, String name) {
+    SqlFunction original =
+        s.functions().stream().filter(f -> f.name().equals(name)).findFirst().orElseThrow();
+    s.custom(
+        original
+            .toString()
+            .replace("text ", "bytes ")
+            .replace(" STRING", " BYTES")
+            .replace("<STRING", "<BYTES"),
+        "Does the same with bytes.",
+        (call, terms, type) -> {
+          List<Term> texts = terms.stream().map(StringFunctions::asCharacters).toList();
+          Term result = original.implementation().apply(call, texts, type);
+          return Term.strict("BYTES", type, List.of(result), a -> asBytes(a.get(0)));
+        });
+  }
+
+  private static Term asCharacters(Term term) {
+    return term.type() == Primitive.BYTES
+        ? Term.strict(
+            "CHARACTERS", Primitive.STRING, List.of(term), a -> new String(a.bytes(0), ISO_8859_1))
+        : term;
+  }
+
+  private static Object asBytes(Object value) {
+    return value instanceof List<?> texts
+        ? texts.stream().map(StringFunctions::asBytes).toList()
+        : ByteBuffer.wrap(((String) value).getBytes(ISO_8859_1));
+  }
+
+  private static @Nullable String unescape(String escapes) {
+    if (!escapes.matches("(\\\\u\\p{XDigit}{4}){1,2}")) {
+      return null;
+    }
+    return new String(HexFormat.of().parseHex(escapes.replace("\\u", "")), UTF_16BE);
   }
 
   private static void urls(Section s) {
