@@ -107,6 +107,7 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
         new JoinApi(
             metadata,
             tokens.secret(),
+            certificates.joinSecret(),
             clock,
             cluster -> certificates.admit(cluster.withSecret(secret)),
             io));

@@ -23,6 +23,9 @@ public record JoinToken(String id, String secret, String fingerprint) {
   /** The owner of the delegation tokens that serve as join tokens. */
   public static final KafkaPrincipal OWNER = new KafkaPrincipal("Node", "joining");
 
+  /** The token ID in the request of a node that has the cluster's CA instead of a token. */
+  public static final String AUTHORITY_ID = "";
+
   /** Separates the parts of a token. No part contains it. */
   private static final String SEPARATOR = ".";
 

@@ -16,6 +16,8 @@ import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,7 +30,8 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Handles JOIN, which admits a node that presents a {@link JoinToken} to a secured cluster and
  * gives it the credentials that all nodes share. A token can be used once. The request contains the
- * token's ID and secret as UTF strings.
+ * token's ID and secret as UTF strings. A node that was given the cluster's CA sends {@link
+ * JoinToken#AUTHORITY_ID} and a secret that it derives from the CA's key instead.
  */
 public final class JoinApi extends SingleVersionApi {
 
@@ -44,6 +47,7 @@ public final class JoinApi extends SingleVersionApi {
 
   private final MetadataService metadata;
   private final TokenSecret tokens;
+  private final byte[] authoritySecret;
   private final Clock clock;
   private final Function<ClusterInfo, JoinResponse> joinHandler;
   private final Executor files;
@@ -52,6 +56,7 @@ public final class JoinApi extends SingleVersionApi {
   /**
    * Creates the handler.
    *
+   * @param authoritySecret the secret that a node with the CA sends
    * @param joinHandler builds the response for an admitted node by adding credentials to the node
    *     addresses; it reads files
    * @param files the executor for that function
@@ -59,12 +64,14 @@ public final class JoinApi extends SingleVersionApi {
   public JoinApi(
       MetadataService metadata,
       TokenSecret tokens,
+      String authoritySecret,
       Clock clock,
       Function<ClusterInfo, JoinResponse> joinHandler,
       Executor files) {
     super(JOIN, "JOIN", (short) 0, AccessLevel.UNAUTHENTICATED);
     this.metadata = metadata;
     this.tokens = tokens;
+    this.authoritySecret = authoritySecret.getBytes(StandardCharsets.UTF_8);
     this.clock = clock;
     this.joinHandler = joinHandler;
     this.files = files;
@@ -88,6 +95,12 @@ public final class JoinApi extends SingleVersionApi {
       secret = in.readUTF();
     } catch (IOException wrong) {
       throw new MalformedFrameException("the JOIN request contains no token");
+    }
+    if (id.equals(JoinToken.AUTHORITY_ID)
+        && MessageDigest.isEqual(authoritySecret, secret.getBytes(StandardCharsets.UTF_8))) {
+      AuditLog.joined(context, "joined the cluster with the key of its CA");
+      return CompletableFuture.supplyAsync(
+          () -> joinHandler.apply(ClusterInfo.of(metadata.image())), files);
     }
     DelegationToken known = metadata.image().security().delegationTokens().get(id);
     if (known == null

@@ -8,34 +8,54 @@ import io.milena.cli.Output;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.settings.SecuredDefaults;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.concurrent.Callable;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
- * Creates the CA for a cluster that was bootstrapped without security. This is a manual step
- * because no node of such a cluster can determine that it is the first to be secured.
+ * Creates the CA for nodes that start together, or for a cluster that was bootstrapped without
+ * security. In both cases no node can determine that it is the first to be secured.
  */
 @Command(
     name = "init",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Create the CA for a multi-node cluster that was started without --secure.",
-      "Run this on one node and copy the files to the others. A new cluster does not need it."
+      "Create the CA of a cluster that has several nodes.",
+      "To secure an existing cluster, run this on one node and copy the files to the others. For"
+          + " new nodes that start together, export a CA and set milena.cluster.ca-directory on"
+          + " each."
     },
     footerHeading = "%nExamples:%n",
-    footer = {"  bin/milena certs init --data /var/lib/milena"})
+    footer = {
+      "  bin/milena certs init --data /var/lib/milena",
+      "  bin/milena certs init --export milena-ca"
+    })
 final class InitCommand implements Callable<Integer> {
   @Mixin private SecuredNodes nodes = new SecuredNodes();
+
+  @Option(
+      names = "--export",
+      paramLabel = "DIR",
+      description =
+          "Write the CA and the administrator's client.properties to DIR instead of a data"
+              + " directory.")
+  private @Nullable Path export;
+
   @Mixin private Output output = new Output();
 
   @Override
   public Integer call() {
+    if (export != null) {
+      return exportTo(export);
+    }
     Path data = nodes.directory().path();
     DataDirectory.checkOwnership(data);
     if (!Files.isDirectory(data.resolve("metadata"))) {
@@ -55,6 +75,21 @@ final class InitCommand implements Callable<Integer> {
     output.note(
         "copy %s into the data directory of each other node, then start all with --secure"
             .formatted(SecuredDefaults.directory(data)));
+    return ExitCode.OK;
+  }
+
+  private int exportTo(Path directory) {
+    try {
+      NodeCertificates.exportNewAuthority(directory, Instant.now());
+    } catch (FileAlreadyExistsException exists) {
+      throw new CliException(
+          ExitCode.CONFLICT, exists.getFile() + " already exists: choose another directory");
+    } catch (IOException failure) {
+      throw Failures.failed("create the CA", failure);
+    }
+    output.note(
+        "created ca.key, ca.pem and client.properties in %s. Anyone with ca.key can administer the cluster"
+            .formatted(directory));
     return ExitCode.OK;
   }
 }

@@ -10,6 +10,7 @@ import java.net.SocketException;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Collects the host names and IP addresses that a node's certificates must be valid for. */
 final class CertificateNames {
@@ -25,6 +26,9 @@ final class CertificateNames {
       isEveryInterface |= listener.bind().isWildcard();
     }
     add(names, config.http());
+    Stream.of(config.akka().getString("milena.certificate-hosts").split(","))
+        .filter(host -> !host.isBlank())
+        .forEach(host -> names.add(literal(host.strip())));
     add(names, config.cluster().address());
     if (isEveryInterface) {
       addInterfaces(names);

@@ -2,6 +2,8 @@ package io.milena.node.certificates;
 
 import io.milena.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
+import io.milena.security.CertificateAuthority;
+import io.milena.security.Pem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,6 +27,7 @@ public final class ClientProperties {
   /** The name of the file. */
   public static final String NAME = "client.properties";
 
+  private static final String PASSWORD_PURPOSE = "administrator";
   private static final String LOGIN = "sasl.jaas.config";
 
   private static final List<String> KEYS =
@@ -74,7 +77,7 @@ public final class ClientProperties {
    * written on every machine without sending the password between them.
    */
   public static String password(Path dataDirectory) {
-    return new NodeCertificates(dataDirectory).derive("administrator");
+    return new NodeCertificates(dataDirectory).derive(PASSWORD_PURPOSE);
   }
 
   static void write(Path dataDirectory) throws IOException {
@@ -83,18 +86,30 @@ public final class ClientProperties {
       updateMovedTrustStore(file, dataDirectory);
       return;
     }
+    write(file, password(dataDirectory), "ssl.truststore.location=" + trustStore(dataDirectory));
+  }
+
+  /** Writes a file that contains the CA certificate itself, so that it works on any machine. */
+  static void writePortable(Path directory, CertificateAuthority authority) throws IOException {
+    write(
+        directory.resolve(NAME),
+        NodeCertificates.derive(authority, PASSWORD_PURPOSE),
+        "ssl.truststore.certificates="
+            + Pem.of(List.of(authority.certificate())).strip().replace("\n", " "));
+  }
+
+  private static void write(Path file, String password, String trustStore) throws IOException {
     AtomicFileWriter.writeSecret(
         file,
         """
-        # The administrator's credentials: keep this file private. bin/milena uses it automatically; pass it to Kafka's tools with --command-config.
+        # The administrator's credentials: keep this file private. bin/milena finds it in a data directory; otherwise pass it with --command-config.
         security.protocol=SASL_SSL
         sasl.mechanism=SCRAM-SHA-512
         sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="%s" password="%s";
         ssl.truststore.type=PEM
-        ssl.truststore.location=%s
+        %s
         """
-            .formatted(
-                SecuredDefaults.ADMINISTRATOR, password(dataDirectory), trustStore(dataDirectory)));
+            .formatted(SecuredDefaults.ADMINISTRATOR, password, trustStore));
   }
 
   /**

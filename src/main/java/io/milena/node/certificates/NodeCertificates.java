@@ -13,6 +13,7 @@ import io.milena.security.ClusterSecret;
 import io.milena.security.Pem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -73,7 +74,7 @@ public final class NodeCertificates {
 
   /** Loads the cluster's CA. */
   public CertificateAuthority authority() throws IOException {
-    return authority(Files.readString(file(AUTHORITY)) + Files.readString(file(AUTHORITY_KEY)));
+    return authorityIn(directory);
   }
 
   /**
@@ -83,13 +84,30 @@ public final class NodeCertificates {
    */
   public String derive(String purpose) {
     try {
-      return new ClusterSecret(Pem.of(authority().key()), Uuid.ZERO_UUID).derive(purpose);
+      return derive(authority(), purpose);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
   }
 
-  private CertificateAuthority authority(String text) throws IOException {
+  static String derive(CertificateAuthority authority, String purpose) {
+    return new ClusterSecret(Pem.of(authority.key()), Uuid.ZERO_UUID).derive(purpose);
+  }
+
+  /** Returns the secret with which a node that has the CA joins the cluster without a token. */
+  public String joinSecret() {
+    return derive("joining");
+  }
+
+  /** Loads the CA in a directory that has the files {@code ca.pem} and {@code ca.key}. */
+  private static CertificateAuthority authorityIn(Path directory) throws IOException {
+    return authority(
+        Files.readString(directory.resolve(AUTHORITY))
+            + Files.readString(directory.resolve(AUTHORITY_KEY)),
+        directory);
+  }
+
+  private static CertificateAuthority authority(String text, Path directory) throws IOException {
     try {
       return new CertificateAuthority(Pem.certificates(text).getFirst(), Pem.key(text));
     } catch (GeneralSecurityException | NoSuchElementException e) {
@@ -99,14 +117,48 @@ public final class NodeCertificates {
 
   /** Creates a new CA for a cluster that is being bootstrapped. */
   public void createAuthority(String clusterId, Instant now) throws IOException {
-    CertificateAuthority authority =
-        CertificateAuthority.create("Milena cluster " + clusterId, now, CA_VALIDITY);
+    CertificateAuthority authority = newAuthority(clusterId, now);
     begin(authority, Pem.of(List.of(authority.certificate())));
+  }
+
+  private static CertificateAuthority newAuthority(String clusterId, Instant now) {
+    return CertificateAuthority.create("Milena cluster " + clusterId, now, CA_VALIDITY);
+  }
+
+  /**
+   * Creates the CA of a future cluster outside any data directory, together with the client
+   * settings of its administrator. Nodes read it with {@link #importAuthority}.
+   *
+   * @throws FileAlreadyExistsException if the directory already has a CA
+   */
+  public static void exportNewAuthority(Path target, Instant now) throws IOException {
+    if (Files.exists(target.resolve(AUTHORITY_KEY))) {
+      throw new FileAlreadyExistsException(target.resolve(AUTHORITY_KEY).toString());
+    }
+    CertificateAuthority authority = newAuthority(Uuid.randomUuid().toString(), now);
+    Files.createDirectories(target);
+    ClientProperties.writePortable(target, authority);
+    store(authority, target);
+  }
+
+  /**
+   * Copies the CA from a directory, unless this node has it already.
+   *
+   * @return false if this node has a different CA, which is left unchanged
+   */
+  boolean importAuthority(Path source) throws IOException {
+    CertificateAuthority given = authorityIn(source);
+    if (hasAuthority()) {
+      // The keys are compared, because nodes renew the CA's certificate.
+      return authority().certificate().getPublicKey().equals(given.certificate().getPublicKey());
+    }
+    begin(given, Pem.of(List.of(given.certificate())));
+    return true;
   }
 
   /** Stores the CA that a node of the cluster sent in its join response. */
   public void join(JoinResponse joinResponse) throws IOException {
-    begin(authority(joinResponse.authority()), joinResponse.trusted());
+    begin(authority(joinResponse.authority(), directory), joinResponse.trusted());
   }
 
   private void begin(CertificateAuthority authority, String trusted) throws IOException {
@@ -114,9 +166,13 @@ public final class NodeCertificates {
     Files.deleteIfExists(file(NODE));
     Files.deleteIfExists(file(SecuredDefaults.LISTENER));
     AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), trusted);
-    AtomicFileWriter.write(file(AUTHORITY), Pem.of(List.of(authority.certificate())));
-    AtomicFileWriter.writeSecret(
-        file(AUTHORITY_KEY), Pem.of(authority.key())); // last: marks completion
+    store(authority, directory);
+  }
+
+  /** Writes the key last, because its presence marks the CA as complete. */
+  private static void store(CertificateAuthority authority, Path directory) throws IOException {
+    AtomicFileWriter.write(directory.resolve(AUTHORITY), Pem.of(List.of(authority.certificate())));
+    AtomicFileWriter.writeSecret(directory.resolve(AUTHORITY_KEY), Pem.of(authority.key()));
   }
 
   /** Returns the join response for a new node, which includes the CA. */

@@ -1,9 +1,11 @@
 package io.milena.node.certificates;
 
+import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +23,39 @@ public final class SecuritySetup {
   private static final Duration EXPIRY_WARNING = Duration.ofDays(30);
 
   private SecuritySetup() {}
+
+  /**
+   * Copies the CA of {@code milena.cluster.ca-directory} into the data directory, and issues the
+   * node's certificates. Does nothing if that setting is absent.
+   *
+   * @return whether the setting is present
+   * @throws StartupException if the CA cannot be read, or if the node already has a different one
+   */
+  public static boolean importAuthority(NodeConfig config) {
+    String setting = ClusterSettings.CA_DIRECTORY;
+    if (!config.akka().hasPath(setting)) {
+      return false;
+    }
+    if (!config.isSecured()) {
+      throw StartupException.wrongConfiguration(
+          setting + " is set, but the node is not secured: start it with --secure");
+    }
+    Path source = Path.of(config.akka().getString(setting));
+    try {
+      if (!new NodeCertificates(config.dataDirectory()).importAuthority(source)) {
+        throw StartupException.wrongConfiguration(
+            "the CA in %s (%s) differs from this node's CA in %s, and the CA of a cluster cannot be replaced: provide the original CA, or remove the setting"
+                .formatted(source, setting, SecuredDefaults.directory(config.dataDirectory())));
+      }
+    } catch (IOException failure) {
+      throw StartupException.wrongConfiguration(
+          "the CA in %s (%s) cannot be imported (%s): create one with 'bin/milena certs init --export DIR'"
+              .formatted(source, setting, failure),
+          failure);
+    }
+    issueCertificates(config);
+    return true;
+  }
 
   /**
    * Creates any missing keys, certificates and client settings. Does nothing unless {@code
@@ -43,15 +78,28 @@ public final class SecuritySetup {
         }
         certificates.createAuthority(clusterId, Instant.now());
       }
+    } catch (IOException failure) {
+      throw unusable(failure);
+    }
+    issueCertificates(config);
+  }
+
+  private static void issueCertificates(NodeConfig config) {
+    NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
+    try {
       certificates.advertise(CertificateNames.advertised(config));
       if (renew(certificates, CertificateNames.of(config), Instant.now())) {
         config.security().load();
       }
       ClientProperties.write(config.dataDirectory());
     } catch (IOException failure) {
-      throw new StartupException(
-          "the node's certificates cannot be used: " + failure.getMessage(), failure);
+      throw unusable(failure);
     }
+  }
+
+  private static StartupException unusable(IOException failure) {
+    return new StartupException(
+        "the node's certificates cannot be used: " + failure.getMessage(), failure);
   }
 
   /**

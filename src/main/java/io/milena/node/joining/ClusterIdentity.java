@@ -4,6 +4,7 @@ import io.milena.cluster.ClusterInfo;
 import io.milena.cluster.KnownNodes;
 import io.milena.log.LogDirectory;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
+import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.NodeConfig;
@@ -73,15 +74,17 @@ public record ClusterIdentity(
    * @throws StartupException if the directory belongs to another node or cluster
    */
   public static ClusterIdentity of(NodeConfig config, DataDirectory data) {
+    boolean hasAuthority = SecuritySetup.importAuthority(config);
     Optional<LogDirectory.Meta> owner = data.owner();
     if (owner.isPresent()) {
       return ofOwner(config, data, copied(config, data, owner.get()));
     }
     Optional<Integer> configured = configuredId(config);
-    ClusterSearch search = new ClusterSearch(config);
+    ClusterSearch search =
+        hasAuthority ? ClusterSearch.withAuthority(config) : new ClusterSearch(config);
     Optional<ClusterInfo> cluster =
-        config.isSecured() && !config.cluster().join().isEmpty()
-            ? Optional.of(search.joinWithToken(TokenJoinClient.of(config)))
+        config.isSecured() && !hasAuthority && !config.cluster().join().isEmpty()
+            ? Optional.of(search.joinWithToken(JoinClient.of(config)))
             : search.joinOrBootstrap();
     cluster.ifPresent(joined -> configured.ifPresent(id -> rejectDuplicateId(config, joined, id)));
     ClusterIdentity found =

@@ -55,6 +55,10 @@ final class ClusterSearch {
 
   private final NodeConfig config;
   private final PrivateClient client;
+
+  /** Whether this is a new node that authenticates with the CA of a secured cluster. */
+  private final boolean hasAuthority;
+
   private final StartingFile starting;
   private final List<HostPort> names;
   private final long startNanos = System.nanoTime();
@@ -69,7 +73,14 @@ final class ClusterSearch {
     this(
         config,
         PrivateClient.ofNonMember(
-            config.security().betweenNodes(), SaslSettings.ofJoiningNode(config)));
+            config.security().betweenNodes(), SaslSettings.ofJoiningNode(config)),
+        false);
+  }
+
+  /** Creates a search for a node without data that has issued its certificates with a given CA. */
+  static ClusterSearch withAuthority(NodeConfig config) {
+    return new ClusterSearch(
+        config, PrivateClient.ofNonMember(config.security().betweenNodes(), null), true);
   }
 
   /** Creates a search for a node that already belongs to the cluster with this secret. */
@@ -77,11 +88,13 @@ final class ClusterSearch {
     // In an unsecured cluster, connect without the secret, so that a different cluster reports its
     // ID.
     return config.isSecured()
-        ? new ClusterSearch(config, PrivateClient.ofNode(config.security().betweenNodes(), secret))
+        ? new ClusterSearch(
+            config, PrivateClient.ofNode(config.security().betweenNodes(), secret), false)
         : new ClusterSearch(config);
   }
 
-  private ClusterSearch(NodeConfig config, PrivateClient client) {
+  private ClusterSearch(NodeConfig config, PrivateClient client, boolean hasAuthority) {
+    this.hasAuthority = hasAuthority;
     this.config = config;
     this.client = client;
     this.starting = new StartingFile(config.dataDirectory());
@@ -119,7 +132,7 @@ final class ClusterSearch {
    *
    * @throws StartupException if the cluster rejects this node
    */
-  ClusterInfo joinWithToken(TokenJoinClient joinClient) {
+  ClusterInfo joinWithToken(JoinClient joinClient) {
     while (true) {
       String blocker = "";
       for (HostPort name : names) {
@@ -174,7 +187,7 @@ final class ClusterSearch {
           LOG.info("All of {} are new nodes, so this node bootstraps the cluster", names);
           return Optional.empty();
         }
-        report(now.blocker(responses));
+        report(now.blocker(responses) + (hasAuthority ? " (all nodes need the same CA)" : ""));
         pause();
       }
     }
@@ -197,7 +210,10 @@ final class ClusterSearch {
     Credentials credentials = InitialUsers.credentials(config);
     Listening listening = new Listening(new ArrayList<>(), config.plugins());
     for (KafkaListener own : config.listeners().all()) {
-      ListenAddress address = SaslSettings.address(config, own, credentials, listening.plugins());
+      ListenAddress address =
+          hasAuthority
+              ? config.security().addressForNodes(own)
+              : SaslSettings.address(config, own, credentials, listening.plugins());
       try {
         listening
             .servers()
@@ -219,6 +235,9 @@ final class ClusterSearch {
   }
 
   private ClusterInfo cluster(HostPort name, int timeoutMs) throws IOException {
+    if (hasAuthority) {
+      return JoinClient.joinWithAuthority(config, client, name, timeoutMs);
+    }
     return ClusterInfo.decode(
         request(name, PrivateApiKeys.CLUSTER_INFO, CLUSTER_INFO_VERSION, timeoutMs));
   }

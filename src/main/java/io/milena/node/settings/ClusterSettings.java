@@ -50,6 +50,9 @@ public record ClusterSettings(
   /** The setting for the token with which a new node joins a secured cluster. */
   public static final String TOKEN = "milena.cluster.token";
 
+  /** The setting for the CA with which a new node bootstraps or joins a secured cluster. */
+  public static final String CA_DIRECTORY = "milena.cluster.ca-directory";
+
   /**
    * The members of an idle metadata quorum exchange heartbeats every 0.4 s, and some may be late.
    */

@@ -9,6 +9,7 @@ import io.milena.security.PrincipalPlugin;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -167,6 +168,15 @@ public final class NodeSecurity {
             authenticator,
             principals,
             controllers.contains(listener.name())));
+  }
+
+  /** Returns the bind address of a listener for a server that accepts only node certificates. */
+  public ListenAddress addressForNodes(KafkaListener listener) {
+    return new ListenAddress(
+        listener.name(),
+        listener.bind().host(),
+        listener.bind().port(),
+        new ListenerSecurity(Objects.requireNonNull(ofNodes), null, null, false));
   }
 
   /** Returns the TLS context of the HTTP port, or null if it is not encrypted. */

@@ -23,15 +23,15 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 
-/** Joins a secured cluster with a join token that the cluster has issued. */
-final class TokenJoinClient {
+/** Joins a secured cluster with a join token that the cluster has issued, or with its CA. */
+final class JoinClient {
 
   private static final short VERSION = 0;
 
   private final JoinToken token;
   private final NodeCertificates certificates;
 
-  private TokenJoinClient(JoinToken token, NodeCertificates certificates) {
+  private JoinClient(JoinToken token, NodeCertificates certificates) {
     this.token = token;
     this.certificates = certificates;
   }
@@ -41,16 +41,17 @@ final class TokenJoinClient {
    *
    * @throws StartupException if no valid token is configured
    */
-  static TokenJoinClient of(NodeConfig config) {
+  static JoinClient of(NodeConfig config) {
     if (!config.akka().hasPath(ClusterSettings.TOKEN)) {
       throw StartupException.wrongConfiguration(
           "joining a secured cluster requires a token: create one with 'bin/milena token' on one of"
               + " its nodes, and start this node with MILENA_TOKEN=... in the environment. To"
-              + " bootstrap a new cluster, start its first node without --join, or with --join"
-              + " none");
+              + " bootstrap a new cluster, start its first node with --join none, or give all nodes"
+              + " one CA with "
+              + ClusterSettings.CA_DIRECTORY);
     }
     try {
-      return new TokenJoinClient(
+      return new JoinClient(
           JoinToken.parse(config.akka().getString(ClusterSettings.TOKEN)),
           new NodeCertificates(config.dataDirectory()));
     } catch (IllegalArgumentException wrong) {
@@ -81,10 +82,38 @@ final class TokenJoinClient {
                 "PEM",
                 "ssl.truststore.certificates",
                 Pem.of(List.of(authority))));
+    return join(
+        PrivateClient.ofNonMember(new PeerSecurity(trusting), null),
+        name,
+        request(token.id(), token.secret()),
+        certificates,
+        timeoutMs);
+  }
+
+  /**
+   * Joins by proving that this node has the key of the CA. Unlike a token, this can be repeated.
+   *
+   * @param client accepts only servers with a certificate from that CA
+   * @throws IOException if that node does not respond, or does not belong to a cluster yet
+   * @throws StartupException if the cluster rejects this node
+   */
+  static ClusterInfo joinWithAuthority(
+      NodeConfig config, PrivateClient client, HostPort name, int timeoutMs) throws IOException {
+    NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
+    ByteBuffer request = request(JoinToken.AUTHORITY_ID, certificates.joinSecret());
+    return join(client, name, request, certificates, timeoutMs);
+  }
+
+  private static ClusterInfo join(
+      PrivateClient client,
+      HostPort name,
+      ByteBuffer request,
+      NodeCertificates certificates,
+      int timeoutMs)
+      throws IOException {
+    InetSocketAddress address = new InetSocketAddress(name.host(), name.port());
     JoinResponse joinResponse =
-        JoinResponse.decode(
-            PrivateClient.ofNonMember(new PeerSecurity(trusting), null)
-                .call(address, PrivateApi.JOIN, VERSION, request(), timeoutMs));
+        JoinResponse.decode(client.call(address, PrivateApi.JOIN, VERSION, request, timeoutMs));
     if (!joinResponse.rejectionReason().isEmpty()) {
       throw StartupException.wrongConfiguration(
           "%s rejected the join request: %s".formatted(name, joinResponse.rejectionReason()));
@@ -93,11 +122,11 @@ final class TokenJoinClient {
     return joinResponse.cluster().orElseThrow();
   }
 
-  private ByteBuffer request() throws IOException {
+  private static ByteBuffer request(String id, String secret) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
-    out.writeUTF(token.id());
-    out.writeUTF(token.secret());
+    out.writeUTF(id);
+    out.writeUTF(secret);
     return ByteBuffer.wrap(bytes.toByteArray());
   }
 }
