@@ -69,7 +69,7 @@
     <skipNodeTests>${skipUnitTests}</skipNodeTests>
     <skipITs>${skipTests}</skipITs>
     <!-- Tests with these tags run only in a profile: extended in -Pextended, whole-list in -Pfaults or -Pconsole, connect in -Pconnect, sql in -Psql. -->
-    <excludedTags>extended,whole-list,connect,sql</excludedTags>
+    <excludedTags>extended,whole-list,connect,sql,kubernetes</excludedTags>
     <integrationTests>**/*IT.java</integrationTests>
     <unitTestPhase>test</unitTestPhase>
     <testReports>${project.build.directory}</testReports>
@@ -1012,7 +1012,7 @@
       <id>extended</id>
       <properties>
         <groups>extended</groups>
-        <excludedTags>whole-list,connect,sql</excludedTags>
+        <excludedTags>whole-list,connect,sql,kubernetes</excludedTags>
         <testReports>${project.build.directory}/extended</testReports>
       </properties>
     </profile>
@@ -1023,7 +1023,7 @@
       <properties>
         <unitTestPhase/>
         <skipNodeTests>true</skipNodeTests>
-        <excludedTags>whole-list,connect,sql</excludedTags>
+        <excludedTags>whole-list,connect,sql,kubernetes</excludedTags>
       </properties>
     </profile>
     <profile>
@@ -1107,6 +1107,15 @@
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>io/milena/sql/*IT.java</integrationTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Pkubernetes: runs only the tests of the Helm chart. They need root, helm, kubectl, kube-apiserver and etcd. -->
+      <id>kubernetes</id>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+        <excludedTags/>
+        <integrationTests>io/milena/kubernetes/*IT.java</integrationTests>
       </properties>
     </profile>
     <profile>

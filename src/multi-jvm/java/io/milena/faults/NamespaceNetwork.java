@@ -14,7 +14,7 @@ import java.util.List;
  * packets in one direction are dropped without a reset or an error, as on a broken link. Only the
  * {@code ip} command is required.
  */
-final class NamespaceNetwork implements ClusterNetwork {
+public final class NamespaceNetwork implements ClusterNetwork {
 
   private static final int KAFKA_PORT = 9092;
   private static final String UNUSED_MAC = "02:00:00:00:00:ff";
@@ -37,7 +37,7 @@ final class NamespaceNetwork implements ClusterNetwork {
    *
    * @throws IOException if that is not permitted or {@code ip} is not installed
    */
-  static NamespaceNetwork create(int nodes) throws IOException {
+  public static NamespaceNetwork create(int nodes) throws IOException {
     removeLeftOvers();
     NamespaceNetwork network = new NamespaceNetwork(nodes);
     try {
@@ -93,7 +93,7 @@ final class NamespaceNetwork implements ClusterNetwork {
   }
 
   /** Returns the IP address of a node or of the clients. */
-  String ip(int member) {
+  public String ip(int member) {
     return subnet + (member == CLIENTS ? 254 : member);
   }
 

@@ -1,0 +1,86 @@
+{{/* The prefix of all object names. It leaves room for the longest suffix within a DNS label. */}}
+{{- define "milena.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name | trunc 44 | trimSuffix "-" }}
+{{- end }}
+
+{{/* The labels that select the pods of a component. The argument is (list $ COMPONENT). */}}
+{{- define "milena.selector" -}}
+app.kubernetes.io/name: milena
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/component: {{ last . }}
+{{- end }}
+
+{{/* The labels of an object. The argument is (list $ COMPONENT). */}}
+{{- define "milena.labels" -}}
+{{ include "milena.selector" . }}
+app.kubernetes.io/managed-by: {{ (first .).Release.Service }}
+helm.sh/chart: {{ (first .).Chart.Name }}-{{ (first .).Chart.Version }}
+{{- end }}
+
+{{/* The domain under which each node's pod has its DNS name. */}}
+{{- define "milena.nodeDomain" -}}
+{{ include "milena.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "milena.bootstrapHost" -}}
+{{ include "milena.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "milena.secret" -}}
+{{ required "security.existingSecret is required. Run 'bin/milena certs init --export milena-ca' and 'kubectl create secret generic milena --from-file=milena-ca', or set security.enabled=false" .Values.security.existingSecret }}
+{{- end }}
+
+{{- define "milena.httpScheme" -}}
+{{ ternary "HTTPS" "HTTP" .Values.security.enabled }}
+{{- end }}
+
+{{/* The fields that all pods share. They satisfy the "restricted" Pod Security Standard. */}}
+{{- define "milena.pod" -}}
+automountServiceAccountToken: false
+# The variables that Kubernetes derives from the Services would look like settings of Milena.
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ . }}
+{{- end }}
+{{- end }}
+
+{{/* The fields that all containers share. */}}
+{{- define "milena.container" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* The claim of the volume "data". The argument is a `storage` value. */}}
+{{- define "milena.claim" -}}
+- metadata:
+    name: data
+  spec:
+    accessModes: [ReadWriteOnce]
+    {{- with .className }}
+    storageClassName: {{ . }}
+    {{- end }}
+    resources:
+      requests: {storage: {{ .size }}}
+{{- end }}
+
+{{/* Turns settings into -o arguments. toJson keeps large numbers out of scientific notation. */}}
+{{- define "milena.options" -}}
+{{- range $name, $value := . }}
+- -o
+- {{ printf "%s=%s" $name (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,41 @@
+{{- $name := include "milena.name" . }}
+{{- $nodes := list . "node" }}
+{{- $labels := merge (include "milena.labels" $nodes | fromYaml) .Values.monitoring.labels }}
+{{- $monitor := .Values.monitoring.podMonitor }}
+{{- if $monitor.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ $name }}
+  labels: {{- toYaml $labels | nindent 4 }}
+spec:
+  # The alert rules expect job="milena".
+  jobLabel: app.kubernetes.io/name
+  selector:
+    matchLabels: {{- include "milena.selector" $nodes | nindent 6 }}
+  podMetricsEndpoints:
+    - port: http
+      path: /metrics
+      interval: {{ $monitor.interval }}
+      {{- if .Values.security.enabled }}
+      {{- $user := required "monitoring.podMonitor.existingSecret is required, because a secured node authenticates requests for /metrics" $monitor.existingSecret }}
+      scheme: https
+      tlsConfig:
+        serverName: {{ include "milena.bootstrapHost" . }}
+        ca:
+          secret: {name: {{ include "milena.secret" . }}, key: ca.pem}
+      basicAuth:
+        username: {name: {{ $user }}, key: username}
+        password: {name: {{ $user }}, key: password}
+      {{- end }}
+{{- end }}
+{{- with .Values.monitoring.rules }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}
+  labels: {{- toYaml $labels | nindent 4 }}
+spec: {{- nindent 2 . }}
+{{- end }}

@@ -1,0 +1,54 @@
+{{- $name := include "milena.name" . }}
+{{- $external := .Values.external }}
+{{- $protocol := ternary "SASL_SSL" "PLAINTEXT" .Values.security.enabled }}
+{{- /* The first three nodes are the join addresses, so that adding a node does not restart the others. */}}
+{{- $contacts := min 3 .Values.replicas | int }}
+{{- $join := list }}
+{{- range until $contacts }}
+{{- $join = append $join (printf "%s-%d.%s:9093" $name . (include "milena.nodeDomain" $)) }}
+{{- end }}
+{{- $managed := dict
+  "listeners" (print "CLIENT://0.0.0.0:9092,REPLICATION://0.0.0.0:9093" (ternary ",EXTERNAL://0.0.0.0:9094" "" $external.enabled))
+  "listener.security.protocol.map" (printf "CLIENT:%[1]s,REPLICATION:%[1]s,EXTERNAL:%[1]s" $protocol)
+  "inter.broker.listener.name" "REPLICATION"
+  "milena.cluster.port" 19092
+  "milena.http" "0.0.0.0:8080"
+  "milena.secure" .Values.security.enabled
+  "milena.cluster.join" (eq $contacts 1 | ternary "none" (join "," $join)) }}
+{{- range concat (keys $managed) (list "node.id" "broker.id" "broker.rack" "advertised.listeners") }}
+{{- if hasKey $.Values.config . }}
+{{- fail (printf "config must not contain %s, which the chart derives from its other values" .) }}
+{{- end }}
+{{- end }}
+{{- $defaults := dict "default.replication.factor" $contacts "min.insync.replicas" (eq $contacts 3 | ternary 2 1) }}
+{{- if .Values.security.enabled }}
+{{- $service := printf "%s.%s" $name .Release.Namespace }}
+{{- $hosts := list $name $service (printf "%s.svc" $service) (include "milena.bootstrapHost" .) }}
+{{- $hosts = concat $hosts (list $external.bootstrapHost (get .Values.config "milena.certificate-hosts")) }}
+{{- $_ := set $managed "milena.certificate-hosts" (compact $hosts | join ",") }}
+{{- $_ := set $managed "milena.cluster.ca-directory" "/etc/milena/ca" }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+data:
+  milena.conf: |
+    {{- range $setting, $value := mergeOverwrite $defaults .Values.config $managed }}
+    {{ $setting }} = {{ toJson $value }}
+    {{- end }}
+  start.sh: |
+    set -euo pipefail
+    ordinal=${POD_NAME##*-}
+    host=$POD_NAME.{{ include "milena.nodeDomain" . }}
+    advertised=CLIENT://$host:9092,REPLICATION://$host:9093
+    {{- if $external.enabled }}
+    {{- $host := $external.host | replace "{ordinal}" "${ordinal}" | default "$HOST_IP" }}
+    {{- if eq $external.type "NodePort" }}
+    advertised+=,EXTERNAL://{{ $host }}:$(({{ int $external.nodePort }} + 1 + ordinal))
+    {{- else }}
+    advertised+=,EXTERNAL://{{ $host }}:{{ int $external.port }}
+    {{- end }}
+    {{- end }}
+    exec milena start --config /etc/milena/config/milena.conf -o "node.id=$((ordinal + 1))" \
+      -o "advertised.listeners=$advertised" ${RACK:+-o "broker.rack=$RACK"}

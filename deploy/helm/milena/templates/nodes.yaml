@@ -1,0 +1,132 @@
+{{- $name := include "milena.name" . }}
+{{- $nodes := list . "node" }}
+{{- $scheme := include "milena.httpScheme" . }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and (gt (int .spec.replicas) (int $.Values.replicas)) (not $.Values.scaleDownConfirmed) }}
+{{- fail (printf "Lowering replicas would stop nodes that may hold data. Run 'milena cluster decommission N' for nodes %d to %d, and then set scaleDownConfirmed=true" (add1 $.Values.replicas) (int .spec.replicas)) }}
+{{- end }}
+{{- if ne (dig "metadata" "annotations" "milena.io/secured" "" .) (toString $.Values.security.enabled) }}
+{{- fail "security.enabled cannot be changed by a rolling update, because secured and unsecured nodes cannot communicate. Delete the StatefulSet first, which keeps its volumes" }}
+{{- end }}
+{{- end }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "milena.labels" $nodes | nindent 4 }}
+  annotations:
+    milena.io/secured: {{ .Values.security.enabled | quote }}
+spec:
+  serviceName: {{ $name }}-nodes
+  replicas: {{ int .Values.replicas }}
+  # No node becomes ready until a majority is running, so an ordered startup would deadlock. An update still replaces one pod at a time.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "milena.selector" $nodes | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- merge (include "milena.selector" $nodes | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      annotations:
+        checksum/config: {{ include (print .Template.BasePath "/nodes-config.yaml") . | sha256sum }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      {{- include "milena.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: {{ add .Values.safeToStopWaitSeconds 120 }}
+      affinity: {{ toJson .Values.affinity }}
+      topologySpreadConstraints:
+        {{- with .Values.topologySpreadConstraints }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
+        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+        - maxSkew: 1
+          topologyKey: {{ . }}
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "milena.selector" $nodes | nindent 14 }}
+        {{- end }}
+        {{- end }}
+      containers:
+        - name: {{ .Values.containerName }}
+          {{- include "milena.container" . | nindent 10 }}
+          command: [bash, /etc/milena/config/start.sh]
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: HOST_IP
+              valueFrom: {fieldRef: {fieldPath: status.hostIP}}
+            {{- with .Values.rack.label }}
+            - name: RACK
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ . }}']"}}
+            {{- end }}
+            # The volume's root belongs to another user, and a node keeps its data directory private.
+            - {name: MILENA_DATA, value: /var/lib/milena/data}
+            {{- with .Values.heap }}
+            - {name: MILENA_HEAP, value: {{ quote . }}}
+            {{- end }}
+            {{- with .Values.env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          ports:
+            - {name: kafka, containerPort: 9092}
+            - {name: replication, containerPort: 9093}
+            - {name: cluster, containerPort: 19092}
+            - {name: http, containerPort: 8080}
+            {{- if .Values.external.enabled }}
+            - {name: external, containerPort: 9094}
+            {{- end }}
+          # Startup can be slow, because the node waits for a majority and recovers its logs.
+          startupProbe:
+            httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 360
+          livenessProbe:
+            httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /health/ready, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          {{- if .Values.safeToStopWaitSeconds }}
+          lifecycle:
+            preStop:
+              httpGet: {path: "/health/safe-to-stop?wait={{ int .Values.safeToStopWaitSeconds }}", port: http, scheme: {{ $scheme }}}
+          {{- end }}
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/milena}
+            - {name: config, mountPath: /etc/milena/config}
+            - {name: tmp, mountPath: /tmp}
+            {{- if .Values.security.enabled }}
+            - {name: ca, mountPath: /etc/milena/ca}
+            {{- end }}
+            {{- with .Values.volumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- with .Values.sidecars }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      volumes:
+        - {name: config, configMap: {name: {{ $name }}}}
+        - {name: tmp, emptyDir: {}}
+        {{- if .Values.security.enabled }}
+        - {name: ca, secret: {secretName: {{ include "milena.secret" . }}, defaultMode: 288}}  # 0440
+        {{- end }}
+        {{- with .Values.volumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  volumeClaimTemplates: {{- include "milena.claim" .Values.storage | nindent 4 }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}
+  labels: {{- include "milena.labels" $nodes | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "milena.selector" $nodes | nindent 6 }}

@@ -1,0 +1,129 @@
+# The number of nodes. Pod N is node N + 1. A new node receives its share of the replicas automatically.
+replicas: 3
+
+# Before you lower `replicas`, run `milena cluster decommission` for the nodes that will be removed, and then set this to true.
+scaleDownConfirmed: false
+
+# The prefix of all object names. The default is the name of the release.
+fullnameOverride: ""
+
+image:
+  repository: milena
+  # The default is the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Settings of every node (docs/reference/configuration.md). Changing them restarts the nodes one at a time.
+config: {}
+
+# The node's maximum heap, such as 2g. By default it depends on the memory limit.
+heap: ""
+
+# There is no CPU limit, because a throttled node appears stalled. The page cache counts toward the memory limit but is reclaimable.
+resources:
+  requests: {cpu: "1", memory: 2Gi}
+  limits: {memory: 4Gi}
+
+storage:
+  size: 20Gi
+  # The default is the default StorageClass.
+  className: ""
+
+security:
+  # Requires TLS, SCRAM and ACLs. This cannot be changed for an existing release.
+  enabled: true
+  # The Secret with the files that `milena certs init --export DIR` writes. The chart never generates secrets.
+  existingSecret: ""
+
+rack:
+  # The label of the pod whose value becomes broker.rack. Kubernetes 1.35 and later copy this label from the machine.
+  label: topology.kubernetes.io/zone
+
+# Access from outside Kubernetes, through one Service for each node and one for bootstrapping. It requires security.
+external:
+  enabled: false
+  # LoadBalancer or NodePort.
+  type: LoadBalancer
+  # The DNS name of each node, in which {ordinal} stands for the number of the pod. With NodePort, the default is the machine's IP address.
+  host: ""
+  # The DNS name of the bootstrap Service, which is added to every node's certificate.
+  bootstrapHost: ""
+  # The port of the load balancers.
+  port: 9094
+  # With NodePort, the port of the bootstrap Service. Pod N uses this port plus 1 plus N.
+  nodePort: 31090
+  # Annotations of the nodes' Services, in whose values {ordinal} is replaced, and of the bootstrap Service.
+  annotations: {}
+  bootstrapAnnotations: {}
+  loadBalancerSourceRanges: []
+
+# These objects require the Prometheus Operator.
+monitoring:
+  podMonitor:
+    enabled: false
+    interval: 30s
+    # With security, a Secret with the keys `username` and `password` of a user who has Describe on the cluster.
+    existingSecret: ""
+  # The alert rules. Use --set-file monitoring.rules=deploy/prometheus/alerts.yaml.
+  rules: ""
+  # Labels by which Prometheus selects the PodMonitor and the PrometheusRule.
+  labels: {}
+
+# Admits only the nodes to the inter-node ports.
+networkPolicy:
+  enabled: true
+  # Further ingress rules for the nodes, for example for JMX or a sidecar.
+  ingress: []
+
+# How long a pod waits before it stops while the stop would make partitions or the metadata quorum unavailable. At most 60.
+safeToStopWaitSeconds: 60
+
+clusterDomain: cluster.local
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
+# By default, the nodes are spread over machines and zones where possible.
+topologySpreadConstraints: []
+podLabels: {}
+podAnnotations: {}
+containerName: milena
+env: []
+volumes: []
+volumeMounts: []
+sidecars: []
+
+# One Connect worker (docs/guides/connect.md).
+connect:
+  enabled: false
+  # With security, a Secret with the file login.properties that `milena connect grant` writes.
+  existingSecret: ""
+  # The arguments of `milena connect install`, which runs before each start of the worker.
+  plugins: []
+  # The pipelines, by file name. The worker applies changes without a restart.
+  pipelines: {}
+  # The worker's settings.
+  config: {}
+  storage: {size: 2Gi, className: ""}
+  resources:
+    requests: {cpu: 250m, memory: 1Gi}
+    limits: {memory: 2Gi}
+  env: []
+  volumes: []
+  volumeMounts: []
+
+# The SQL server (docs/guides/sql.md). It downloads Flink at its first start.
+sql:
+  enabled: false
+  # With security, a Secret with the server's client.properties. The default is security.existingSecret, which has the administrator's.
+  existingSecret: ""
+  # The server's settings.
+  config: {}
+  storage: {size: 10Gi, className: ""}
+  resources:
+    requests: {cpu: 500m, memory: 2Gi}
+    limits: {memory: 3Gi}
+  env: []
+  volumes: []
+  volumeMounts: []

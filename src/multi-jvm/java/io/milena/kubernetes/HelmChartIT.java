@@ -1,0 +1,190 @@
+package io.milena.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.connect.Scripts;
+import io.milena.faults.NamespaceNetwork;
+import io.milena.node.Await;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** Installs deploy/helm/milena, and runs the commands of its pods. It requires root. */
+@Tag("kubernetes")
+@Timeout(900)
+@Isolated
+class HelmChartIT {
+
+  private static final String CHART = "deploy/helm/milena";
+  private static final String SECURED = "--set security.existingSecret=milena";
+
+  @TempDir static Path shared;
+  private static ApiServer api;
+  private static Scripts tools;
+
+  @TempDir Path directory;
+  private final List<SimulatedPod> pods = new ArrayList<>();
+  private NamespaceNetwork network;
+
+  @BeforeAll
+  static void startApiServer() throws Exception {
+    api = new ApiServer(shared.resolve("api"));
+    api.start();
+    tools = api.tools();
+    tools.run(0, "bin/milena certs init --export " + shared.resolve("ca"));
+  }
+
+  @AfterAll
+  static void stopApiServer() {
+    api.close();
+  }
+
+  @AfterEach
+  void stopPods() {
+    pods.forEach(SimulatedPod::close);
+    if (network != null) {
+      network.close();
+    }
+  }
+
+  private static void createNamespace(String name) throws Exception {
+    tools.run(0, "kubectl create namespace " + name);
+    tools.run(
+        0, "kubectl label namespace " + name + " pod-security.kubernetes.io/enforce=restricted");
+    tools.run(
+        0, "kubectl create secret generic milena -n %s --from-file=%s/ca".formatted(name, shared));
+  }
+
+  private static String helm(int exitCode, String namespace, String options, String... more)
+      throws Exception {
+    return tools.run(
+        exitCode,
+        "helm upgrade --install m %s -n %s %s".formatted(CHART, namespace, options),
+        more);
+  }
+
+  @Test
+  void apiServerAcceptsAllObjectsAndRestrictedPods() throws Exception {
+    createNamespace("all");
+    helm(
+        0,
+        "all",
+        SECURED
+            + " --set external.enabled=true,external.type=NodePort,sql.enabled=true"
+            + " --set connect.enabled=true,connect.existingSecret=connect,connect.plugins={jdbc}");
+
+    assertThat(api.get("all", "service/m-external-2").at("/spec/ports/0/nodePort").asInt())
+        .isEqualTo(31093);
+    for (String name : List.of("m", "m-connect", "m-sql")) {
+      ObjectNode pod = (ObjectNode) api.get("all", "statefulset/" + name).at("/spec/template");
+      pod.put("apiVersion", "v1")
+          .put("kind", "Pod")
+          .withObjectProperty("metadata")
+          .put("name", name);
+      pod.withArray("/spec/volumes").addObject().put("name", "data").putObject("emptyDir");
+      Path file = Files.writeString(directory.resolve(name + ".json"), pod.toString());
+      tools.run(0, "kubectl create --dry-run=server -n all -f " + file);
+    }
+  }
+
+  @Test
+  void rejectsDangerousAndMisspelledValues() throws Exception {
+    createNamespace("checks");
+    assertThat(helm(1, "checks", "--set replicas=4")).contains("certs init --export");
+    assertThat(helm(1, "checks", SECURED + ",storage.sise=1Ti")).contains("sise");
+    assertThat(helm(1, "checks", SECURED + ",config.listeners=x")).contains("must not contain");
+    assertThat(helm(1, "checks", "--set security.enabled=false,external.enabled=true"))
+        .contains("requires security");
+
+    helm(0, "checks", SECURED + ",replicas=3");
+    JsonNode template = api.get("checks", "statefulset/m").at("/spec/template");
+    helm(0, "checks", SECURED + ",replicas=5");
+    assertThat(api.get("checks", "statefulset/m").at("/spec/template"))
+        .as("adding nodes restarts none")
+        .isEqualTo(template);
+
+    assertThat(helm(1, "checks", SECURED + ",replicas=3")).contains("nodes 4 to 5");
+    assertThat(helm(1, "checks", "--set security.enabled=false,replicas=5"))
+        .contains("cannot be changed");
+    helm(0, "checks", SECURED + ",replicas=3,scaleDownConfirmed=true");
+  }
+
+  @Test
+  void podsBootstrapASecuredClusterAndSurviveARestart() throws Exception {
+    createNamespace("run");
+    String options =
+        SECURED
+            + ",heap=256m,external.enabled=true,external.bootstrapHost=kafka.example"
+            + ",env[0].name=MILENA_OPTS,env[0].value=-XX:TieredStopAtLevel=1";
+    helm(0, "run", options, "--set-json", "external.host=\"kafka-{ordinal}.example\"");
+    network = NamespaceNetwork.create(4);
+    StringBuilder hosts = new StringBuilder("127.0.0.1 localhost broker\n");
+    for (int i = 0; i < 3; i++) {
+      hosts.append(
+          "%s m-%d.m-nodes.run.svc.cluster.local kafka-%2$d.example\n"
+              .formatted(network.ip(i + 1), i));
+    }
+    hosts.append(network.ip(2) + " m.run.svc.cluster.local kafka.example\n");
+    Files.writeString(directory.resolve("hosts"), hosts);
+    for (int ordinal = 0; ordinal < 3; ordinal++) {
+      startPod("m", ordinal, ordinal + 1);
+    }
+    pods.forEach(SimulatedPod::awaitReady);
+
+    SimulatedPod first = pods.getFirst();
+    assertThat(first.exec("milena cluster")).contains("zone-0", "zone-1", "zone-2");
+    first.exec("milena topics create orders; echo one | milena produce orders");
+    pods.get(1).stop();
+    first.exec("echo two | milena produce orders");
+    pods.get(1).start();
+    pods.get(1).awaitReady();
+    for (String bootstrap : List.of("m.run.svc.cluster.local:9092", "kafka.example:9094")) {
+      assertThat(
+              first.exec(
+                  "milena consume orders --count 2 --command-config"
+                      + " /etc/milena/ca/client.properties -b "
+                      + bootstrap))
+          .contains("one", "two");
+    }
+
+    first.exec(
+        "milena connect grant --data /tmp/connect --command-config"
+            + " /etc/milena/ca/client.properties");
+    Path login =
+        Files.writeString(
+            directory.resolve("login.properties"), first.exec("cat /tmp/connect/login.properties"));
+    tools.run(0, "kubectl create secret generic connect -n run --from-file=" + login);
+    helm(0, "run", "--reuse-values --set connect.enabled=true,connect.existingSecret=connect");
+    SimulatedPod worker = startPod("m-connect", 0, 4);
+    Await.until(
+        () -> worker.output().contains("ready"),
+        "the Connect worker is ready",
+        TimeUnit.MINUTES.toNanos(4));
+  }
+
+  private SimulatedPod startPod(String statefulSet, int ordinal, int address) throws Exception {
+    SimulatedPod pod =
+        new SimulatedPod(
+            api,
+            api.get("run", "statefulset/" + statefulSet),
+            ordinal,
+            directory.resolve(statefulSet + "-" + ordinal),
+            network.locate(address),
+            directory.resolve("hosts"));
+    pods.add(pod);
+    pod.start();
+    return pod;
+  }
+}
