@@ -21,22 +21,23 @@ public final class NodeJvm {
   private static final Path ARCHIVE = TARGET.resolve("test-nodes.jsa");
 
   /** {@code -Pfaults} sets this to 4, so that it measures nodes as they run in production. */
-  private static final String COMPILER =
+  static final String COMPILER =
       "-XX:TieredStopAtLevel=" + Integer.getInteger("milena.nodes.compiler", 1);
 
   private static boolean isArchived;
 
   private NodeJvm() {}
 
-  /** Returns the class path of the build output, as {@code bin/milena} uses it. */
-  static String classPath() throws IOException {
-    try (var jars = Files.newDirectoryStream(TARGET, "milena-*.jar")) {
-      return jars.iterator().next() + File.pathSeparator + TARGET.resolve("lib/*");
+  /** Returns the class path of a build directory, as {@code bin/milena} uses it. */
+  static String classPath(Path target) throws IOException {
+    try (var jars = Files.newDirectoryStream(target, "milena-*.jar")) {
+      return jars.iterator().next() + File.pathSeparator + target.resolve("lib/*");
     }
   }
 
   /**
-   * Returns the JVM flags for {@link #classPath}. The first call runs a node to create the archive.
+   * Returns the JVM flags for the class path of this build. The first call runs a node to create
+   * the archive.
    */
   public static synchronized List<String> flags() throws IOException {
     if (!isArchived) {

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.TerminalFailureException;
@@ -46,6 +47,7 @@ public final class NodeProcess implements AutoCloseable {
   private final Path output;
   private final List<String> settings;
   private int heapMegabytes = HEAP_MEGABYTES;
+  private Optional<Path> release = Optional.empty();
   private Process process;
 
   /**
@@ -89,6 +91,15 @@ public final class NodeProcess implements AutoCloseable {
     heapMegabytes = size;
   }
 
+  /**
+   * Selects the code for the next start.
+   *
+   * @param checkout the directory in which another release was built, or empty for this build
+   */
+  public void release(Optional<Path> checkout) {
+    release = checkout;
+  }
+
   /** Starts or restarts the process and waits until it is ready. */
   public void start() throws Exception {
     launch();
@@ -97,7 +108,7 @@ public final class NodeProcess implements AutoCloseable {
 
   /** Starts or restarts the process without waiting. */
   public void launch() throws IOException {
-    launch(NodeJvm.flags());
+    launch(release.isPresent() ? List.of(NodeJvm.COMPILER) : NodeJvm.flags());
   }
 
   void launch(List<String> flags) throws IOException {
@@ -106,12 +117,13 @@ public final class NodeProcess implements AutoCloseable {
     List<String> command = new ArrayList<>(location.entry());
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(flags);
+    Path home = release.orElse(Path.of("")).toAbsolutePath();
     command.addAll(
         List.of(
-            "@" + Path.of("config", "jvm.options").toAbsolutePath(),
+            "@" + home.resolve("config/jvm.options"),
             "-Xmx" + heapMegabytes + "m",
             "-cp",
-            NodeJvm.classPath(),
+            NodeJvm.classPath(home.resolve("target")),
             "io.milena.node.Main",
             "--data",
             data.toString(),

@@ -22,6 +22,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -174,11 +175,18 @@ final class FaultCluster implements AutoCloseable {
    *
    * @param outputs the directory that receives the nodes' output
    * @param network the network, which is closed with the cluster
+   * @param preparation is applied to each node before its first start
    */
-  static FaultCluster start(Path directory, Path outputs, ClusterNetwork network, Kind kind)
+  static FaultCluster start(
+      Path directory,
+      Path outputs,
+      ClusterNetwork network,
+      Kind kind,
+      Consumer<NodeProcess> preparation)
       throws Exception {
     FaultCluster cluster = new FaultCluster(directory, outputs, network, kind);
     try {
+      cluster.nodes.values().forEach(preparation);
       cluster.bootstrapCluster();
     } catch (Exception | AssertionError failure) {
       cluster.close();

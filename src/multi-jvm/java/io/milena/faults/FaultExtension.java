@@ -10,6 +10,7 @@ import io.milena.faults.FaultCluster.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -35,6 +36,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
   private Path directory;
   private FaultCluster cluster;
   private int clusters;
+  private Consumer<NodeProcess> preparation = _ -> {};
 
   FaultExtension(int size, Disks disks) {
     this(size, disks, false);
@@ -71,6 +73,12 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
         new Kind(size, Disks.REAL, false, Boolean.getBoolean(SECURE), heapMegabytes));
   }
 
+  /** Applies an action to each node before its first start. */
+  FaultExtension preparing(Consumer<NodeProcess> action) {
+    preparation = action;
+    return this;
+  }
+
   FaultCluster cluster() {
     return cluster;
   }
@@ -100,7 +108,9 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
     }
     directory = Files.createTempDirectory("milena-faults");
     String name = context.getRequiredTestClass().getSimpleName() + "-" + ++clusters;
-    cluster = FaultCluster.start(directory, FaultReport.DIRECTORY.resolve(name), network(), kind);
+    cluster =
+        FaultCluster.start(
+            directory, FaultReport.DIRECTORY.resolve(name), network(), kind, preparation);
   }
 
   private ClusterNetwork network() {

@@ -1,0 +1,118 @@
+package io.milena.faults;
+
+import static io.milena.faults.FaultExtension.WHOLE_LIST;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.NodeProcess;
+import io.milena.faults.CopierProcess.Client;
+import io.milena.faults.FaultCluster.Disks;
+import io.milena.faults.JobWorker.Protocol;
+import io.milena.metadata.image.ClusterFeatures;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.FeatureUpdate;
+import org.apache.kafka.clients.admin.FeatureUpdate.UpgradeType;
+import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/**
+ * Upgrades a secured cluster of the previous release node by node, rolls it back, and upgrades it
+ * again, while transactions and a share group run (docs/operations/upgrade.md).
+ */
+@Tag(WHOLE_LIST)
+@Timeout(1_200)
+@Isolated
+class UpgradeIT {
+
+  private static final String PREVIOUS_VERSION = "0.1.0";
+  private static final Optional<Path> THIS_BUILD = Optional.empty();
+  private static Optional<Path> previous;
+
+  @RegisterExtension
+  static final FaultExtension CLUSTER =
+      FaultExtension.secured(3, Disks.REAL).preparing(node -> node.release(previous));
+
+  @BeforeAll
+  static void buildPreviousRelease() throws IOException, InterruptedException {
+    Process build =
+        new ProcessBuilder("src/release/build-release", PREVIOUS_VERSION)
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    String directory = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(build.waitFor()).as("the exit code of build-release").isZero();
+    previous = Optional.of(Path.of(directory.strip()));
+  }
+
+  @Test
+  void upgradesAndRollsBackUnderLoad() throws Exception {
+    FaultCluster cluster = CLUSTER.cluster();
+    String name = "upgrade from " + PREVIOUS_VERSION + ", rollback and upgrade";
+    try (ExactlyOnceCase chain = ExactlyOnceCase.begin(name, cluster, 1, List.of(Client.JAVA));
+        JobCase jobs = new JobCase(name, cluster)) {
+      jobs.start(Protocol.SHARE);
+      Load load = new Load(cluster, chain, jobs);
+
+      load.restartWith(THIS_BUILD, 1, 2);
+      assertThatThrownBy(() -> raiseFormatLevel(cluster)).hasMessageContaining("3");
+      load.restartWith(THIS_BUILD, 3);
+      load.restartWith(previous, 3, 1, 2);
+      load.restartWith(THIS_BUILD, 2, 3, 1);
+      raiseFormatLevel(cluster);
+      load.awaitRecovery();
+
+      NodeProcess node = cluster.node(2);
+      node.terminate();
+      node.release(previous);
+      assertThatThrownBy(node::start).hasMessageContaining("release");
+      assertThat(node.isRunning()).isFalse();
+      node.release(THIS_BUILD);
+      cluster.start(2);
+      load.awaitRecovery();
+
+      chain.finish();
+      jobs.finish();
+    }
+  }
+
+  private static void raiseFormatLevel(FaultCluster cluster) throws Exception {
+    short level = ClusterFeatures.find(ClusterFeatures.FORMATS).maxLevel();
+    cluster
+        .admin()
+        .updateFeatures(
+            Map.of(ClusterFeatures.FORMATS, new FeatureUpdate(level, UpgradeType.UPGRADE)),
+            new UpdateFeaturesOptions())
+        .all()
+        .get(30, TimeUnit.SECONDS);
+  }
+
+  private record Load(FaultCluster cluster, ExactlyOnceCase chain, JobCase jobs) {
+
+    void restartWith(Optional<Path> release, int... ids) throws Exception {
+      for (int id : ids) {
+        assertThat(cluster.node(id).terminate()).isIn(0, 143);
+        cluster.node(id).release(release);
+        cluster.start(id);
+        awaitRecovery();
+      }
+    }
+
+    void awaitRecovery() throws Exception {
+      cluster.awaitHealed(chain.output());
+      cluster.awaitHealed(jobs.topic());
+      cluster.awaitInternalTopicsHealed();
+      chain.awaitProgress();
+      jobs.awaitProgress();
+    }
+  }
+}
