@@ -3,6 +3,7 @@
 import argparse
 import contextlib
 import fcntl
+import functools
 import http.client
 import itertools
 import json
@@ -23,11 +24,12 @@ import report
 import sql
 import wire
 from machine import progress
-from sides import Kafka, Milena, RabbitMq, SideFailed
+from sides import Kafka, Milena, PreviousRelease, RabbitMq, SideFailed
 from tools import HOME, ToolFailed, Tools
 from workloads import http_workloads, secured_workloads, workloads
 
 QUICK_SCALE, QUICK_RECOVERY_GIB = 0.1, 0.5
+PREVIOUS_RELEASE_WORKLOADS = '^(1k|100b|read-100b)-6p-all$|^requests-100b-1p-all$'
 DEBIAN_RABBITMQ = '/usr/lib/rabbitmq/bin/rabbitmq-server'  # the script in /usr/sbin would switch to the user of the service
 WARM_PASS = 3  # results count as warm from this pass on, because all workloads have run twice
 
@@ -43,6 +45,7 @@ def arguments():
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1); the failover workloads require 3')
     parser.add_argument('--partitions', type=partition_counts, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
+    parser.add_argument('--previous', metavar='VERSION', help='compare with an earlier release of Milena instead of Kafka, by default in four workloads')
     parser.add_argument('--scale', type=float, help='length factor for the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
     parser.add_argument('--passes', type=int, default=WARM_PASS, help='number of passes over the workloads: the first is cold, the third and later are warm (default 3)')
     parser.add_argument('--sides', default='milena,kafka,rabbitmq', help='systems to measure (default milena,kafka,rabbitmq; only %s uses RabbitMQ)' % groups.SINGLE_JOBS)
@@ -63,15 +66,21 @@ def arguments():
     options.recovery_gib = with_default(options.recovery_gib, QUICK_RECOVERY_GIB, 5.0)
     options.fill_gib = with_default(options.fill_gib, 2.0, min(8.0, free_gib() / 2))
     options.sides = options.sides.split(',')
+    if options.previous:
+        if re.search('http|groups|sql|failover|partitions', options.only):
+            parser.error('--previous supports only the workloads that produce and consume over the Kafka protocol')
+        options.sides, options.only = ['milena', 'previous'], options.only or PREVIOUS_RELEASE_WORKLOADS
+    elif not set(options.sides) <= {'milena', 'kafka', 'rabbitmq'}:
+        parser.error('--sides must be one or more of milena, kafka and rabbitmq, separated by commas')
     options.http = 'http' in options.only
     if options.http and options.secure:
         parser.error('the HTTP workloads do not support authentication: omit --secure')
-    if options.nodes > 1 and (options.http or options.secure):
-        parser.error('--nodes 3 cannot be combined with --secure or the HTTP workloads')
+    if options.nodes > 1 and options.http:
+        parser.error('--nodes 3 cannot be combined with the HTTP workloads')
+    if options.secure and 'failover' in options.only:
+        parser.error('the failover workloads do not support authentication: omit --secure')
     if options.nodes == 1 and 'failover' in options.only:
         parser.error('the failover workloads require a cluster: add --nodes 3')
-    if not set(options.sides) <= {'milena', 'kafka', 'rabbitmq'}:
-        parser.error('--sides must be one or more of milena, kafka and rabbitmq, separated by commas')
     options.groups = [name for name in groups.NAMES if 'groups' in options.only and re.search(options.only, name)]
     if options.groups and (options.nodes > 1 or options.secure):
         parser.error('the groups workloads cannot be combined with --nodes 3 or --secure')
@@ -104,8 +113,9 @@ class Bench:
         self.directory = os.path.abspath(options.dir)
         os.makedirs(self.directory, exist_ok=True)
         self.tools = Tools(self.directory)
-        ports = {'milena': options.port, 'kafka': options.port + max(2, options.nodes)}
-        kinds = {'milena': Milena, 'kafka': Kafka}
+        peer_port = options.port + max(2, options.nodes)
+        ports = {'milena': options.port, 'kafka': peer_port, 'previous': peer_port}
+        kinds = {'milena': Milena, 'kafka': Kafka, 'previous': functools.partial(PreviousRelease, options.previous)}
         self.sides = [kinds[name](os.path.join(self.directory, 'data', name), self.tools, ports[name], options.secure, options.nodes)
                       for name in options.sides if name in kinds]
         self.all_sides = list(self.sides)  # RabbitMQ takes part only in the groups workloads
@@ -125,7 +135,8 @@ class Bench:
             if isinstance(side, Milena):
                 side.build()
         self._write({'kind': 'run', 'at': time.strftime('%Y-%m-%dT%H:%M:%S%z'), 'arguments': sys.argv[1:], 'scale': self.options.scale,
-                     'nodes': self.options.nodes, 'secure': self.options.secure, 'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
+                     'nodes': self.options.nodes, 'secure': self.options.secure, 'previous': self.options.previous,
+                     'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
         try:
             if self.options.fill_gib > 0:
                 progress('bench: filling %.1f GiB of page cache ...' % self.options.fill_gib)
@@ -134,7 +145,7 @@ class Bench:
                 for run in range(1, self.options.starts + 1):
                     for side in self.sides if run % 2 else self.sides[::-1]:
                         self._lifecycle(lifecycle.start_and_idle, side, run, 5 if self.options.quick else 10)
-            if self.options.secure and self._is_selected('secured-start'):
+            if self.options.secure and self.options.nodes == 1 and self._is_selected('secured-start'):
                 for run in range(1, self.options.starts + 1):
                     for side in self.sides:
                         if isinstance(side, Milena):
@@ -217,7 +228,7 @@ class Bench:
                 order = sides if (number + index) % 2 else sides[::-1]
                 with self._locked():
                     for side in order:
-                        if side.name in workload.sides:
+                        if ('milena' if isinstance(side, Milena) else side.name) in workload.sides:
                             self._run_workload(side, workload, number, {later.reads for later in selected[index + 1:]})
             self._idle(sides, number)
         for side in sides:

@@ -29,7 +29,7 @@ class Target:
 
 
 TARGETS = [
-    Target(r'^(1k|100b)-(?!.*fsync)', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.5),
+    Target(r'^(1k|100b)-(?!.*fsync)', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.4),
     Target(r'^(1k|100b)-(?!.*fsync)', 'records_per_s', 'throughput', 'records/s', 1.3, at_least=True),
     Target(r'^requests-', 'cpu_s_per_million', 'broker CPU', 's/million', 0.4),
     Target(r'^requests-', 'ack_p50_us', 'ack p50', 'µs', 0.7),
@@ -53,11 +53,25 @@ TARGETS = [
 ]
 
 SECURED_TARGETS = [
-    Target(r'^(read|1k|100b)-(?!.*fsync)', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.6),
+    Target(r'^(read|1k|100b)-(?!.*fsync)', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.5),
     Target(r'^connect-', 'all_served_s', 'until all are served', 's', 0.5),
     Target(r'^connect-', 'broker_cpu_s', 'broker CPU', 's', 0.6),
 ]
+SECURED_CLUSTER_TARGETS = [
+    Target(r'^1k-6p-all$', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.35),
+    Target(r'^1k-6p-all$', 'records_per_s', 'throughput', 'records/s', 1.3, at_least=True),
+    Target(r'^paced-5k', 'ack_p99_us', 'ack p99', 'µs', 0.6),
+]
 SECURED_START_LATER_S = 0.3
+FSYNC_RATIO = 0.7
+
+# The limits leave room for the noise between two passes.
+PREVIOUS_RELEASE_TARGETS = [
+    Target(r'^(read|1k|100b)-', 'cpu_s_per_gb', 'broker CPU', 's/GB', 1.15),
+    Target(r'^(requests|single|transactions)-', 'cpu_s_per_million', 'broker CPU', 's/million', 1.15),
+    Target(r'^memory$', 'load_mib', 'resident, highest under load', 'MiB', 1.15),
+    Target(r'^start$', 'first_record_s', 'start to first acknowledged record', 's', 1.15),
+]
 
 GROUP_CPU_TARGETS = [  # workload, the system that it is compared with, the limit of the ratio
     (groups.BATCHES, 'kafka', 0.6),
@@ -140,6 +154,10 @@ class Results:
         values = self.figures.get(phase, {}).get(workload, {}).get(side, {}).get(figure)
         return statistics.median(values) if values else None
 
+    @property
+    def sides(self):
+        return 'milena', 'previous' if self.header.get('previous') else 'kafka'
+
     def names(self):
         found = {}
         for phase in self.figures.values():
@@ -156,12 +174,12 @@ def _text(value):
 def _row(results, workload, target):
     cells, verdicts, other = [], [], []
     for phase in ('cold', 'warm'):
-        milena, kafka = (results.median(phase, workload, side, target.figure) for side in ('milena', 'kafka'))
-        ratio = milena / kafka if milena is not None and kafka else None
-        cells += [_text(milena), _text(kafka), '**%.2f**' % ratio if ratio is not None else '-']
+        milena, peer = (results.median(phase, workload, side, target.figure) for side in results.sides)
+        ratio = milena / peer if milena is not None and peer else None
+        cells += [_text(milena), _text(peer), '**%.2f**' % ratio if ratio is not None else '-']
         if ratio is not None:
             verdicts.append(target.is_met(ratio))
-        noise = [results.median(phase, workload, side, 'other_cpu_s') for side in ('milena', 'kafka')]
+        noise = [results.median(phase, workload, side, 'other_cpu_s') for side in results.sides]
         other.append(' / '.join(_text(value) for value in noise) if any(value is not None for value in noise) else '-')
     if all(cell == '-' for cell in cells):
         return None
@@ -180,10 +198,10 @@ def _fsync_rows(results):
         fsync = results.median(phase, '1k-6p-all-fsync', 'milena', 'records_per_s')
         if not fsync or not replicated:
             return []
-        cells += [_text(fsync), _text(replicated), '**%.2f**' % (replicated / fsync)]
-        verdicts.append(replicated / fsync <= 1.3)
+        cells += [_text(fsync), _text(replicated), '**%.2f**' % (fsync / replicated)]
+        verdicts.append(fsync / replicated >= FSYNC_RATIO)
     return ['', '| durability | cold: fsync | replicated | ratio | warm: fsync | replicated | ratio | target | |', '|---|---|---|---|---|---|---|---|---|',
-            '| 1k-6p-all, records/s | %s | ≤ 1.3 | %s |' % (' | '.join(cells), 'met' if all(verdicts) else 'missed')]
+            '| 1k-6p-all, records/s | %s | ≥ %g | %s |' % (' | '.join(cells), FSYNC_RATIO, 'met' if all(verdicts) else 'missed')]
 
 
 def _http_rows(results):
@@ -272,8 +290,13 @@ def _comparison_rows(results):
 
 
 def _targets(results, name):
-    """Returns the targets of a workload. A secured run uses the secured targets if the workload has any."""
-    for targets in SECURED_TARGETS if results.header.get('secure') else [], TARGETS:
+    """Returns the targets of a workload, from the most specific list that has any."""
+    lists = [TARGETS]
+    if results.header.get('previous'):
+        lists = [PREVIOUS_RELEASE_TARGETS]
+    elif results.header.get('secure'):
+        lists = [SECURED_CLUSTER_TARGETS if results.header['nodes'] > 1 else [], SECURED_TARGETS, TARGETS]
+    for targets in lists:
         if found := [target for target in targets if re.search(target.workloads, name)]:
             return found
     return []
@@ -285,7 +308,8 @@ def summarise(paths):
     for name in results.names():
         rows += [row for target in _targets(results, name) if (row := _row(results, name, target))]
     if rows:
-        print('| workload | figure | cold: Milena | Kafka | ratio | warm: Milena | Kafka | ratio | target | | other CPU s, Milena / Kafka: cold; warm |')
+        print('| workload | figure | cold: Milena | {0} | ratio | warm: Milena | {0} | ratio | target | | other CPU s, Milena / {0}: cold; warm |'
+              .format(results.header.get('previous') or 'Kafka'))
         print('|---|---|---|---|---|---|---|---|---|---|---|')
     print('\n'.join(rows + _fsync_rows(results) + _http_rows(results) + _secured_start_rows(results)
                     + _failover_rows(results) + _partitions_rows(results) + _comparison_rows(results)))

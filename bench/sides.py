@@ -56,7 +56,7 @@ class Side:
         return ','.join(str(self._endpoint(node)) for node in self.nodes)
 
     def _endpoint(self, node):
-        return wire.Endpoint(('127.0.0.1', self._ports(node)[0]), os.path.join(self.directory, 'client.properties') if self.secure else None)
+        return wire.Endpoint(('127.0.0.1', self._ports(node)[0]), os.path.join(self._node_directory(1), 'client.properties') if self.secure else None)
 
     def _node_directory(self, node):
         return os.path.join(self.directory, 'node-%d' % node) if self.is_cluster else self.directory
@@ -196,6 +196,24 @@ class Milena(Side):
             raise SideFailed('bin/milena start exited with code %d: see %s/start.log' % (self._start_process.returncode, self.directory))
 
 
+class PreviousRelease(Milena):
+    """An earlier release of Milena, which is built from the Git history."""
+
+    name = 'previous'
+
+    def __init__(self, version, *arguments):
+        super().__init__(*arguments)
+        self._version = version
+
+    def build(self):
+        done = subprocess.run([os.path.join(HOME, 'src', 'release', 'build-release'), self._version],
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
+        if done.returncode:
+            raise SystemExit('bench: building release %s failed: see the output above' % self._version)
+        self._command = os.path.join(done.stdout.strip(), 'bin', 'milena')
+        super().build()
+
+
 class Kafka(Side):
     """Apache Kafka as its distribution starts it: each node is a combined broker and controller, with the default flags and heap."""
 
@@ -210,11 +228,13 @@ class Kafka(Side):
 
     def prepare(self):
         cluster_id = base64.urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip('=')
+        os.makedirs(self._node_directory(1), exist_ok=True)
+        security = self._security_settings() if self.secure else []
         for node in self.nodes:
-            self._configure(node)
+            self._configure(node, security)
             self._format(node, cluster_id)
 
-    def _configure(self, node):
+    def _configure(self, node, security):
         directory = self._node_directory(node)
         os.makedirs(directory, exist_ok=True)
         broker, controller = ('127.0.0.1:%d' % port for port in self._ports(node))
@@ -229,7 +249,7 @@ class Kafka(Side):
             file.write('\n'.join([
                 'process.roles=broker,controller', 'node.id=%d' % node, *topology,
                 'listeners=%s://%s,CONTROLLER://%s' % ('SASL_SSL' if self.secure else 'PLAINTEXT', broker, controller),
-                'controller.listener.names=CONTROLLER', *(self._security_settings() if self.secure else []),
+                'controller.listener.names=CONTROLLER', *security,
                 'log.dirs=%s/data' % directory, '']))
         with open(os.path.join(directory, 'log4j2.properties'), 'w') as file:
             file.write('rootLogger.level = INFO\nrootLogger.appenderRef.file.ref = file\nappender.file.type = File\n'
