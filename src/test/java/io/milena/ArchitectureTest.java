@@ -147,7 +147,7 @@ class ArchitectureTest {
               "io.milena.http..",
               "io.milena.replication.transport",
               "io.milena.schema.store",
-              "io.milena.monitor.report")
+              "io.milena.monitor.[report|broker|jmx]")
           .layer("node")
           .definedBy("io.milena.node..")
           .layer("cli")

@@ -7,6 +7,7 @@ import io.milena.common.Clock;
 import io.milena.http.sql.SqlRelayApi;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
+import io.milena.monitor.broker.BrokerMetrics;
 import io.milena.monitor.report.NodeReporter;
 import io.milena.monitor.report.QueueReader;
 import io.milena.network.NetworkMetrics;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  *     configured, in which case the address of the request is used
  * @param readiness the startup progress
  * @param network the metrics of the Kafka listeners
+ * @param broker the figures that are also reported through JMX
  * @param load the load of each node
  * @param quorum queries the metadata leader for its status
  * @param schemas the schema registry, which is loaded on first use
@@ -63,6 +65,7 @@ public record HttpNode(
     Optional<String> advertised,
     Supplier<Readiness> readiness,
     Supplier<NetworkMetrics.Snapshot> network,
+    BrokerMetrics broker,
     Supplier<LoadInfo> load,
     Supplier<CompletionStage<RaftStatus>> quorum,
     Supplier<SchemaStore> schemas,

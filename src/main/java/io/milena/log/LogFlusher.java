@@ -3,9 +3,13 @@ package io.milena.log;
 import io.milena.log.segment.Segment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 
 /** Prepares and completes the flushes of a log. {@link PartitionLog.PendingFlush} does the I/O. */
 final class LogFlusher {
+
+  /** The number of completed flushes of all logs. */
+  static final LongAdder COMPLETED = new LongAdder();
 
   private LogFlusher() {}
 
@@ -36,6 +40,7 @@ final class LogFlusher {
     if (flush.isEmpty() || flush.truncationsBefore != log.truncations) {
       return;
     }
+    COMPLETED.increment();
     long reached = flush.offset();
     if (flush.unsealed != null && flush.unsealed != log.segments.active()) {
       // The segment was rolled during the flush, so its indexes are not on disk yet. The next flush

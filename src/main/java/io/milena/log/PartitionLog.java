@@ -392,6 +392,11 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
+  /** Returns the number of flushes that the logs of this process have completed. */
+  public static long completedFlushes() {
+    return LogFlusher.COMPLETED.sum();
+  }
+
   /** Flushes all records below an offset synchronously. */
   public void flush(long upToOffset) {
     PendingFlush flush = prepareFlush(upToOffset);

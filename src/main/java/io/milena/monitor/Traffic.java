@@ -1,6 +1,7 @@
 package io.milena.monitor;
 
 import io.milena.common.Clock;
+import io.milena.monitor.TopicTraffic.Measure;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,7 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * Counts the bytes that clients produce to and fetch from each topic on this node. At most {@value
  * #USES_MAX} combinations of client and topic are tracked, and further ones count only toward the
- * node's totals. This class is thread-safe.
+ * totals of their topic. This class is thread-safe.
  */
 public final class Traffic {
 
@@ -40,25 +41,29 @@ public final class Traffic {
 
   private final Clock clock;
   private final Map<User, Counter> counters = new ConcurrentHashMap<>();
-  private final LongAdder recordsIn = new LongAdder();
-  private final LongAdder bytesIn = new LongAdder();
-  private final LongAdder bytesOut = new LongAdder();
+  private final TopicTraffic topics = new TopicTraffic();
 
   public Traffic(Clock clock) {
     this.clock = clock;
   }
 
+  /** Returns the counters by topic, which do not expire. */
+  public TopicTraffic topics() {
+    return topics;
+  }
+
   /** Counts records that a client has produced. */
   public void written(
       String topic, String clientId, String principal, InetAddress host, long records, int bytes) {
-    recordsIn.add(records);
-    bytesIn.add(bytes);
+    TopicTraffic.Counters ofTopic = topics.of(topic);
+    ofTopic.add(Measure.RECORDS_IN, records);
+    ofTopic.add(Measure.BYTES_IN, bytes);
     count(new User(topic, true, truncate(clientId), principal, host), bytes);
   }
 
   /** Counts records that were sent to a client. */
   public void read(String topic, String clientId, String principal, InetAddress host, int bytes) {
-    bytesOut.add(bytes);
+    topics.of(topic).add(Measure.BYTES_OUT, bytes);
     count(new User(topic, false, truncate(clientId), principal, host), bytes);
   }
 
@@ -100,6 +105,11 @@ public final class Traffic {
   /** Returns the node's current counters, combined with the values that are measured elsewhere. */
   public Sample sample(long cpuMs, long logBytes) {
     return new Sample(
-        clock.wallClockMs(), cpuMs, recordsIn.sum(), bytesIn.sum(), bytesOut.sum(), logBytes);
+        clock.wallClockMs(),
+        cpuMs,
+        topics.total(Measure.RECORDS_IN),
+        topics.total(Measure.BYTES_IN),
+        topics.total(Measure.BYTES_OUT),
+        logBytes);
   }
 }

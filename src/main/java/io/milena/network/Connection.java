@@ -1,5 +1,6 @@
 package io.milena.network;
 
+import io.milena.network.handler.ClientSoftware;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.sasl.AuthenticationSession;
@@ -42,6 +43,10 @@ final class Connection {
   final ListenAddress listener;
   final ConnectionIdentity identity;
   final Throttle throttle;
+  final RequestPipeline pipeline;
+
+  /** The client library, as named in the last ApiVersions request. */
+  ClientSoftware software = ClientSoftware.UNKNOWN;
 
   /** State that a handler has attached for later requests. */
   ConnectionContext.@Nullable Attachment attachment;
@@ -53,7 +58,6 @@ final class Connection {
   private final SelectionKey key;
   private final FrameReader frames;
   private final RequestDecoder decoder;
-  private final RequestPipeline pipeline;
   private final ConnectionOutput output;
 
   private boolean awaitingMemory;

@@ -159,6 +159,7 @@ final class ConnectionIdentity {
             connection.close();
           } else {
             loop.metrics.malformed.increment();
+            loop.countFailedAuthentication(connection);
             connection.warn(TlsFailure.ofClient(failure));
             key.interestOps(0);
             loop.schedule(CLOSE_DELAY_MS, connection::close);
@@ -204,6 +205,7 @@ final class ConnectionIdentity {
       }
       return true;
     } catch (KafkaException rejected) {
+      loop.countFailedAuthentication(connection);
       connection.closeWithWarning(
           "principal.builder.class rejected the client: " + rejected.getMessage());
       return false;
@@ -311,6 +313,7 @@ final class ConnectionIdentity {
     String failure = sasl.failure();
     KafkaPrincipal user = sasl.principal();
     if (failure != null) {
+      loop.countFailedAuthentication(connection);
       connection.closeWithWarning(failure);
     } else if (user != null) {
       principal = user;

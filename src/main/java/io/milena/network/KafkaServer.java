@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -171,6 +172,19 @@ public final class KafkaServer {
   public NetworkMetrics.Snapshot metrics() {
     long nowMs = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos());
     return metrics.snapshot(pool.usedBytes(), quotas.mostUsed(nowMs));
+  }
+
+  /**
+   * Requests a report from each event loop. The future never completes once the server has stopped.
+   */
+  public CompletableFuture<List<LoopReport>> loopReports() {
+    Set<String> listeners = ports().keySet();
+    List<CompletableFuture<LoopReport>> reports =
+        loops.stream()
+            .map(loop -> CompletableFuture.supplyAsync(() -> loop.report(listeners), loop))
+            .toList();
+    return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
+        .thenApply(_ -> reports.stream().map(CompletableFuture::join).toList());
   }
 
   /** Adds a throttled client of another port to the {@link #metrics}. */

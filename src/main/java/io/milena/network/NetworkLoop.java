@@ -21,9 +21,11 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -31,6 +33,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -129,6 +132,14 @@ public final class NetworkLoop implements Executor {
   private boolean serving;
   private boolean draining;
   private boolean stopping;
+
+  /** The number of failed authentications by listener name. */
+  private final Map<String, Long> failedAuthentications = new HashMap<>();
+
+  /** Set by the first {@link #report}, so that a node without monitoring does not measure. */
+  private boolean measuresIdleTime;
+
+  private long idleNanos;
 
   /**
    * Whether the thread is blocked in the selector or about to be. The thread that clears it must
@@ -357,6 +368,31 @@ public final class NetworkLoop implements Executor {
     unauthenticated.remove(connection);
   }
 
+  void countFailedAuthentication(Connection connection) {
+    failedAuthentications.merge(connection.listener.listenerName(), 1L, Long::sum);
+  }
+
+  /** Describes this loop and its share of the given listeners. Must be called on its thread. */
+  LoopReport report(Set<String> listenerNames) {
+    measuresIdleTime = true;
+    Map<String, Integer> open = new HashMap<>();
+    int produces = 0;
+    int fetches = 0;
+    for (Connection connection : connections) {
+      open.merge(connection.listener.listenerName(), 1, Integer::sum);
+      produces += connection.pipeline.countWaiting(ApiKeys.PRODUCE);
+      fetches += connection.pipeline.countWaiting(ApiKeys.FETCH);
+    }
+    Map<String, LoopReport.Listener> listeners = new HashMap<>();
+    for (String name : listenerNames) {
+      listeners.put(
+          name,
+          new LoopReport.Listener(
+              open.getOrDefault(name, 0), failedAuthentications.getOrDefault(name, 0L)));
+    }
+    return new LoopReport(idleNanos, produces, fetches, Map.copyOf(listeners));
+  }
+
   void connectionClosed(Connection connection) {
     connections.remove(connection);
     unauthenticated.remove(connection);
@@ -473,9 +509,14 @@ public final class NetworkLoop implements Executor {
   }
 
   private void runRound() throws IOException, ReplacedException {
+    boolean isMeasured = measuresIdleTime && !hasWork();
+    long idleSinceNanos = isMeasured ? clock.monotonicNanos() : 0;
     select();
     threads.beginRound();
     nowNanos = clock.monotonicNanos();
+    if (isMeasured) {
+      idleNanos += nowNanos - idleSinceNanos;
+    }
     serveReadyKeys();
     runTasks();
     nowNanos = clock.monotonicNanos();
@@ -486,8 +527,12 @@ public final class NetworkLoop implements Executor {
     pumpDirty();
   }
 
+  private boolean hasWork() {
+    return !localTasks.isEmpty() || !dirty.isEmpty() || !readyKeys.isEmpty();
+  }
+
   private void select() throws IOException {
-    if (!localTasks.isEmpty() || !dirty.isEmpty() || !readyKeys.isEmpty()) {
+    if (hasWork()) {
       selector.selectNow(addReadyKey);
       return;
     }

@@ -14,6 +14,10 @@ final class PrivateRequest extends InFlightRequest<PrivateResponse> implements C
   final PrivateApi api;
   final short version;
   final int correlationId;
+
+  /** The start time of the loop round that read the request. */
+  final long readNanos;
+
   private final KafkaPrincipal principal;
   private final Authorizer authorizer;
 
@@ -22,6 +26,7 @@ final class PrivateRequest extends InFlightRequest<PrivateResponse> implements C
     this.api = api;
     this.version = version;
     this.correlationId = correlationId;
+    this.readNanos = connection.loop.nowNanos();
     this.principal = connection.identity.principal();
     this.authorizer = connection.identity.authorizer();
   }

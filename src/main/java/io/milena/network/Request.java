@@ -1,6 +1,7 @@
 package io.milena.network;
 
 import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.ClientSoftware;
 import io.milena.network.handler.RequestContext;
 import io.milena.network.handler.SaslAuthentication;
 import io.milena.network.transport.PooledBuffer;
@@ -102,6 +103,16 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
   @Override
   public Authorizer authorizer() {
     return authorizer;
+  }
+
+  @Override
+  public ClientSoftware clientSoftware() {
+    return connection.software;
+  }
+
+  @Override
+  public void clientSoftware(ClientSoftware software) {
+    connection.software = software;
   }
 
   @Override

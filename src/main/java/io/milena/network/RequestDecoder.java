@@ -70,7 +70,7 @@ final class RequestDecoder {
         throw new MalformedFrameException(
             "the API is not served on a controller listener: use a client listener");
       }
-      loop.metrics.countRequest(api);
+      loop.metrics.countRequest(api, header.apiVersion());
       if (header.apiVersion() < handler.minVersion()
           || header.apiVersion() > handler.maxVersion()) {
         respondToUnsupportedVersion(header, handler);

@@ -40,6 +40,23 @@ final class RequestPipeline {
     return inFlight.isEmpty();
   }
 
+  /**
+   * Returns the number of requests of an API that are waiting, such as for records or replication.
+   */
+  int countWaiting(ApiKeys api) {
+    int count = 0;
+    for (InFlightRequest<?> request : inFlight) {
+      boolean isOfApi =
+          switch (request) {
+            case Request kafka -> kafka.header.apiKey() == api;
+            case PrivateRequest own -> api == ApiKeys.FETCH && own.api.isFollowerFetch();
+            case TokenRequest _ -> false;
+          };
+      count += isOfApi && !request.complete ? 1 : 0;
+    }
+    return count;
+  }
+
   /** Returns whether a request of this API may start before the in-flight ones have completed. */
   boolean mayStart(short apiId) {
     if (inFlight.isEmpty()) {
@@ -147,6 +164,9 @@ final class RequestPipeline {
       output.flush();
       connection.close();
       return;
+    }
+    if (request.api.isFollowerFetch()) {
+      loop.metrics.countFollowerFetch(loop.nowNanos() - request.readNanos);
     }
     loop.batch.add(request.correlationId, response);
     if (loop.batch.isFull()) {

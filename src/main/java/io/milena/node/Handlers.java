@@ -26,7 +26,6 @@ import io.milena.api.records.ClosestReplica;
 import io.milena.api.records.DeleteRecordsHandler;
 import io.milena.api.records.DescribeProducersHandler;
 import io.milena.api.records.FetchHandler;
-import io.milena.api.records.FetchSessions;
 import io.milena.api.records.ListOffsetsHandler;
 import io.milena.api.records.OffsetForLeaderEpochHandler;
 import io.milena.api.records.ProduceHandler;
@@ -61,7 +60,6 @@ import io.milena.network.handler.PrivateApi;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.settings.NodeConfig;
 import io.milena.share.actor.SharePartitions;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -118,19 +116,13 @@ final class Handlers {
     LeaderLookup lookup = services.lookup();
     GroupCoordinator groups = services.groups();
     Transactions transactions = services.transactions();
-    FetchSessions sessions =
-        new FetchSessions(
-            config.kafkaInt(
-                "max.incremental.fetch.session.cache.slots", FetchSessions.DEFAULT_SLOTS),
-            clock,
-            new SecureRandom());
     int fetchBytesMax = config.kafkaInt("fetch.max.bytes", FETCH_MAX_BYTES);
     List<ApiHandler> handlers = new ArrayList<>();
     handlers.add(new ProduceHandler(lookup, transactions.gate(), services.schemas().validation()));
     handlers.add(
         new FetchHandler(
             lookup,
-            sessions,
+            services.fetchSessions(),
             fetchBytesMax,
             new ClosestReplica(identity.staticConfig().get("replica.selector.class"))));
     handlers.addAll(

@@ -23,7 +23,7 @@ final class NetworkExposure {
                     .filter(listener -> !listener.isSasl())
                     .map(listener -> listener.bind()),
                 Stream.of(config.http()).filter(http -> http.port() >= 0))
-            .filter(address -> !isLoopback(address.host()))
+            .filter(address -> !address.isLoopback())
             .toList();
     return reached.isEmpty()
         ? Optional.empty()
@@ -39,6 +39,6 @@ final class NetworkExposure {
   }
 
   static boolean isLoopback(String host) {
-    return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
+    return new HostPort(host, 0).isLoopback();
   }
 }

@@ -17,6 +17,7 @@ import io.milena.network.handler.ApiHandler;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
 import io.milena.node.joining.NodeIdTakenException;
+import io.milena.node.monitoring.Jmx;
 import io.milena.node.settings.DataLocation;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.ListenerSettings;
@@ -87,6 +88,7 @@ public final class Node {
       ListenerSettings listeners,
       NodeImage.ClusterAddress clusterAddress,
       HttpListener http,
+      Jmx jmx,
       NodeThreads threads,
       ServerPlugins plugins,
       CompletionStage<String> removed,
@@ -210,6 +212,11 @@ public final class Node {
     return parts.http().port().map(HttpPort::served).orElse(List.of());
   }
 
+  /** Returns the JMX port, or empty if it is closed. */
+  public Optional<Integer> jmxPort() {
+    return parts.jmx().port();
+  }
+
   public int nodeId() {
     return parts.self().nodeId();
   }
@@ -311,6 +318,7 @@ public final class Node {
     parts.peers().close();
     parts.schemas().close();
     parts.http().stop();
+    parts.jmx().close();
     await(parts.server().stop(0), "Closing connections");
     parts.replicas().close((closed, total) -> LOG.debug("Closed {} of {} logs", closed, total));
     parts.system().terminate();
@@ -344,6 +352,7 @@ public final class Node {
     ControlledShutdown.leave(parts);
     parts.watch().close();
     parts.http().stop();
+    parts.jmx().close();
     parts.replication().close();
     parts.shareState().close();
     parts.peers().close();

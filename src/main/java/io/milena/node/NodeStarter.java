@@ -14,6 +14,7 @@ import io.milena.api.Policies;
 import io.milena.api.nodes.QuarantinedLogsApi;
 import io.milena.api.nodes.QuotaUtilizationApi;
 import io.milena.api.peer.PeerCalls;
+import io.milena.api.records.FetchSessions;
 import io.milena.api.scrub.ReplicaBatchesApi;
 import io.milena.api.scrub.ScrubApi;
 import io.milena.api.share.ExpiredMembers;
@@ -54,12 +55,14 @@ import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.membership.PeerActivityTracker;
 import io.milena.metadata.placement.LeaderBalance;
 import io.milena.monitor.Sample;
+import io.milena.monitor.broker.BrokerMetrics;
 import io.milena.monitor.report.NodeReporter;
 import io.milena.monitor.report.QueueReader;
 import io.milena.network.KafkaServer;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.node.caching.WarmUp;
 import io.milena.node.certificates.CertificateCheck;
 import io.milena.node.certificates.SecuritySetup;
@@ -75,6 +78,7 @@ import io.milena.node.joining.NodeIdTakenException;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.joining.QuorumContactProbe;
 import io.milena.node.joining.Registration;
+import io.milena.node.monitoring.Jmx;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.DynamicSettings;
 import io.milena.node.settings.HttpPortSettings;
@@ -99,6 +103,7 @@ import io.milena.security.ServerPlugins;
 import io.milena.share.actor.SharePartitions;
 import io.milena.share.state.ShareStateKind;
 import io.milena.transaction.actor.ProducerIds;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +115,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -295,6 +301,7 @@ final class NodeStarter {
             clock);
     services.schemas().readBy(apis);
     HttpListener http = new HttpListener(config);
+    Jmx jmx = new Jmx(config);
     PeerDiscovery rollCall = peerDiscovery(system, services);
     List<PrivateApi> apisOfNodes =
         Handlers.interNodeApis(
@@ -345,13 +352,21 @@ final class NodeStarter {
       access.startAuthorizer(clusterIdentity.clusterId().toString(), nodeId, kafka.settings());
       server.accept();
       register(system, services.registration(), rollCall, kafka);
+      BrokerMetrics metrics = brokerMetrics(services, server);
+      RequestAuthenticator users =
+          config.http().port() >= 0 || jmx.hasPort()
+              ? SaslSettings.ofHttp(
+                  config, !authorizer.equals(Authorizer.NONE), access.credentials(), plugins)
+              : null;
       if (config.http().port() >= 0) {
         http.bind(
             system,
-            httpNode(services, jobs, sqlRelay, queues, access, apis, server),
+            httpNode(services, jobs, sqlRelay, queues, access, users, apis, metrics),
             kafka.settings().clientListener().connectAddress().host());
       }
+      jmx.start(metrics, users, authorizer, clock);
       serve(system, services, server);
+      metrics.start();
       CompletableFuture<String> givenUp = watchSelf(system, services);
       ReplicaSetLeaders leaders = joinSharding(system, services, kafka);
       return new Node.Parts(
@@ -374,6 +389,7 @@ final class NodeStarter {
           kafka.settings(),
           clusterAddress(system),
           http,
+          jmx,
           threads,
           plugins,
           givenUp,
@@ -381,6 +397,7 @@ final class NodeStarter {
     } catch (RuntimeException failure) {
       watch.close();
       http.stop(); // frees the port for the next attempt
+      jmx.close();
       services.replication().close();
       services.shareState().close();
       services.transactions().peers().close();
@@ -449,6 +466,11 @@ final class NodeStarter {
         shareState,
         expiredMembers,
         new SchemaRegistry(nodeId, metadata, replicas, nodes, clock),
+        new FetchSessions(
+            config.kafkaInt(
+                "max.incremental.fetch.session.cache.slots", FetchSessions.DEFAULT_SLOTS),
+            clock,
+            new SecureRandom()),
         new NodeReporter(nodeId, metadata, replicas, used, groups, lookup, clock),
         nodes);
   }
@@ -567,14 +589,31 @@ final class NodeStarter {
     return leaders;
   }
 
+  private BrokerMetrics brokerMetrics(Services services, KafkaServer server) {
+    return new BrokerMetrics(
+        new BrokerMetrics.Sources(
+            identity,
+            services.metadata(),
+            services.member()::status,
+            services.replicas(),
+            services.directories(),
+            server,
+            services.lookup().traffic().topics(),
+            services.fetchSessions(),
+            config.security()::expiries),
+        threads.io());
+  }
+
   private HttpNode httpNode(
       Services services,
       JobApi jobs,
       SqlRelayApi sqlRelay,
       QueueReader queues,
       NodeAccess access,
+      @Nullable RequestAuthenticator users,
       List<ApiHandler> apis,
-      KafkaServer server) {
+      BrokerMetrics metrics) {
+    KafkaServer server = metrics.sources().server();
     Authorizer authorizer = access.guard().authorizer();
     return new HttpNode(
         clusterIdentity.clusterId().toString(),
@@ -585,8 +624,7 @@ final class NodeStarter {
         apis,
         authorizer,
         new HttpQuotas(access.guard().quotas(), clock, server::countThrottle),
-        SaslSettings.ofHttp(
-            config, !authorizer.equals(Authorizer.NONE), access.credentials(), plugins),
+        users,
         SaslSettings.isAuthenticationRequired(config),
         HttpPortSettings.advertised(config),
         () -> {
@@ -594,6 +632,7 @@ final class NodeStarter {
           return new HttpNode.Readiness(ready.get(), progress.opened(), progress.all());
         },
         server::metrics,
+        metrics,
         () -> LoadInfo.of(services.metadata().image(), clusterLoad.bySet()),
         () -> services.member().leaderStatus().thenApply(leader -> leader.status()),
         services.schemas()::store,

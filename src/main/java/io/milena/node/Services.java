@@ -1,6 +1,7 @@
 package io.milena.node;
 
 import io.milena.api.LeaderLookup;
+import io.milena.api.records.FetchSessions;
 import io.milena.api.share.ExpiredMembers;
 import io.milena.api.share.state.ShareStateClient;
 import io.milena.cluster.MetadataMember;
@@ -32,6 +33,7 @@ record Services(
     ShareStateClient shareState,
     ExpiredMembers expiredMembers,
     SchemaRegistry schemas,
+    FetchSessions fetchSessions,
     NodeReporter reporter,
     PrivateClient nodes) {
   MetadataService metadata() {

@@ -131,6 +131,14 @@ public interface Replica {
     return false;
   }
 
+  /**
+   * Returns the number of offsets by which this follower is behind the high watermark in its
+   * leader's last response, or 0 if it is not a follower.
+   */
+  default long followerLag() {
+    return 0;
+  }
+
   /** Returns whether the most recent append failed because the disk was full. */
   default boolean isDiskFull() {
     return false;

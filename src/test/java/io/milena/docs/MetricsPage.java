@@ -4,6 +4,7 @@ import static io.milena.docs.Markdown.code;
 import static io.milena.docs.Markdown.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.network.TestCertificates;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -63,16 +65,14 @@ final class MetricsPage {
   static Markdown generate(Path directory) throws Exception {
     Set<String> missing = declaredNames();
     SortedMap<String, List<String>> rows = new TreeMap<>();
-    try (TestNode node =
-            TestNode.start(
-                directory,
-                Map.of(
-                    "milena.http",
-                    "127.0.0.1:0",
-                    "offsets.topic.num.partitions",
-                    "1",
-                    "share.coordinator.state.topic.num.partitions",
-                    "1"));
+    Map<String, String> settings =
+        new HashMap<>(new TestCertificates(directory, "metrics").pem("CN=localhost"));
+    settings.put("listeners", "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0");
+    settings.put("inter.broker.listener.name", "SSL");
+    settings.put("milena.http", "127.0.0.1:0");
+    settings.put("offsets.topic.num.partitions", "1");
+    settings.put("share.coordinator.state.topic.num.partitions", "1");
+    try (TestNode node = TestNode.start(directory.resolve("data"), settings);
         Admin admin = node.admin();
         var producer = node.producer(Map.of("client.id", "limited"));
         var worker =

@@ -2,10 +2,12 @@ package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.network.TestCertificates;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,14 +37,13 @@ class MonitoringFilesTest {
       }
     }
     assertThat(named).hasSizeGreaterThan(15);
-    try (TestNode node =
-            TestNode.start(
-                data,
-                Map.of(
-                    "milena.http",
-                    "127.0.0.1:0",
-                    "share.coordinator.state.topic.num.partitions",
-                    "1"));
+    Map<String, String> settings =
+        new HashMap<>(new TestCertificates(data, "metrics").pem("CN=localhost"));
+    settings.put("listeners", "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0");
+    settings.put("inter.broker.listener.name", "SSL");
+    settings.put("milena.http", "127.0.0.1:0");
+    settings.put("share.coordinator.state.topic.num.partitions", "1");
+    try (TestNode node = TestNode.start(data.resolve("node"), settings);
         Admin admin = node.admin();
         HttpClients http = new HttpClients(node.http());
         var producer = node.producer(Map.of());

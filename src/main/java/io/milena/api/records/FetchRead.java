@@ -7,6 +7,8 @@ import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogView;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.monitor.TopicTraffic;
+import io.milena.monitor.TopicTraffic.Measure;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
@@ -377,7 +379,7 @@ final class FetchRead implements Runnable {
     Replica replica = state.topic == null ? null : lookup.find(state.topic, state.key.partition());
     ReplicaView view = replica == null ? null : replica.view();
     Errors error = error(state, replica, view);
-    if (error != Errors.NONE || view == null) {
+    if (error != Errors.NONE || replica == null || view == null) {
       data.setErrorCode(errorForVersion(error).code());
       hint(state, error, data, response);
       if (error == Errors.OFFSET_OUT_OF_RANGE && view != null) {
@@ -386,6 +388,8 @@ final class FetchRead implements Runnable {
       }
       return data;
     }
+    TopicTraffic.Counters counters = lookup.traffic().topics().of(replica.partition().topic());
+    counters.add(Measure.FETCHES, 1);
     LogView log = view.log();
     data.setHighWatermark(reportedOffset(view, view.highWatermark()))
         .setLastStableOffset(reportedOffset(view, view.lastStableOffset()))
@@ -410,7 +414,7 @@ final class FetchRead implements Runnable {
               first,
               budget);
       data.setRecords(region);
-      if (!region.isEmpty() && replica != null) {
+      if (!region.isEmpty()) {
         count(replica, view, region.sizeInBytes());
       }
       if (request.isolationLevel() == READ_COMMITTED) {
@@ -423,10 +427,10 @@ final class FetchRead implements Runnable {
           state.key.partition(),
           state.fetchOffset,
           failure.toString());
+      counters.add(Measure.FAILED_FETCHES, 1);
       boolean isCorrupt = failure instanceof CorruptSegmentException;
       boolean isElsewhere =
           isCorrupt
-              && replica != null
               && (replica.onCorruptRead(state.fetchOffset) || view.role() == ReplicaRole.FOLLOWER);
       // CORRUPT_MESSAGE reaches the consumer's application, so return it only if no other replica
       // can serve the records.

@@ -25,6 +25,7 @@ public final class FetchSessions {
   private final Clock clock;
   private final RandomGenerator random;
   private final Map<Integer, FetchSession> sessions = new LinkedHashMap<>();
+  private long evictions;
 
   public FetchSessions(int slots, Clock clock, RandomGenerator random) {
     this.slots = slots;
@@ -52,6 +53,7 @@ public final class FetchSessions {
     for (FetchSession session : sessions.values()) {
       if (now - session.lastUsedNanos > EVICTION_NANOS) {
         sessions.remove(session.id);
+        evictions++;
         return true;
       }
     }
@@ -70,6 +72,11 @@ public final class FetchSessions {
   /** Removes a session if it exists. */
   synchronized void remove(int id) {
     sessions.remove(id);
+  }
+
+  /** Returns the number of sessions that were evicted to make space for new ones. */
+  public synchronized long evictions() {
+    return evictions;
   }
 
   /** Returns the number of sessions. */

@@ -7,6 +7,8 @@ import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.BatchLayout;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.monitor.TopicTraffic;
+import io.milena.monitor.TopicTraffic.Measure;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
@@ -353,17 +355,7 @@ public final class ProduceHandler implements ApiHandler {
           response.setErrorCode(Errors.forException(failure).code());
         } else {
           fill(context, topic, replica, response, outcome, pendingResponse);
-          if (outcome instanceof AppendOutcome.Appended(long first, long last, long _)) {
-            lookup
-                .traffic()
-                .written(
-                    topic,
-                    Objects.toString(context.header().clientId(), ""),
-                    context.principal().getName(),
-                    context.clientAddress().getAddress(),
-                    last - first + 1,
-                    records.sizeInBytes());
-          }
+          count(outcome);
         }
       } catch (RuntimeException broken) {
         LOG.error(
@@ -371,6 +363,30 @@ public final class ProduceHandler implements ApiHandler {
         response.setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code());
       } finally {
         pendingResponse.oneLessPending();
+      }
+    }
+
+    /** As in Kafka, neither a leader change nor an oversized batch counts as a failure. */
+    private void count(AppendOutcome outcome) {
+      TopicTraffic.Counters counters = lookup.traffic().topics().of(topic);
+      counters.add(Measure.PRODUCES, 1);
+      if (outcome instanceof AppendOutcome.Appended(long first, long last, long _)) {
+        lookup
+            .traffic()
+            .written(
+                topic,
+                Objects.toString(context.header().clientId(), ""),
+                context.principal().getName(),
+                context.clientAddress().getAddress(),
+                last - first + 1,
+                records.sizeInBytes());
+      } else if (outcome instanceof AppendOutcome.Rejected rejected) {
+        switch (rejected.error()) {
+          case NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH -> {}
+          case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE ->
+              counters.add(Measure.BYTES_REJECTED, records.sizeInBytes());
+          default -> counters.add(Measure.FAILED_PRODUCES, 1);
+        }
       }
     }
   }

@@ -4,6 +4,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import io.milena.node.Banner;
+import io.milena.node.settings.JmxSettings;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -109,7 +111,13 @@ final class LocalCluster {
   private synchronized BackgroundNode spawn(int number, Map<String, String> environment)
       throws IOException {
     DataDirectory data = DataDirectories.create(layout.node(number).path());
-    BackgroundNode node = BackgroundNode.spawn(commands, data, layout.options(number), environment);
+    Map<String, String> variables = new HashMap<>(environment);
+    // Like the other ports, the JMX ports of the nodes are consecutive.
+    JmxSettings.portOf(System.getenv())
+        .filter(port -> port.matches("[1-9]\\d{0,4}"))
+        .ifPresent(port ->
+            variables.put("JMX_PORT", Integer.toString(Integer.parseInt(port) + number - 1)));
+    BackgroundNode node = BackgroundNode.spawn(commands, data, layout.options(number), variables);
     started.put(number, node);
     return node;
   }

@@ -2,6 +2,7 @@ package io.milena.cli.launch;
 
 import io.milena.cli.DataDirectory;
 import io.milena.node.Banner;
+import io.milena.node.settings.JmxSettings;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -142,6 +143,8 @@ final class TrainingRun implements AutoCloseable {
     if (kind.isSecured()) {
       arguments.addAll(List.of("-o", "milena.secure=true"));
     }
+    // The JMX port in the environment belongs to the real node.
+    arguments.addAll(List.of("-o", JmxSettings.PORT + "=off"));
     arguments.addAll(options);
     ProcessBuilder builder = builder(commands.nodeWithoutDefaults(flags, arguments));
     builder.environment().putAll(environment);

@@ -52,6 +52,7 @@ public final class HttpAuthenticator {
   private final boolean isRequired;
   private final Clock clock;
   private final PeerLog log;
+  private final Runnable onFailure;
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   /**
@@ -60,13 +61,19 @@ public final class HttpAuthenticator {
    * @param users verifies credentials; null if authentication is disabled
    * @param isRequired whether authentication is required; otherwise clients without credentials are
    *     ANONYMOUS
+   * @param onFailure called whenever credentials are rejected
    */
   public HttpAuthenticator(
-      @Nullable RequestAuthenticator users, boolean isRequired, Clock clock, PeerLog log) {
+      @Nullable RequestAuthenticator users,
+      boolean isRequired,
+      Clock clock,
+      PeerLog log,
+      Runnable onFailure) {
     this.users = users;
     this.isRequired = isRequired;
     this.clock = clock;
     this.log = log;
+    this.onFailure = onFailure;
   }
 
   /** Returns whether authentication is enabled. If it is not, credentials are ignored. */
@@ -223,6 +230,7 @@ public final class HttpAuthenticator {
 
     /** Fails the authentication after a delay, to slow down password guessing. */
     private CompletableFuture<KafkaPrincipal> reject(RequestAuthenticator users, String reason) {
+      onFailure.run();
       log.warn(peer.getHostString(), "Rejected HTTP client at %s: %s".formatted(peer, reason));
       Executor late =
           CompletableFuture.delayedExecutor(users.failureDelayMs(), TimeUnit.MILLISECONDS);

@@ -21,6 +21,7 @@ import io.milena.http.KafkaApis;
 import io.milena.http.RequestMeter;
 import io.milena.http.group.Groups;
 import io.milena.http.transport.HttpTraffic;
+import io.milena.monitor.broker.BrokerMetrics;
 import io.milena.network.NetworkMetrics;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -50,6 +51,7 @@ public final class NodeMetrics implements RequestMeter {
 
   private final GroupLags lags;
   private final QuorumCollector quorum;
+  private final BrokerMetrics broker;
 
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -60,6 +62,7 @@ public final class NodeMetrics implements RequestMeter {
     QueueCollector queues = new QueueCollector(node);
     lags = new GroupLags(node, groups, queues);
     quorum = new QuorumCollector(node, apis);
+    broker = node.broker();
     new JvmMemoryMetrics().bindTo(registry);
     new JvmGcMetrics().bindTo(registry);
     new JvmThreadMetrics().bindTo(registry);
@@ -72,6 +75,7 @@ public final class NodeMetrics implements RequestMeter {
     registry.getPrometheusRegistry().register(new ClusterCollector(node));
     registry.getPrometheusRegistry().register(new GroupCollector(node));
     registry.getPrometheusRegistry().register(new ScrubCollector(node));
+    registry.getPrometheusRegistry().register(new BrokerCollector(broker));
     registry.getPrometheusRegistry().register(lags);
     registry.getPrometheusRegistry().register(queues);
     registry.getPrometheusRegistry().register(quorum);
@@ -96,7 +100,7 @@ public final class NodeMetrics implements RequestMeter {
                       : "text/plain; version=0.0.4; charset=utf-8";
               return lags.refresh()
                   .thenCombine(
-                      quorum.refresh(),
+                      broker.refresh().thenCombine(quorum.refresh(), (_, _) -> null),
                       (_, _) ->
                           HttpResponse.create()
                               .withEntity(

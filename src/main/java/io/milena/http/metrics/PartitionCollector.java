@@ -1,10 +1,6 @@
 package io.milena.http.metrics;
 
 import io.milena.http.HttpNode;
-import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.metadata.image.TopicImage;
-import io.milena.monitor.health.PartitionState;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
@@ -44,17 +40,10 @@ final class PartitionCollector implements MultiCollector {
         new Samples(
             "milena_partition_served_cpu_seconds",
             "CPU for clients of the partition, estimated from bytes and requests, while led here");
-    Samples inSync =
-        new Samples(
-            "milena_partition_in_sync_replicas", "In-sync replicas, reported by the leader");
-    Samples assigned =
-        new Samples("milena_partition_replicas", "Assigned replicas, reported by the leader");
     Map<ReplicaRole, Integer> roles = new EnumMap<>(ReplicaRole.class);
     for (ReplicaRole role : ReplicaRole.values()) {
       roles.put(role, 0);
     }
-    MetadataImage image = node.metadata().image();
-    int underReplicated = 0;
     for (Replica replica : node.replicas().all()) {
       ReplicaView view = replica.view();
       roles.merge(view.role(), 1, Integer::sum);
@@ -73,18 +62,6 @@ final class PartitionCollector implements MultiCollector {
       stable.add(view.lastStableOffset(), labels);
       leaders.add(leads, labels);
       epochs.add(view.leaderEpoch(), labels);
-      TopicImage topic = image.topic(replica.topicId());
-      if (leads && topic != null && replica.partition().partition() < topic.partitions().size()) {
-        ReplicaSetImage set =
-            image.replicaSetOf(topic.partitions().get(replica.partition().partition()));
-        inSync.add(set.isr().size(), labels);
-        assigned.add(set.replicas().size(), labels);
-        underReplicated +=
-            PartitionState.of(topic.name(), replica.partition().partition(), set)
-                    .isUnderReplicated()
-                ? 1
-                : 0;
-      }
     }
     Samples byRole =
         new Samples(
@@ -100,13 +77,6 @@ final class PartitionCollector implements MultiCollector {
         leaders.gauge(),
         epochs.gauge(),
         served.counter(),
-        inSync.gauge(),
-        assigned.gauge(),
-        byRole.gauge(),
-        new Samples(
-                "milena_under_replicated_partitions",
-                "Partitions led by this node whose ISR is smaller than their replication factor")
-            .add(underReplicated)
-            .gauge());
+        byRole.gauge());
   }
 }

@@ -181,7 +181,11 @@ public final class HttpPort {
         new PeerLog(node.clock(), tell -> apis.after(Duration.ofMillis(PeerLog.INTERVAL_MS), tell));
     HttpAuthenticator authenticator =
         new HttpAuthenticator(
-            node.authenticator(), node.isAuthenticationRequired(), node.clock(), log);
+            node.authenticator(),
+            node.isAuthenticationRequired(),
+            node.clock(),
+            log,
+            node.broker().failedAuthenticationCounter("HTTP"));
     Router router =
         new Router(
             endpoints,

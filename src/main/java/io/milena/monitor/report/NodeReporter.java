@@ -75,6 +75,7 @@ public final class NodeReporter implements PrivateApi {
   public void sample(long connectionsOpen) {
     connections = connectionsOpen;
     lookup.traffic().forgetIdle();
+    lookup.traffic().topics().retain(topic -> metadata.image().topic(topic) != null);
     List<Sample> samples = new ArrayList<>(history);
     samples.add(
         now(replicas.all().stream().mapToLong(each -> each.view().log().sizeBytes()).sum()));

@@ -88,6 +88,11 @@ public interface PrivateApi {
     return false;
   }
 
+  /** Returns whether the metrics count these requests as the fetches of followers. */
+  default boolean isFollowerFetch() {
+    return false;
+  }
+
   /**
    * Returns whether requests are handled while the node is still starting. Requests of other APIs
    * wait until startup is complete.

@@ -20,6 +20,14 @@ public interface RequestContext extends ConnectionContext, Caller {
     return header().clientId() == null ? "" : header().clientId();
   }
 
+  /** Returns the client library of the connection. Must be called on the network thread. */
+  default ClientSoftware clientSoftware() {
+    return ClientSoftware.UNKNOWN;
+  }
+
+  /** Records the client library of the connection. Must be called on the network thread. */
+  default void clientSoftware(ClientSoftware software) {}
+
   /**
    * Returns the connection's SASL authentication state, or null if the listener does not use SASL.
    */

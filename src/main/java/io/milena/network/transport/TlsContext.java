@@ -9,10 +9,19 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.KeyStoreException;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
@@ -368,8 +377,22 @@ public final class TlsContext {
     return handshake(loaded, accepted, accepted(accepted.getInetAddress()), false);
   }
 
-  /** Performs a handshake on a JDK socket, with the parameters of an engine. */
+  /**
+   * Wraps an accepted socket without blocking. The handshake starts with its first read or write.
+   */
+  public Socket acceptLazily(Socket accepted) throws IOException {
+    return wrap(loaded, accepted, accepted(accepted.getInetAddress()), false);
+  }
+
   private static Socket handshake(Loaded current, Socket plain, SSLEngine engine, boolean isClient)
+      throws IOException {
+    SSLSocket socket = wrap(current, plain, engine, isClient);
+    socket.startHandshake();
+    return socket;
+  }
+
+  /** Returns a JDK socket with the parameters of an engine. */
+  private static SSLSocket wrap(Loaded current, Socket plain, SSLEngine engine, boolean isClient)
       throws IOException {
     SSLSocket socket =
         (SSLSocket)
@@ -380,8 +403,37 @@ public final class TlsContext {
                 .createSocket(plain, engine.getPeerHost(), engine.getPeerPort(), true);
     socket.setUseClientMode(isClient);
     socket.setSSLParameters(engine.getSSLParameters());
-    socket.startHandshake();
     return socket;
+  }
+
+  /**
+   * Returns a context for other TLS clients, such as an HTTP client, with the current certificates.
+   */
+  public SSLContext sslContext() {
+    return loaded.engines().sslContext();
+  }
+
+  /**
+   * Returns when the first certificate in the key store's chains expires, or empty if the key store
+   * has none.
+   */
+  public Optional<Instant> expiry() {
+    KeyStore keys = loaded.engines().keystore();
+    if (keys == null) {
+      return Optional.empty();
+    }
+    List<Certificate> certificates = new ArrayList<>();
+    try {
+      for (String alias : Collections.list(keys.aliases())) {
+        Certificate[] chain = keys.getCertificateChain(alias);
+        certificates.addAll(chain == null ? List.of() : List.of(chain));
+      }
+    } catch (KeyStoreException impossible) {
+      throw new IllegalStateException("The key store has been loaded", impossible);
+    }
+    return certificates.stream()
+        .map(certificate -> ((X509Certificate) certificate).getNotAfter().toInstant())
+        .min(Comparator.naturalOrder());
   }
 
   /** Returns the principal of the peer's certificate, or {@code User:ANONYMOUS} if it has none. */

@@ -41,6 +41,11 @@ public record HostPort(String host, int port) {
     return host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
   }
 
+  /** Returns whether only this machine can reach the address. The host is not resolved. */
+  public boolean isLoopback() {
+    return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
+  }
+
   /**
    * Returns the address that others connect to. A wildcard address is replaced by the machine's
    * host name.

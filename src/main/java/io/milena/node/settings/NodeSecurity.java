@@ -7,6 +7,7 @@ import io.milena.network.sasl.ListenerAuthenticator;
 import io.milena.network.transport.TlsContext;
 import io.milena.security.PrincipalPlugin;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -182,6 +183,31 @@ public final class NodeSecurity {
   /** Returns the TLS context of the HTTP port, or null if it is not encrypted. */
   public @Nullable TlsContext http() {
     return isHttpEncrypted ? tls.get(HTTP) : null;
+  }
+
+  /**
+   * Returns the TLS context of the JMX port: that of the client listener, or else of another
+   * encrypted listener. Returns null if no listener is encrypted.
+   */
+  public @Nullable TlsContext jmx() {
+    return Stream.concat(Stream.of(listeners.clientListener()), listeners.all().stream())
+        .map(listener -> tls.get(listener.name()))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Returns when the certificate chain of each encrypted listener expires, by listener name. The
+   * certificate that a secured node presents to other nodes is listed as {@code inter-node}.
+   */
+  public Map<String, Instant> expiries() {
+    Map<String, Instant> expiries = new HashMap<>();
+    tls.forEach((name, context) -> context.expiry().ifPresent(end -> expiries.put(name, end)));
+    Optional.ofNullable(ofNodes)
+        .flatMap(TlsContext::expiry)
+        .ifPresent(end -> expiries.put("inter-node", end));
+    return expiries;
   }
 
   /** Returns whether any listener requires a client certificate. */

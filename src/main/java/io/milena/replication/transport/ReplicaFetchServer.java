@@ -194,6 +194,11 @@ public final class ReplicaFetchServer implements MetadataService.MetadataListene
     }
 
     @Override
+    public boolean isFollowerFetch() {
+      return key == PrivateApiKeys.EXCHANGE;
+    }
+
+    @Override
     public CompletionStage<? extends PrivateResponse> handle(
         ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
       return serving.serve(session(context, version), body);

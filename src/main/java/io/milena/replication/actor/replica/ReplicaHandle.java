@@ -82,6 +82,7 @@ public final class ReplicaHandle implements Replica {
   private volatile boolean hasOthers;
   private volatile @Nullable Repairs repairs;
   private volatile boolean diskFull;
+  private volatile long leaderHighWatermark;
 
   /** The current or last known directory of the log, or null if it is not known yet. */
   private volatile @Nullable LogDirectory directory;
@@ -290,6 +291,7 @@ public final class ReplicaHandle implements Replica {
 
   @Override
   public CompletionStage<Void> onLeaderResponse(LeaderResponse response) {
+    leaderHighWatermark = response.highWatermark();
     CompletableFuture<Void> done = new CompletableFuture<>();
     ReplicaCommand command = new ReplicaCommand.LeaderResponded(response, done);
     if (!tell(command)) {
@@ -338,6 +340,14 @@ public final class ReplicaHandle implements Replica {
       reject(command, partition);
     }
     return reply;
+  }
+
+  @Override
+  public long followerLag() {
+    ReplicaView current = view;
+    return current.role() == ReplicaRole.FOLLOWER
+        ? Math.max(0, leaderHighWatermark - current.log().logEndOffset())
+        : 0;
   }
 
   @Override

@@ -1,0 +1,299 @@
+package io.milena.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.network.transport.TlsContext;
+import io.milena.node.certificates.ClientProperties;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.rmi.RemoteException;
+import java.rmi.registry.LocateRegistry;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import javax.management.Attribute;
+import javax.management.AttributeNotFoundException;
+import javax.management.MBeanServerConnection;
+import javax.management.ObjectName;
+import javax.management.Query;
+import javax.management.remote.JMXConnector;
+import javax.management.remote.JMXConnectorFactory;
+import javax.management.remote.JMXServiceURL;
+import javax.net.ssl.SSLContext;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.Resource;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
+import org.apache.kafka.common.utils.Utils;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the JMX port. MBean names are process-wide, so no other test class may enable JMX. */
+@Timeout(120)
+class JmxTest {
+
+  private static final String TOPICS = "kafka.server:type=BrokerTopicMetrics,name=";
+  private static final String PASSWORD = "the password";
+
+  @Test
+  void aSecuredNodeRequiresTls(@TempDir Path data) throws Exception {
+    try (TestNode node =
+        TestNode.start(
+            data,
+            Map.of(
+                "milena.secure",
+                "true",
+                "listeners",
+                "SASL_SSL://127.0.0.1:0",
+                "milena.jmx.port",
+                "0"))) {
+      int port = node.node().jmxPort().orElseThrow();
+      Properties client = Utils.loadProps(data.resolve(ClientProperties.NAME).toString());
+      SSLContext tls = TlsContext.ofClient(Utils.propsToStringMap(client)).sslContext();
+
+      assertThat(
+              LocateRegistry.getRegistry("127.0.0.1", port, tls.getSocketFactory()::createSocket)
+                  .list())
+          .containsExactly("jmxrmi");
+      assertThatThrownBy(() -> LocateRegistry.getRegistry("127.0.0.1", port).list())
+          .isInstanceOf(RemoteException.class);
+    }
+    assertThat(
+            ManagementFactory.getPlatformMBeanServer()
+                .queryNames(new ObjectName(TOPICS + "*"), null))
+        .isEmpty();
+  }
+
+  /** Runs without TLS, because a JMX client can use only the trust store of its whole JVM. */
+  @Nested
+  class WithUsers {
+
+    @TempDir static Path data;
+
+    private static TestNode node;
+    private static Admin admin;
+    private static JMXConnector connector;
+    private static MBeanServerConnection beans;
+
+    @BeforeAll
+    static void start() throws Exception {
+      node =
+          TestNode.start(
+              data,
+              Map.of(
+                  "listeners", "SASL_PLAINTEXT://127.0.0.1:0",
+                  "sasl.enabled.mechanisms", "SCRAM-SHA-256",
+                  "authorizer.class.name",
+                      "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                  "super.users", "User:admin",
+                  "milena.jmx.port", "0"));
+      node.setPassword("admin", PASSWORD);
+      node.setPassword("agent", PASSWORD);
+      Map<String, Object> settings = new HashMap<>(login(PASSWORD));
+      settings.put("bootstrap.servers", node.bootstrap());
+      admin = Admin.create(settings);
+      connector = connect(new String[] {"admin", PASSWORD});
+      beans = connector.getMBeanServerConnection();
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+      connector.close();
+      admin.close();
+      node.close();
+    }
+
+    private static Map<String, String> login(String password) {
+      return Map.of(
+          "security.protocol", "SASL_PLAINTEXT",
+          "sasl.mechanism", "SCRAM-SHA-256",
+          "sasl.jaas.config",
+              ScramLoginModule.class.getName()
+                  + " required username=\"admin\" password=\""
+                  + password
+                  + "\";");
+    }
+
+    private static JMXConnector connect(@Nullable Object credentials) throws IOException {
+      return JMXConnectorFactory.connect(
+          new JMXServiceURL(
+              "service:jmx:rmi:///jndi/rmi://127.0.0.1:%d/jmxrmi"
+                  .formatted(node.node().jmxPort().orElseThrow())),
+          Collections.singletonMap(JMXConnector.CREDENTIALS, credentials));
+    }
+
+    private static long read(String name, String attribute) throws Exception {
+      return ((Number) beans.getAttribute(new ObjectName(name), attribute)).longValue();
+    }
+
+    @Test
+    void beansReportTrafficAndPartitionsUnderKafkasNames() throws Exception {
+      admin
+          .createTopics(
+              List.of(
+                  new NewTopic("orders", 2, (short) 1)
+                      .configs(Map.of("max.message.bytes", "1000"))))
+          .all()
+          .get();
+      try (var producer = node.producer(login(PASSWORD));
+          var consumer = node.consumer(login(PASSWORD))) {
+        for (int i = 0; i < 3; i++) {
+          producer.send(new ProducerRecord<>("orders", 0, "key", "value")).get();
+        }
+        assertThatThrownBy(() ->
+                producer.send(new ProducerRecord<>("orders", 0, "key", "x".repeat(2_000))).get())
+            .hasCauseInstanceOf(RecordTooLargeException.class);
+        consumer.assign(List.of(new TopicPartition("orders", 0)));
+        Await.until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty(), "the records");
+      }
+      String size = "kafka.log:type=Log,name=Size,topic=orders,partition=0";
+      String fetches =
+          "kafka.network:type=RequestMetrics,name=RequestsPerSec,request=FetchConsumer,version="
+              + ApiKeys.FETCH.latestVersion();
+      Await.until(() -> beans.isRegistered(new ObjectName(fetches)), "the bean of the fetches");
+      Await.until(
+          () ->
+              beans.isRegistered(new ObjectName(TOPICS + "FailedFetchRequestsPerSec,topic=orders")),
+          "the topic's beans");
+      Await.until(
+          () ->
+              beans
+                      .queryNames(
+                          new ObjectName("kafka.*:topic=orders,name=*,type=*,partition=*"), null)
+                      .size()
+                  == 8,
+          "the partitions' beans");
+
+      long stored = read(size, "Value");
+      assertThat(stored).isPositive();
+      assertThat(read(TOPICS + "BytesInPerSec,topic=orders", "Count")).isEqualTo(stored);
+      assertThat(read(TOPICS + "BytesOutPerSec,topic=orders", "Count"))
+          .isGreaterThanOrEqualTo(stored);
+      assertThat(read(TOPICS + "MessagesInPerSec,topic=orders", "Count")).isEqualTo(3);
+      assertThat(read(TOPICS + "BytesRejectedPerSec,topic=orders", "Count")).isGreaterThan(2_000);
+      assertThat(read(TOPICS + "FailedProduceRequestsPerSec", "Count")).isZero();
+      assertThat(
+              read("kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Produce", "Count"))
+          .isGreaterThanOrEqualTo(4);
+      Await.until(
+          () ->
+              read("kafka.cluster:type=Partition,name=AtMinIsr,topic=orders,partition=1", "Value")
+                  == 1,
+          "the leader");
+      Await.until(
+          () ->
+              read("kafka.controller:type=KafkaController,name=ActiveControllerCount", "Value")
+                  == 1,
+          "the controller");
+
+      admin.deleteTopics(List.of("orders")).all().get();
+      Await.until(
+          () -> !beans.isRegistered(new ObjectName(size)), "the removal of the partition's beans");
+      assertThat(read(TOPICS + "BytesInPerSec", "Count")).isEqualTo(stored);
+    }
+
+    @Test
+    void failedAuthenticationsOfKafkaClientsAreCounted() throws Exception {
+      try (var producer = node.producer(login("wrong"))) {
+        assertThatThrownBy(() -> producer.partitionsFor("any"))
+            .isInstanceOf(SaslAuthenticationException.class);
+      }
+      ObjectName processors =
+          new ObjectName("kafka.server:type=socket-server-metrics,listener=SASL_PLAINTEXT,*");
+      Await.until(
+          () -> {
+            long failures = 0;
+            for (ObjectName processor : beans.queryNames(processors, null)) {
+              failures += read(processor.toString(), "failed-authentication-total");
+            }
+            return failures > 0;
+          },
+          "a failed authentication");
+    }
+
+    @Test
+    void clientsNeedAPasswordAndTheDescribePermission() throws Exception {
+      assertThatThrownBy(() -> connect(null)).hasMessageContaining("Authentication is required");
+      assertThatThrownBy(() -> connect(new String[] {"admin", "wrong"}))
+          .hasMessage("Invalid credentials");
+      assertThatThrownBy(() -> connect(new String[] {"agent", PASSWORD}))
+          .hasMessageContaining("lacks the Describe permission");
+
+      AclBinding acl =
+          new AclBinding(
+              new ResourcePattern(ResourceType.CLUSTER, Resource.CLUSTER_NAME, PatternType.LITERAL),
+              new AccessControlEntry(
+                  "User:agent", "*", AclOperation.DESCRIBE, AclPermissionType.ALLOW));
+      admin.createAcls(List.of(acl)).all().get();
+      try (JMXConnector agent = connect(new String[] {"agent", PASSWORD})) {
+        assertThat(agent.getMBeanServerConnection().getMBeanCount()).isPositive();
+        admin.deleteAcls(List.of(acl.toFilter())).all().get();
+        assertThatThrownBy(agent.getMBeanServerConnection()::getMBeanCount)
+            .hasMessageContaining("lacks the Describe permission");
+      }
+    }
+
+    @Test
+    void evenASuperUserCanOnlyRead() throws Exception {
+      ObjectName memory = new ObjectName("java.lang:type=Memory");
+      assertThat(beans.getAttribute(memory, "HeapMemoryUsage")).isNotNull();
+
+      List<ThrowingCallable> writes =
+          List.of(
+              () -> beans.invoke(memory, "gc", null, null),
+              () ->
+                  beans.createMBean(
+                      "javax.management.timer.Timer", new ObjectName("test:type=Timer")),
+              () -> beans.unregisterMBean(memory));
+      writes.forEach(write -> assertThatThrownBy(write).isInstanceOf(SecurityException.class));
+      assertThatThrownBy(() -> beans.setAttribute(memory, new Attribute("Verbose", false)))
+          .isNotNull();
+    }
+
+    @Test
+    void theCommandLineAndSystemPropertiesAreHidden() throws Exception {
+      ObjectName runtime = new ObjectName("java.lang:type=Runtime");
+
+      assertThat(
+              beans
+                  .getAttributes(
+                      runtime, new String[] {"SystemProperties", "InputArguments", "Uptime"})
+                  .asList())
+          .extracting(Attribute::getName)
+          .containsExactly("Uptime");
+      assertThatThrownBy(() -> beans.getAttribute(runtime, "InputArguments"))
+          .isInstanceOf(AttributeNotFoundException.class);
+    }
+
+    @Test
+    void unexpectedClassesAreNotDeserialized() {
+      assertThatThrownBy(() -> connect(new HashMap<String, String>()))
+          .hasStackTraceContaining("filter status: REJECTED");
+      assertThatThrownBy(() -> beans.queryNames(null, Query.eq(Query.value(1), Query.value(1))))
+          .hasStackTraceContaining("filter status: REJECTED");
+    }
+  }
+}
