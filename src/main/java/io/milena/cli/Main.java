@@ -8,6 +8,7 @@ import io.milena.cli.cluster.ReadyCommand;
 import io.milena.cli.cluster.ScrubCommand;
 import io.milena.cli.cluster.UnregisterCommand;
 import io.milena.cli.connect.ConnectCommand;
+import io.milena.cli.debug.DebugCommand;
 import io.milena.cli.groups.GroupsCommand;
 import io.milena.cli.kafka.KafkaAclsCommand;
 import io.milena.cli.kafka.KafkaConfigsCommand;
@@ -67,6 +68,7 @@ import picocli.CommandLine.ScopeType;
       QuotasCommand.class,
       LogCommand.class,
       ScrubCommand.class,
+      DebugCommand.class,
       PerfCommand.class,
       PrepareCommand.class,
       CompletionCommand.class,

@@ -8,6 +8,7 @@ import io.milena.api.configs.ConfigCheck;
 import io.milena.api.configs.DescribeConfigsHandler;
 import io.milena.api.configs.IncrementalAlterConfigsHandler;
 import io.milena.api.configs.ListConfigResourcesHandler;
+import io.milena.api.configs.LogLevelAlteration;
 import io.milena.api.groups.FindCoordinatorHandler;
 import io.milena.api.groups.GroupHandlers;
 import io.milena.api.nodes.AlterReplicaLogDirsHandler;
@@ -58,6 +59,7 @@ import io.milena.monitor.report.QueueReader;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.node.joining.PeerDiscovery;
+import io.milena.node.monitoring.LogbackLevels;
 import io.milena.node.settings.NodeConfig;
 import io.milena.share.actor.SharePartitions;
 import java.util.ArrayList;
@@ -150,10 +152,14 @@ final class Handlers {
     handlers.add(new UpdateFeaturesHandler(metadata));
     handlers.add(new DescribeQuorumHandler(metadata, services.member()::leaderStatus, clock));
     handlers.addAll(ChangeVoterHandlers.all(metadata));
-    handlers.add(new DescribeConfigsHandler(metadata, identity, NodeLogging::levels));
+    handlers.add(new DescribeConfigsHandler(metadata, identity, LogbackLevels.ofProcess()::levels));
     handlers.add(new ListConfigResourcesHandler(metadata));
     handlers.add(new AlterConfigsHandler(policies.forRequests(), configCheck));
-    handlers.add(new IncrementalAlterConfigsHandler(policies.forRequests(), configCheck));
+    handlers.add(
+        new IncrementalAlterConfigsHandler(
+            policies.forRequests(),
+            configCheck,
+            new LogLevelAlteration(identity.nodeId(), LogbackLevels.ofProcess())));
     handlers.add(new DescribeClusterHandler(metadata, identity));
     handlers.add(new DescribeTopicPartitionsHandler(metadata, identity));
     handlers.add(new DescribeLogDirsHandler(services.replicas(), services.directories()));

@@ -4,6 +4,7 @@ import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import io.milena.security.ClusterSecret;
 import java.util.regex.Pattern;
 
 /**
@@ -22,9 +23,6 @@ final class LogLayout extends PatternLayout {
   private static final Pattern BROKEN_TRACE =
       Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\\t\\n]]|\\n(?!\\t|Caused by: |\\z)");
 
-  /** See {@link io.milena.security.ClusterSecret#systemName}. */
-  private static final Pattern SYSTEM_NAME = Pattern.compile("milena-[\\w-]{22}(?![\\w-])");
-
   LogLayout() {
     setPattern("%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0} %msg%nopex");
   }
@@ -33,12 +31,8 @@ final class LogLayout extends PatternLayout {
   public String doLayout(ILoggingEvent event) {
     String line = escaped(INVISIBLE, super.doLayout(event)) + "\n";
     IThrowableProxy thrown = event.getThrowableProxy();
-    return SYSTEM_NAME
-        .matcher(
-            thrown == null
-                ? line
-                : line + escaped(BROKEN_TRACE, ThrowableProxyUtil.asString(thrown)))
-        .replaceAll("milena");
+    return ClusterSecret.maskSystemName(
+        thrown == null ? line : line + escaped(BROKEN_TRACE, ThrowableProxyUtil.asString(thrown)));
   }
 
   private static String escaped(Pattern characters, String text) {

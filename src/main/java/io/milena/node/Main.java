@@ -42,6 +42,7 @@ public final class Main {
     Node node;
     Optional<FirstStart> first;
     try {
+      NodeLogging.checkFormat();
       StartOptions options = StartOptions.parse(arguments);
       NodeConfig config = NodeConfig.load(options);
       first = FirstStart.of(options, config.isSecured());
@@ -68,11 +69,10 @@ public final class Main {
                 },
                 "milena-stop"));
     Banner banner = Banner.of(node, millisSinceStart(startNanos));
-    System.out.print(banner.text(System.getProperty("milena.log", "")));
+    print(banner.text(System.getProperty("milena.log", "")));
     if (Boolean.getBoolean("milena.container")) {
-      System.out.print(Banner.kafkaStartupMessages(node.nodeId()));
+      print(Banner.kafkaStartupMessages(node.nodeId()));
     }
-    System.out.flush();
     var _ =
         node.failed()
             .thenAccept(reason ->
@@ -82,6 +82,15 @@ public final class Main {
       files.writeReady(node, banner);
     } catch (IOException failure) {
       System.err.println("milena: cannot write milena.ready: " + failure);
+    }
+  }
+
+  private static void print(String text) {
+    if (NodeLogging.isJson()) {
+      LoggerFactory.getLogger(Main.class).info(text.strip());
+    } else {
+      System.out.print(text);
+      System.out.flush();
     }
   }
 

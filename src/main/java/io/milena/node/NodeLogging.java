@@ -6,12 +6,14 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LogbackServiceProvider;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
-import java.util.Map;
+import io.milena.node.monitoring.JsonLogLayout;
+import io.milena.node.settings.StartupException;
+import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,14 +22,35 @@ import org.slf4j.LoggerFactory;
  * in normal operation. The configuration is in code because searching every jar for a configuration
  * file and parsing it costs a tenth of the startup time. {@code -Dlogback.configurationFile=FILE}
  * replaces it, and {@code -Dmilena.debug=true} ({@code start --debug}) enables debug logging.
+ * {@code MILENA_LOG_FORMAT=json} writes each event as a JSON object.
  */
 public final class NodeLogging extends LogbackServiceProvider {
+
+  private static final String FORMAT_VARIABLE = "MILENA_LOG_FORMAT";
 
   /** Installs this logging provider. Must be called before the first logger is created. */
   static void use() {
     if (System.getProperty("logback.configurationFile") == null) {
       System.setProperty("slf4j.provider", NodeLogging.class.getName());
       System.setProperty("slf4j.internal.verbosity", "WARN"); // suppresses the provider notice
+    }
+  }
+
+  /** Returns whether every line of the standard output must be a JSON object. */
+  static boolean isJson() {
+    return "json".equals(System.getenv(FORMAT_VARIABLE));
+  }
+
+  /**
+   * Checks the log format.
+   *
+   * @throws StartupException if it is unknown
+   */
+  static void checkFormat() {
+    String format = System.getenv(FORMAT_VARIABLE);
+    if (format != null && !List.of("", "text", "json").contains(format)) {
+      throw StartupException.wrongConfiguration(
+          FORMAT_VARIABLE + " is '" + format + "': it must be text or json");
     }
   }
 
@@ -56,7 +79,7 @@ public final class NodeLogging extends LogbackServiceProvider {
   public void initialize() {
     LoggerContext context = (LoggerContext) getLoggerFactory();
     context.setMDCAdapter(getMDCAdapter());
-    LogLayout layout = new LogLayout();
+    LayoutBase<ILoggingEvent> layout = isJson() ? new JsonLogLayout() : new LogLayout();
     layout.setContext(context);
     layout.start();
     LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
@@ -98,17 +121,5 @@ public final class NodeLogging extends LogbackServiceProvider {
           ? FilterReply.DENY
           : FilterReply.NEUTRAL;
     }
-  }
-
-  /** Returns the effective level of every logger by name. The root logger is named {@code root}. */
-  static Map<String, String> levels() {
-    Map<String, String> levels = new TreeMap<>();
-    if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-      for (ch.qos.logback.classic.Logger logger : context.getLoggerList()) {
-        boolean isRoot = logger.getName().equals(Logger.ROOT_LOGGER_NAME);
-        levels.put(isRoot ? "root" : logger.getName(), logger.getEffectiveLevel().toString());
-      }
-    }
-    return levels;
   }
 }

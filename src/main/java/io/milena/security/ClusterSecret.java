@@ -6,6 +6,7 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.kafka.common.Uuid;
@@ -19,6 +20,9 @@ public final class ClusterSecret {
 
   /** The length of {@link #proof} in bytes. */
   public static final int PROOF_BYTES = 32;
+
+  /** Matches a system name. In the name of a thread, a hyphen follows it. */
+  private static final Pattern SYSTEM_NAME = Pattern.compile("milena-[\\w-]{22}(?!\\w)");
 
   private static final String ALGORITHM = "HmacSHA256";
   private static final int NAME_BYTES = 16;
@@ -75,6 +79,13 @@ public final class ClusterSecret {
    */
   public String systemName() {
     return systemName;
+  }
+
+  /**
+   * Returns a text without any {@link #systemName}, which occurs in actor paths and thread names.
+   */
+  public static String maskSystemName(String text) {
+    return SYSTEM_NAME.matcher(text).replaceAll("milena");
   }
 
   /** Derives a secret for the given purpose, which only the nodes of this cluster can compute. */

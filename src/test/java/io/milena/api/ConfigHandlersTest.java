@@ -2,10 +2,15 @@ package io.milena.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
 import io.milena.api.configs.AlterConfigsHandler;
 import io.milena.api.configs.ConfigCheck;
 import io.milena.api.configs.DescribeConfigsHandler;
 import io.milena.api.configs.IncrementalAlterConfigsHandler;
+import io.milena.api.configs.LogLevelAlteration;
+import io.milena.node.monitoring.LogbackLevels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,14 +48,38 @@ class ConfigHandlersTest {
   private final NodeIdentity node =
       new NodeIdentity(1, Map.of("node.id", "1", "log.retention.hours", "48"));
   private final TestConnection connection = TestConnection.onInsideListener();
+  private final LoggerContext loggers = new LoggerContext();
+  private final LogLevelAlteration levels = new LogLevelAlteration(1, new LogbackLevels(loggers));
   private final DescribeConfigsHandler describe =
-      new DescribeConfigsHandler(metadata, node, () -> Map.of("root", "WARN"));
+      new DescribeConfigsHandler(metadata, node, levels.loggers()::levels);
   private final AlterConfigsHandler alter = new AlterConfigsHandler(metadata, ConfigCheck.NONE);
   private final IncrementalAlterConfigsHandler incremental =
-      new IncrementalAlterConfigsHandler(metadata, ConfigCheck.NONE);
+      new IncrementalAlterConfigsHandler(metadata, ConfigCheck.NONE, levels);
 
   ConfigHandlersTest() {
     metadata.topic("t", 1, 1);
+    loggers.getLogger("root").setLevel(Level.WARN);
+    loggers.getLogger("io.milena").setLevel(Level.INFO);
+  }
+
+  @Test
+  void logLevelsAreSetAndReset() {
+    Logger logger = loggers.getLogger("io.milena.log");
+
+    assertThat(
+            change(
+                    1,
+                    changing(change(resource(8, "1"), SET, "io.milena", "DEBUG"))
+                        .setValidateOnly(true))
+                .getFirst()
+                .errorCode())
+        .isZero();
+    assertThat(logger.getEffectiveLevel()).isEqualTo(Level.INFO);
+    change(1, changing(change(resource(8, "1"), SET, "io.milena", "TRACE")));
+    change(1, changing(change(resource(8, "1"), SET, "io.milena", "DEBUG")));
+    assertThat(logger.getEffectiveLevel()).isEqualTo(Level.DEBUG);
+    change(1, changing(change(resource(8, "1"), DELETE, "io.milena", null)));
+    assertThat(logger.getEffectiveLevel()).isEqualTo(Level.INFO);
   }
 
   private static DescribeConfigsRequestData describing(
@@ -278,7 +307,11 @@ class ConfigHandlersTest {
     "4,  x,  0, log.retention.ms, 1,     INVALID_REQUEST,            x",
     "4,  9,  0, log.retention.ms, 1,     BROKER_ID_NOT_REGISTERED,   9",
     "4,  1,  0, node.id,          2,     INVALID_REQUEST,            node.id",
-    "8,  1,  0, io.milena,        DEBUG, INVALID_REQUEST,            logback",
+    "8,  1,  0, io.milena,        LOUD,  INVALID_CONFIG,             supported levels",
+    "8,  1,  0, io.other,         DEBUG, INVALID_CONFIG,             does not exist",
+    "8,  1,  1, root,              ,     INVALID_REQUEST,            root logger",
+    "8,  1,  2, io.milena,        DEBUG, INVALID_REQUEST,            APPEND",
+    "8,  2,  0, io.milena,        DEBUG, INVALID_REQUEST,            expected 1",
     "16, m,  0, metrics,          *,     INVALID_REQUEST,            not supported",
     "77, m,  0, metrics,          *,     INVALID_REQUEST,            Unknown resource type 77",
   })
@@ -355,14 +388,14 @@ class ConfigHandlersTest {
 
     AlterConfigsResponseData logger =
         connection.send(alter, 2, replacing((byte) 8, "1", Map.of("io.milena", "DEBUG")));
-    assertThat(logger.responses().getFirst().errorMessage()).contains("logback");
+    assertThat(logger.responses().getFirst().errorMessage()).contains("IncrementalAlterConfigs");
   }
 
   @Test
   void withoutMetadataLeaderChangesTimeOut() {
     IncrementalAlterConfigsResponseData response =
         connection.send(
-            new IncrementalAlterConfigsHandler(metadata.withoutLeader(), ConfigCheck.NONE),
+            new IncrementalAlterConfigsHandler(metadata.withoutLeader(), ConfigCheck.NONE, levels),
             1,
             changing(change(resource(2, "t"), SET, "retention.ms", "1")));
     assertThat(response.responses().getFirst().errorCode())

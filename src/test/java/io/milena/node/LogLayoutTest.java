@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.milena.node.monitoring.JsonLogLayout;
 import io.milena.security.ClusterSecret;
+import java.time.Instant;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -42,6 +46,32 @@ class LogLayoutTest {
         .contains(
             "java.lang.IllegalStateException: a\\u000d\\n" + FORGED,
             "Caused by: java.lang.IllegalArgumentException: no topic zz\\n" + FORGED);
+  }
+
+  @Test
+  void aJsonEventIsOneLineWithoutTheNameOfTheActorSystem() throws Exception {
+    String name = new ClusterSecret("of the test", Uuid.ONE_UUID).systemName();
+    String message = "denied \"zz\"\n\u2028" + FORGED;
+    LoggingEvent event =
+        new LoggingEvent(
+            "",
+            new LoggerContext().getLogger("milena.audit"),
+            Level.WARN,
+            message,
+            new Exception(name),
+            null);
+    event.setThreadName(name + "-3");
+
+    String line = new JsonLogLayout().doLayout(event);
+
+    assertThat(line).matches("\\p{Print}+\n").doesNotContain(name);
+    JsonNode json = new ObjectMapper().readTree(line);
+    assertThat(json.get("message").asText()).isEqualTo(message);
+    assertThat(json.get("level").asText()).isEqualTo("WARN");
+    assertThat(json.get("logger_name").asText()).isEqualTo("milena.audit");
+    assertThat(json.get("stack_trace").asText()).startsWith("java.lang.Exception: milena");
+    assertThat(Instant.parse(json.get("@timestamp").asText()).toEpochMilli())
+        .isEqualTo(event.getTimeStamp());
   }
 
   @Test

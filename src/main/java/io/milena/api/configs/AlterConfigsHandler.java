@@ -24,7 +24,7 @@ public final class AlterConfigsHandler implements ApiHandler {
   private final ConfigAlteration alteration;
 
   public AlterConfigsHandler(MetadataService metadata, ConfigCheck check) {
-    this.alteration = new ConfigAlteration(metadata, check);
+    this.alteration = new ConfigAlteration(metadata, check, null);
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,8 +32,16 @@ final class ConfigAlteration {
 
   private final MetadataService metadata;
   private final ConfigCheck check;
+  private final @Nullable LogLevelAlteration logLevels;
 
-  ConfigAlteration(MetadataService metadata, ConfigCheck check) {
+  /**
+   * Creates an instance.
+   *
+   * @param logLevels changes the log levels, or null for an API that cannot change them
+   */
+  ConfigAlteration(
+      MetadataService metadata, ConfigCheck check, @Nullable LogLevelAlteration logLevels) {
+    this.logLevels = logLevels;
     this.metadata = metadata;
     this.check = check;
   }
@@ -89,34 +98,48 @@ final class ConfigAlteration {
 
   private CompletionStage<List<Result>> alter(
       RequestContext context, List<Item> items, boolean replaceAll, boolean validateOnly) {
-    List<CompletableFuture<Optional<Result>>> rejections =
+    List<CompletableFuture<Optional<Result>>> localResults =
         items.stream()
-            .map(item -> checkLocally(context, item, replaceAll).toCompletableFuture())
+            .map(item ->
+                decideLocally(context, item, replaceAll, validateOnly).toCompletableFuture())
             .toList();
-    return CompletableFuture.allOf(rejections.toArray(CompletableFuture<?>[]::new))
+    return CompletableFuture.allOf(localResults.toArray(CompletableFuture<?>[]::new))
         .thenCompose(_ -> {
-          List<Result> rejected = new ArrayList<>();
+          List<Result> decided = new ArrayList<>();
           List<Item> requested = new ArrayList<>();
           for (int i = 0; i < items.size(); i++) {
             Item item = items.get(i);
-            rejections.get(i).join().ifPresentOrElse(rejected::add, () -> requested.add(item));
+            localResults.get(i).join().ifPresentOrElse(decided::add, () -> requested.add(item));
           }
-          return submit(context, requested, rejected, replaceAll, validateOnly);
+          return submit(context, requested, decided, replaceAll, validateOnly);
         });
   }
 
   /**
-   * Runs the local checks and returns the error, if any. Authorization comes first, so that no file
-   * is read for an unauthorized client.
+   * Runs the local checks, and returns the result of an item that is not submitted to the metadata
+   * quorum: an error, or a change of log levels. Authorization comes first, so that no file is read
+   * for an unauthorized client.
    */
-  private CompletionStage<Optional<Result>> checkLocally(
-      RequestContext context, Item item, boolean replaceAll) {
+  private CompletionStage<Optional<Result>> decideLocally(
+      RequestContext context, Item item, boolean replaceAll, boolean validateOnly) {
     ConfigResource.Type type = ConfigResource.Type.forId(item.type());
     Errors unauthorized =
         ConfigPermissions.check(context, AclOperation.ALTER_CONFIGS, type, item.name());
     if (unauthorized != Errors.NONE) {
       return CompletableFuture.completedStage(
           Optional.of(new Result(item.type(), item.name(), unauthorized, unauthorized.message())));
+    }
+    if (type == ConfigResource.Type.BROKER_LOGGER
+        && logLevels != null
+        && item.rejectionReason().isEmpty()) {
+      ApiError outcome = logLevels.alter(context, item.name(), item.changes(), validateOnly);
+      return CompletableFuture.completedStage(
+          Optional.of(
+              new Result(
+                  item.type(),
+                  item.name(),
+                  outcome.error(),
+                  Objects.toString(outcome.message(), ""))));
     }
     ApiError ofGroup =
         type == ConfigResource.Type.GROUP
@@ -143,11 +166,11 @@ final class ConfigAlteration {
   private CompletionStage<List<Result>> submit(
       RequestContext context,
       List<Item> requested,
-      List<Result> rejected,
+      List<Result> decided,
       boolean replaceAll,
       boolean validateOnly) {
     if (requested.isEmpty()) {
-      return CompletableFuture.completedStage(rejected);
+      return CompletableFuture.completedStage(decided);
     }
     List<ConfigChanges> resources =
         requested.stream()
@@ -156,7 +179,7 @@ final class ConfigAlteration {
     return metadata
         .submit(new MetadataCommand.AlterConfigs(resources, validateOnly))
         .handle((reply, failure) -> {
-          List<Result> all = new ArrayList<>(rejected);
+          List<Result> all = new ArrayList<>(decided);
           for (int i = 0; i < requested.size(); i++) {
             Item item = requested.get(i);
             if (failure == null) {
@@ -200,11 +223,7 @@ final class ConfigAlteration {
   private static String unsupported(Item item) {
     return switch (ConfigResource.Type.forId(item.type())) {
       case TOPIC, BROKER, GROUP -> "";
-      case BROKER_LOGGER ->
-          "Log levels of node "
-              + item.name()
-              + " cannot be changed over the Kafka protocol: change the node's logback"
-              + " configuration.";
+      case BROKER_LOGGER -> "Log levels can be changed only with IncrementalAlterConfigs.";
       case CLIENT_METRICS ->
           "Client metrics subscriptions are not supported: " + item.name() + " was not changed.";
       case UNKNOWN -> "Unknown resource type " + item.type();

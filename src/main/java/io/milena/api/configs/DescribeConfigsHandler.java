@@ -171,7 +171,7 @@ public final class DescribeConfigsHandler implements ApiHandler {
 
   private static EffectiveConfig config(
       String name, String value, ConfigSource source, ConfigDef.Type type) {
-    return new EffectiveConfig(name, value, source, List.of(), true, false, type, null);
+    return new EffectiveConfig(name, value, source, List.of(), false, false, type, null);
   }
 
   private void checkThisNode(String name) {

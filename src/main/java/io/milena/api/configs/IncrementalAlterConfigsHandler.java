@@ -25,8 +25,9 @@ public final class IncrementalAlterConfigsHandler implements ApiHandler {
 
   private final ConfigAlteration alteration;
 
-  public IncrementalAlterConfigsHandler(MetadataService metadata, ConfigCheck check) {
-    this.alteration = new ConfigAlteration(metadata, check);
+  public IncrementalAlterConfigsHandler(
+      MetadataService metadata, ConfigCheck check, LogLevelAlteration logLevels) {
+    this.alteration = new ConfigAlteration(metadata, check, logLevels);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.milena.api.DirectMetadata;
 import io.milena.api.TestConnection;
 import io.milena.metadata.config.group.DeadLetterConfig;
 import io.milena.metadata.config.group.GroupConfigCache;
+import io.milena.node.monitoring.LogbackLevels;
 import io.milena.security.Authorizer;
 import java.net.InetAddress;
 import java.util.HashSet;
@@ -122,7 +123,13 @@ class DeadLetterPermissionsTest {
         TestConnection.onInsideListener()
             .with(authorizer)
             .as(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user))
-            .send(new IncrementalAlterConfigsHandler(metadata, ConfigCheck.NONE), 1, request);
+            .send(
+                new IncrementalAlterConfigsHandler(
+                    metadata,
+                    ConfigCheck.NONE,
+                    new LogLevelAlteration(1, LogbackLevels.ofProcess())),
+                1,
+                request);
     return Errors.forCode(response.responses().getFirst().errorCode());
   }
 }
