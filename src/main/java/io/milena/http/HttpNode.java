@@ -2,6 +2,7 @@ package io.milena.http;
 
 import io.milena.api.NodeIdentity;
 import io.milena.api.share.jobs.JobApi;
+import io.milena.api.telemetry.ClientMetrics;
 import io.milena.cluster.LoadInfo;
 import io.milena.common.Clock;
 import io.milena.http.sql.SqlRelayApi;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param readiness the startup progress
  * @param network the metrics of the Kafka listeners
  * @param broker the figures that are also reported through JMX
+ * @param clientMetrics the metrics that clients have pushed
  * @param load the load of each node
  * @param quorum queries the metadata leader for its status
  * @param schemas the schema registry, which is loaded on first use
@@ -66,6 +68,7 @@ public record HttpNode(
     Supplier<Readiness> readiness,
     Supplier<NetworkMetrics.Snapshot> network,
     BrokerMetrics broker,
+    ClientMetrics clientMetrics,
     Supplier<LoadInfo> load,
     Supplier<CompletionStage<RaftStatus>> quorum,
     Supplier<SchemaStore> schemas,

@@ -4,6 +4,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.config.ClientMetricsSubscription;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
@@ -31,7 +32,10 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Validates and applies changes to the dynamic configuration of topics, nodes and groups. */
+/**
+ * Validates and applies changes to the dynamic configuration of topics, nodes, groups and client
+ * metrics subscriptions.
+ */
 final class ConfigRules {
 
   private ConfigRules() {}
@@ -169,7 +173,13 @@ final class ConfigRules {
               Errors.INVALID_REQUEST, "Default group resources are not allowed: name a group.");
         }
       }
-      case BROKER_LOGGER, CLIENT_METRICS, UNKNOWN ->
+      case CLIENT_METRICS -> {
+        if (name.isEmpty()) {
+          throw new Rejection(
+              Errors.INVALID_REQUEST, "Client metrics subscription name must not be empty.");
+        }
+      }
+      case BROKER_LOGGER, UNKNOWN ->
           throw new Rejection(
               Errors.INVALID_REQUEST, "Unsupported config resource type " + resource.type() + ".");
     }
@@ -290,7 +300,8 @@ final class ConfigRules {
         case GROUP ->
             ConfigDefinitions.validateGroup(
                 overrides, EffectiveConfigs.effectiveNodeConfig(image, context.nodeConfig()));
-        case BROKER_LOGGER, CLIENT_METRICS, UNKNOWN ->
+        case CLIENT_METRICS -> validateSubscription(image, resource, overrides);
+        case BROKER_LOGGER, UNKNOWN ->
             throw new IllegalStateException(
                 "Resource type should have been rejected earlier: " + resource);
       }
@@ -302,6 +313,19 @@ final class ConfigRules {
               ? Errors.INVALID_REQUEST
               : Errors.INVALID_CONFIG;
       throw new Rejection(error, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static void validateSubscription(
+      MetadataImage image, ConfigResource resource, Map<String, String> overrides) {
+    var _ = ClientMetricsSubscription.parse(overrides);
+    boolean isNew = !overrides.isEmpty() && image.overrides(resource).isEmpty();
+    if (isNew
+        && ClientMetricsSubscription.resources(image).size()
+            >= ClientMetricsSubscription.COUNT_MAX) {
+      throw new ConfigException(
+          "The cluster already has %d client metrics subscriptions: delete one first"
+              .formatted(ClientMetricsSubscription.COUNT_MAX));
     }
   }
 

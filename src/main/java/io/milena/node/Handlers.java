@@ -39,6 +39,9 @@ import io.milena.api.share.UnblockKeyApi;
 import io.milena.api.share.group.LeaderOffsets;
 import io.milena.api.share.group.ShareGroupHandler;
 import io.milena.api.share.state.ShareStateApi;
+import io.milena.api.telemetry.GetTelemetrySubscriptionsHandler;
+import io.milena.api.telemetry.PushTelemetryHandler;
+import io.milena.api.telemetry.Subscriptions;
 import io.milena.api.topics.AlterPartitionReassignmentsHandler;
 import io.milena.api.topics.CreatePartitionsHandler;
 import io.milena.api.topics.CreateTopicsHandler;
@@ -72,6 +75,9 @@ final class Handlers {
 
   /** Kafka's default of {@code fetch.max.bytes}. */
   private static final int FETCH_MAX_BYTES = 55 * 1024 * 1024;
+
+  /** Kafka's default of {@code telemetry.max.bytes}. */
+  private static final int TELEMETRY_MAX_BYTES = 1024 * 1024;
 
   private Handlers() {}
 
@@ -175,9 +181,16 @@ final class Handlers {
             services.shareState(),
             new LeaderOffsets(identity.nodeId(), metadata, lookup, transactions.peers())));
     handlers.addAll(transactions.handlers());
+    Subscriptions subscriptions = new Subscriptions();
+    metadata.subscribe(subscriptions);
+    int telemetryBytesMax = config.kafkaInt("telemetry.max.bytes", TELEMETRY_MAX_BYTES);
+    handlers.add(new GetTelemetrySubscriptionsHandler(subscriptions, telemetryBytesMax));
+    handlers.add(
+        new PushTelemetryHandler(subscriptions, services.clientMetrics(), telemetryBytesMax));
     handlers.add(
         new ApiVersionsHandler(
             handlers,
+            subscriptions::advertises,
             () -> UpdateFeaturesHandler.featuresOf(metadata.image()),
             clusterId.toString(),
             identity.nodeId()));

@@ -22,6 +22,7 @@ import io.milena.api.share.group.LeaderOffsets;
 import io.milena.api.share.group.StateTaskRunner;
 import io.milena.api.share.jobs.JobApi;
 import io.milena.api.share.state.ShareStateClient;
+import io.milena.api.telemetry.ClientMetrics;
 import io.milena.cluster.ClusterJoiner;
 import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.ClusterMetadata;
@@ -471,6 +472,7 @@ final class NodeStarter {
                 "max.incremental.fetch.session.cache.slots", FetchSessions.DEFAULT_SLOTS),
             clock,
             new SecureRandom()),
+        new ClientMetrics(clock),
         new NodeReporter(nodeId, metadata, replicas, used, groups, lookup, clock),
         nodes);
   }
@@ -633,6 +635,7 @@ final class NodeStarter {
         },
         server::metrics,
         metrics,
+        services.clientMetrics(),
         () -> LoadInfo.of(services.metadata().image(), clusterLoad.bySet()),
         () -> services.member().leaderStatus().thenApply(leader -> leader.status()),
         services.schemas()::store,

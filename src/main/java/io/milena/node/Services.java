@@ -4,6 +4,7 @@ import io.milena.api.LeaderLookup;
 import io.milena.api.records.FetchSessions;
 import io.milena.api.share.ExpiredMembers;
 import io.milena.api.share.state.ShareStateClient;
+import io.milena.api.telemetry.ClientMetrics;
 import io.milena.cluster.MetadataMember;
 import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
@@ -34,6 +35,7 @@ record Services(
     ExpiredMembers expiredMembers,
     SchemaRegistry schemas,
     FetchSessions fetchSessions,
+    ClientMetrics clientMetrics,
     NodeReporter reporter,
     PrivateClient nodes) {
   MetadataService metadata() {

@@ -312,7 +312,9 @@ class ConfigHandlersTest {
     "8,  1,  1, root,              ,     INVALID_REQUEST,            root logger",
     "8,  1,  2, io.milena,        DEBUG, INVALID_REQUEST,            APPEND",
     "8,  2,  0, io.milena,        DEBUG, INVALID_REQUEST,            expected 1",
-    "16, m,  0, metrics,          *,     INVALID_REQUEST,            not supported",
+    "16, m,  0, metric,           *,     INVALID_CONFIG,             metric",
+    "16, m,  0, match,            id=a,  INVALID_CONFIG,             client_id",
+    "16, m,  0, match,    client_id=(,   INVALID_CONFIG,             missing closing",
     "77, m,  0, metrics,          *,     INVALID_REQUEST,            Unknown resource type 77",
   })
   void rejectsInvalidChangesWithoutAffectingOthers(

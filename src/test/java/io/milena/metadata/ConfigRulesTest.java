@@ -73,7 +73,7 @@ class ConfigRulesTest {
         Arguments.of(
             new ConfigResource(ConfigResource.Type.CLIENT_METRICS, "m"),
             set("interval.ms", "1"),
-            "INVALID_REQUEST"));
+            "INVALID_CONFIG"));
   }
 
   @ParameterizedTest

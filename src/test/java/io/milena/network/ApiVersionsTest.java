@@ -56,7 +56,7 @@ class ApiVersionsTest {
                 java.util.concurrent.CompletableFuture.completedFuture(new ProduceResponseData())));
     handlers.add(ScriptedHandler.responding(ApiKeys.DESCRIBE_CLUSTER, (_, _) -> describeCluster()));
     handlers.add(ScriptedHandler.responding(ApiKeys.METADATA, (_, _) -> metadata()));
-    handlers.add(new ApiVersionsHandler(handlers, () -> FEATURES, CLUSTER_ID, NODE_ID));
+    handlers.add(new ApiVersionsHandler(handlers, _ -> true, () -> FEATURES, CLUSTER_ID, NODE_ID));
     server =
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),

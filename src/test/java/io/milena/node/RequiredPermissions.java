@@ -73,6 +73,7 @@ public record RequiredPermissions(
       INCREMENTAL_ALTER_CONFIGS     | resource_type=2                  | ALTER_CONFIGS TOPIC
       INCREMENTAL_ALTER_CONFIGS     | resource_type=4                  | ALTER_CONFIGS CLUSTER
       INCREMENTAL_ALTER_CONFIGS     | resource_type=8                  | ALTER_CONFIGS CLUSTER
+      INCREMENTAL_ALTER_CONFIGS     | resource_type=16                 | ALTER_CONFIGS CLUSTER
       INCREMENTAL_ALTER_CONFIGS     | resource_type=32                 | ALTER_CONFIGS GROUP
       LIST_CONFIG_RESOURCES         | resource_types=empty             | DESCRIBE_CONFIGS CLUSTER
       FIND_COORDINATOR              | key_type=0                       | DESCRIBE GROUP
@@ -129,6 +130,8 @@ public record RequiredPermissions(
       RENEW_DELEGATION_TOKEN        |                                  |
       EXPIRE_DELEGATION_TOKEN       |                                  |
       DESCRIBE_DELEGATION_TOKEN     |                                  |
+      GET_TELEMETRY_SUBSCRIPTIONS   |                                  |
+      PUSH_TELEMETRY                |                                  |
       API_VERSIONS                  |                                  |
       SASL_HANDSHAKE                |                                  |
       SASL_AUTHENTICATE             |                                  |

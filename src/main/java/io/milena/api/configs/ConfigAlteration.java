@@ -222,10 +222,8 @@ final class ConfigAlteration {
 
   private static String unsupported(Item item) {
     return switch (ConfigResource.Type.forId(item.type())) {
-      case TOPIC, BROKER, GROUP -> "";
+      case TOPIC, BROKER, GROUP, CLIENT_METRICS -> "";
       case BROKER_LOGGER -> "Log levels can be changed only with IncrementalAlterConfigs.";
-      case CLIENT_METRICS ->
-          "Client metrics subscriptions are not supported: " + item.name() + " was not changed.";
       case UNKNOWN -> "Unknown resource type " + item.type();
     };
   }

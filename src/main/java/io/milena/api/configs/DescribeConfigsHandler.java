@@ -38,16 +38,6 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
  */
 public final class DescribeConfigsHandler implements ApiHandler {
 
-  /**
-   * The default values that Kafka returns for a client metrics subscription that does not exist
-   * (KIP-714).
-   */
-  private static final List<EffectiveConfig> NO_CLIENT_METRICS =
-      List.of(
-          config("interval.ms", "300000", ConfigSource.DEFAULT_CONFIG, ConfigDef.Type.INT),
-          config("match", "", ConfigSource.DEFAULT_CONFIG, ConfigDef.Type.LIST),
-          config("metrics", "", ConfigSource.DEFAULT_CONFIG, ConfigDef.Type.LIST));
-
   private final MetadataService metadata;
   private final NodeIdentity node;
   private final Supplier<Map<String, String>> logLevels;
@@ -162,7 +152,7 @@ public final class DescribeConfigsHandler implements ApiHandler {
         if (name.isEmpty()) {
           throw new InvalidRequestException("Client metrics subscription name must not be empty");
         }
-        yield NO_CLIENT_METRICS;
+        yield EffectiveConfigs.describeClientMetrics(image, name);
       }
       case UNKNOWN ->
           throw new InvalidRequestException("Unknown resource type " + resource.resourceType());

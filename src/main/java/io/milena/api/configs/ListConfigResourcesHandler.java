@@ -19,7 +19,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Handles ListConfigResources, which lists the resources that DescribeConfigs can describe
- * (KIP-1142). Version 0 lists only client metrics subscriptions (KIP-714), of which there are none.
+ * (KIP-1142). Version 0 lists only client metrics subscriptions (KIP-714).
  */
 public final class ListConfigResourcesHandler implements ApiHandler {
 
@@ -62,7 +62,10 @@ public final class ListConfigResourcesHandler implements ApiHandler {
     request.resourceTypes().forEach(id -> requested.add(ConfigResource.Type.forId(id)));
     if (!TYPES.containsAll(requested)) {
       response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
-    } else if (context.apiVersion() >= FIRST_VERSION_WITH_TYPES) {
+    } else {
+      if (context.apiVersion() < FIRST_VERSION_WITH_TYPES) {
+        requested.add(ConfigResource.Type.CLIENT_METRICS);
+      }
       MetadataImage image = metadata.image();
       for (ConfigResource.Type type : requested.isEmpty() ? TYPES : requested) {
         names(image, type)
@@ -80,11 +83,11 @@ public final class ListConfigResourcesHandler implements ApiHandler {
     return switch (type) {
       case TOPIC -> image.topicsByName().keySet().stream();
       case BROKER, BROKER_LOGGER -> image.nodes().keySet().stream().map(String::valueOf);
-      case GROUP ->
+      case GROUP, CLIENT_METRICS ->
           image.configs().keySet().stream()
               .filter(resource -> resource.type() == type)
               .map(ConfigResource::name);
-      case CLIENT_METRICS, UNKNOWN -> Stream.empty();
+      case UNKNOWN -> Stream.empty();
     };
   }
 }

@@ -1,12 +1,14 @@
 package io.milena.api.nodes;
 
 import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.ClientSoftware;
 import io.milena.network.handler.RequestContext;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -29,6 +31,7 @@ import org.apache.kafka.common.requests.ApiVersionsRequest;
  */
 public final class ApiVersionsHandler implements ApiHandler {
   private final List<ApiVersion> served;
+  private final Predicate<Short> isAdvertised;
   private final Supplier<Features> features;
   private final String clusterId;
   private final int nodeId;
@@ -36,13 +39,15 @@ public final class ApiVersionsHandler implements ApiHandler {
   /**
    * Creates the handler.
    *
-   * @param others the handlers of all other APIs, which are advertised
+   * @param others the handlers of all other APIs
+   * @param isAdvertised decides by API key whether an API is listed; called for each response
    * @param features supplies the implemented features; called for each response
    * @param clusterId the ID of this cluster
    * @param nodeId the ID of this node
    */
   public ApiVersionsHandler(
       Collection<? extends ApiHandler> others,
+      Predicate<Short> isAdvertised,
       Supplier<Features> features,
       String clusterId,
       int nodeId) {
@@ -51,6 +56,7 @@ public final class ApiVersionsHandler implements ApiHandler {
             .map(ApiVersionsHandler::advertised)
             .sorted(Comparator.comparingInt(ApiVersion::apiKey))
             .toList();
+    this.isAdvertised = isAdvertised;
     this.features = features;
     this.clusterId = clusterId;
     this.nodeId = nodeId;
@@ -80,6 +86,10 @@ public final class ApiVersionsHandler implements ApiHandler {
     if (data.clusterId() != null && !isThisNode(data)) {
       return CompletableFuture.completedFuture(failure(Errors.REBOOTSTRAP_REQUIRED));
     }
+    if (!data.clientSoftwareName().isEmpty()) {
+      context.clientSoftware(
+          new ClientSoftware(data.clientSoftwareName(), data.clientSoftwareVersion()));
+    }
     return CompletableFuture.completedFuture(buildResponse(features.get(), context.apiVersion()));
   }
 
@@ -94,7 +104,9 @@ public final class ApiVersionsHandler implements ApiHandler {
   }
 
   private ApiVersionsResponseData buildResponse(Features current, short version) {
-    ApiVersionsResponseData response = new ApiVersionsResponseData().setApiKeys(keys(served));
+    List<ApiVersion> listed =
+        served.stream().filter(api -> isAdvertised.test(api.apiKey())).toList();
+    ApiVersionsResponseData response = new ApiVersionsResponseData().setApiKeys(keys(listed));
     SupportedFeatureKeyCollection supported = new SupportedFeatureKeyCollection();
     FinalizedFeatureKeyCollection finalized = new FinalizedFeatureKeyCollection();
     for (Feature feature : current.features()) {

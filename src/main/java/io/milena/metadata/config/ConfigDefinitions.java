@@ -92,7 +92,8 @@ public final class ConfigDefinitions {
         yield key != null ? key : UnsupportedNodeConfigs.definition(name);
       }
       case GROUP -> group().configKeys().get(name);
-      case BROKER_LOGGER, CLIENT_METRICS, UNKNOWN -> null;
+      case CLIENT_METRICS -> ClientMetricsSubscription.DEFINITIONS.configKeys().get(name);
+      case BROKER_LOGGER, UNKNOWN -> null;
     };
   }
 

@@ -229,6 +229,22 @@ public final class EffectiveConfigs {
     return described;
   }
 
+  /** Returns the DescribeConfigs entries of a client metrics subscription, which need not exist. */
+  public static List<EffectiveConfig> describeClientMetrics(MetadataImage image, String name) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.CLIENT_METRICS, name);
+    List<EffectiveConfig> described = new ArrayList<>();
+    for (ConfigKey key : visible(ClientMetricsSubscription.DEFINITIONS)) {
+      List<Synonym> synonyms = new ArrayList<>();
+      addOverride(synonyms, image, resource, key, ConfigSource.CLIENT_METRICS_CONFIG);
+      String value =
+          image
+              .overrides(resource)
+              .getOrDefault(key.name, ConfigDef.convertToString(key.defaultValue, key.type));
+      described.add(describe(key, value, synonyms, false));
+    }
+    return described;
+  }
+
   /** Returns the resource that holds the dynamic defaults for all nodes. */
   public static ConfigResource nodeDefault() {
     return new ConfigResource(ConfigResource.Type.BROKER, "");
