@@ -101,7 +101,7 @@ public final class Connection {
   }
 
   /** Overrides the bootstrap address from the options. */
-  void bootstrap(String address) {
+  public void bootstrap(String address) {
     bootstrap = address;
   }
 

@@ -143,6 +143,12 @@ public final class DataDirectory {
     return dataOf(commandLine).filter(directory::equals).isPresent();
   }
 
+  /** Returns the arguments of a node's main class, such as {@code --config} and {@code -o}. */
+  public static List<String> nodeArguments(ProcessHandle node) {
+    List<String> words = commandLine(node);
+    return words.subList(words.indexOf(NODE_MAIN) + 1, words.size());
+  }
+
   /** Returns the data directory from a node's command line, or empty if it is another program's. */
   private static Optional<String> dataOf(List<String> commandLine) {
     int data = commandLine.lastIndexOf("--data");

@@ -109,13 +109,16 @@ public record Banner(
 
   /** Returns the line with the console's URL, or an empty string if HTTP is off. */
   public String console() {
-    return httpUrl
-        .map(url -> url.replaceFirst("//(0\\.0\\.0\\.0|\\[[0:]+]):", "//127.0.0.1:"))
-        .map(url -> "Console: " + url + "/console/\n")
-        .orElse("");
+    return localHttpUrl().map(url -> "Console: " + url + "/console/\n").orElse("");
   }
 
-  private String bootstrap() {
+  /** Returns the base URL of the HTTP port for clients on this machine, or empty if HTTP is off. */
+  public Optional<String> localHttpUrl() {
+    return httpUrl.map(url -> url.replaceFirst("//(0\\.0\\.0\\.0|\\[[0:]+]):", "//127.0.0.1:"));
+  }
+
+  /** Returns the address of the client listener for clients on this machine. */
+  public String bootstrap() {
     return kafkaAddresses
         .getFirst()
         .replaceFirst("^(0\\.0\\.0\\.0|\\[::]|localhost):", "127.0.0.1:");

@@ -8,5 +8,7 @@ import picocli.CommandLine.Command;
     mixinStandardHelpOptions = true,
     description = "Change log levels, or collect a debug bundle.",
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {LogLevelCommand.class})
+    footerHeading = "%nExamples:%n",
+    footer = {"  bin/milena debug log-level io.milena.replication debug"},
+    subcommands = {BundleCommand.class, LogLevelCommand.class})
 public final class DebugCommand {}
