@@ -1,4 +1,5 @@
 # Prometheus alerts for Milena. Scrape every node: GET /metrics on its HTTP port (docs/reference/metrics.md lists the metrics).
+# Each alert needs a case in alerts-test.yaml and a section in the runbook. The runbook_url is relative to the root of the repository.
 groups:
   - name: milena
     rules:
@@ -9,6 +10,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} is not responding"
           description: "The process has exited, has stalled or is unreachable. Partitions with other in-sync replicas remain available."
+          runbook_url: docs/operations/runbook.md#milenanodedown
       - alert: MilenaNodeNotReady
         expr: milena_ready == 0
         for: 10m
@@ -16,6 +18,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} has been starting for 10 minutes"
           description: "GET /health/ready reports how many partition logs are open. The node's log shows what it is recovering."
+          runbook_url: docs/operations/runbook.md#milenanodenotready
       - alert: MilenaPartitionsOffline
         expr: max(milena_offline_partitions) > 0
         for: 30s
@@ -23,6 +26,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions have no leader"
           description: "These partitions cannot be written or read. Start the nodes that host their replicas; 'bin/milena topics describe' lists them."
+          runbook_url: docs/operations/runbook.md#milenapartitionsoffline
       - alert: MilenaReplicaOffline
         expr: milena_replicas{role="offline"} > 0
         for: 30s
@@ -30,6 +34,7 @@ groups:
         annotations:
           summary: "{{ $value }} logs on {{ $labels.instance }} have failed"
           description: "The cause is a disk error, or corruption that was detected at startup. The node's log lists each partition with the reason."
+          runbook_url: docs/operations/runbook.md#milenareplicaoffline
       - alert: MilenaUnderReplicated
         expr: sum(milena_under_replicated_partitions) > 0
         for: 5m
@@ -37,6 +42,62 @@ groups:
         annotations:
           summary: "{{ $value }} partitions are under-replicated"
           description: "One more failure may stop writes (min.insync.replicas). Look for nodes that are down, fenced or slow."
+          runbook_url: docs/operations/runbook.md#milenaunderreplicated
+      - alert: MilenaUnderMinIsr
+        expr: sum(milena_under_min_isr_partitions) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions reject writes with acks=all"
+          description: "Fewer than min.insync.replicas replicas are in sync. Start the nodes that are down."
+          runbook_url: docs/operations/runbook.md#milenaunderminisr
+      - alert: MilenaNoActiveController
+        expr: sum(milena_active_controller) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The metadata quorum has no leader"
+          description: "Failed leaders are not replaced, and topics cannot be changed. Start a majority of the voters."
+          runbook_url: docs/operations/runbook.md#milenanoactivecontroller
+      - alert: MilenaUncleanElection
+        expr: sum(increase(milena_unclean_elections_total[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Partitions have elected a leader that was not in sync"
+          description: "Acknowledged records may have been lost."
+          runbook_url: docs/operations/runbook.md#milenauncleanelection
+      - alert: MilenaLogDirectoryOffline
+        expr: milena_log_dir_offline > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Log directory {{ $labels.path }} on {{ $labels.instance }} has failed"
+          description: "Its replicas are offline. The node's log has the I/O error."
+          runbook_url: docs/operations/runbook.md#milenalogdirectoryoffline
+      - alert: MilenaDiskFilling
+        expr: milena_log_dir_free_bytes / milena_log_dir_size_bytes < 0.15
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.path }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free"
+          description: "Writes fail when the disk is full. Add capacity, or reduce the retention."
+          runbook_url: docs/operations/runbook.md#milenadiskfilling
+      - alert: MilenaCertificateExpiring
+        expr: milena_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.listener }} on {{ $labels.instance }} expires within 30 days"
+          description: "New connections fail once it has expired."
+          runbook_url: docs/operations/runbook.md#milenacertificateexpiring
+      - alert: MilenaFailedAuthentications
+        expr: rate(milena_failed_authentications_total[5m]) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients fail to authenticate on {{ $labels.listener }} of {{ $labels.instance }}"
+          description: "The node's log lists the addresses and the reasons."
+          runbook_url: docs/operations/runbook.md#milenafailedauthentications
       - alert: MilenaNodeFenced
         expr: max(milena_nodes_fenced) > 0
         for: 5m
@@ -44,6 +105,7 @@ groups:
         annotations:
           summary: "{{ $value }} nodes are fenced"
           description: "These nodes are registered, but the leader of the metadata quorum is not receiving their heartbeats."
+          runbook_url: docs/operations/runbook.md#milenanodefenced
       - alert: MilenaConsumerGroupBehind
         # The oldest job of a share group is old by design while jobs are delayed.
         expr: max by (group) (milena_group_lag_seconds unless on (group, topic, partition) milena_share_jobs{state="delayed"} > 0) > 600
@@ -52,6 +114,7 @@ groups:
         annotations:
           summary: "Consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind"
           description: "'bin/milena groups describe {{ $labels.group }}' shows the lag and the consumer of each partition."
+          runbook_url: docs/operations/runbook.md#milenaconsumergroupbehind
       - alert: MilenaConsumerGroupLagUnknown
         expr: max by (group) (milena_group_lag_unknown_partitions) > 0
         for: 30m
@@ -59,6 +122,7 @@ groups:
         annotations:
           summary: "The lag of consumer group {{ $labels.group }} is unknown in {{ $value }} partitions"
           description: "These partitions hold records but have no committed offset, or have no leader. See 'bin/milena groups describe {{ $labels.group }}'."
+          runbook_url: docs/operations/runbook.md#milenaconsumergrouplagunknown
       - alert: MilenaShareGroupPaused
         expr: max by (group, reason) (milena_share_paused{reason!="lock_limit"}) > 0
         for: 5m
@@ -66,12 +130,14 @@ groups:
         annotations:
           summary: "Share group {{ $labels.group }} is held up: {{ $labels.reason }}"
           description: "'bin/milena groups describe {{ $labels.group }}' shows the cause and the remedy."
+          runbook_url: docs/operations/runbook.md#milenasharegrouppaused
       - alert: MilenaShareGroupLostJobs
         expr: sum by (group) (increase(milena_share_skipped_jobs_total{reason="lost"}[10m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "Jobs of share group {{ $labels.group }} were deleted before they were processed"
           description: "Raise the topic's retention.ms, or add workers."
+          runbook_url: docs/operations/runbook.md#milenasharegrouplostjobs
       - alert: MilenaMalformedConnections
         expr: rate(milena_kafka_connections_malformed_total[5m]) > 0.1
         for: 10m
@@ -79,6 +145,7 @@ groups:
         annotations:
           summary: "Clients of {{ $labels.instance }} are sending malformed Kafka requests"
           description: "The node's log lists the peers and the reasons."
+          runbook_url: docs/operations/runbook.md#milenamalformedconnections
       - alert: MilenaFileDescriptors
         expr: process_files_open_files / process_files_max_files > 0.8
         for: 5m
@@ -86,6 +153,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"
           description: "Raise the open file limit (LimitNOFILE), or reduce the number of partitions or connections."
+          runbook_url: docs/operations/runbook.md#milenafiledescriptors
       - alert: MilenaHttpErrors
         expr: sum by (instance) (rate(milena_http_requests_seconds_count{status=~"5.."}[5m])) > 1
         for: 5m
@@ -93,3 +161,4 @@ groups:
         annotations:
           summary: "The HTTP port of {{ $labels.instance }} returns {{ $value }} server errors (5xx) per second"
           description: "Group milena_http_requests_seconds_count by resource and status to find the failing requests."
+          runbook_url: docs/operations/runbook.md#milenahttperrors

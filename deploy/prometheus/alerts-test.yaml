@@ -1,0 +1,119 @@
+# Tests of alerts.yaml: promtool test rules deploy/prometheus/alerts-test.yaml
+# Each case checks that its alert is silent at one time, and fires exactly once at a later time. The series have one sample per minute.
+rule_files: [alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="milena", instance="n1"}', values: 1 1 0x9}
+      - {series: 'up{job="other", instance="n2"}', values: 0x11}
+    alert_rule_test: [{alertname: MilenaNodeDown, eval_time: 2m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaNodeDown", alertstate="firing"})', eval_time: 4m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_ready{instance="n1"}', values: 0x15}
+      - {series: 'milena_ready{instance="n2"}', values: 0x5 1x9}
+    alert_rule_test: [{alertname: MilenaNodeNotReady, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaNodeNotReady", alertstate="firing"})', eval_time: 11m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_offline_partitions{instance="n1"}', values: 0 0 3x5}
+      - {series: 'milena_offline_partitions{instance="n2"}', values: 0 0 3x5}
+    alert_rule_test: [{alertname: MilenaPartitionsOffline, eval_time: 1m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaPartitionsOffline", alertstate="firing"})', eval_time: 4m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_replicas{instance="n1", role="offline"}', values: 0 0 2x5}
+      - {series: 'milena_replicas{instance="n1", role="leader"}', values: 9x7}
+    alert_rule_test: [{alertname: MilenaReplicaOffline, eval_time: 1m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaReplicaOffline", alertstate="firing"})', eval_time: 4m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_under_replicated_partitions{instance="n1"}', values: 4 4 0 4x9}
+    alert_rule_test: [{alertname: MilenaUnderReplicated, eval_time: 7m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaUnderReplicated", alertstate="firing"})', eval_time: 9m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_under_min_isr_partitions{instance="n1"}', values: 0 0 4x5}
+    alert_rule_test: [{alertname: MilenaUnderMinIsr, eval_time: 2m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaUnderMinIsr", alertstate="firing"})', eval_time: 4m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_active_controller{instance="n1"}', values: 1 1 0x9}
+      - {series: 'milena_active_controller{instance="n2"}', values: 0 0 1 1 0x7}
+    alert_rule_test: [{alertname: MilenaNoActiveController, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaNoActiveController", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_unclean_elections_total{instance="n1"}', values: 5x4 6x4}
+    alert_rule_test: [{alertname: MilenaUncleanElection, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaUncleanElection", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_log_dir_offline{instance="n1", path="/a"}', values: 0 0 1x5}
+      - {series: 'milena_log_dir_offline{instance="n1", path="/b"}', values: 0x7}
+    alert_rule_test: [{alertname: MilenaLogDirectoryOffline, eval_time: 1m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaLogDirectoryOffline", alertstate="firing"})', eval_time: 4m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_log_dir_free_bytes{instance="n1", path="/a"}', values: 16x9 14x9}
+      - {series: 'milena_log_dir_size_bytes{instance="n1", path="/a"}', values: 100x19}
+    alert_rule_test: [{alertname: MilenaDiskFilling, eval_time: 14m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaDiskFilling", alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_certificate_expiry_timestamp_seconds{instance="n1", listener="SSL"}', values: 2595600x130}
+    alert_rule_test: [{alertname: MilenaCertificateExpiring, eval_time: 119m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaCertificateExpiring", alertstate="firing"})', eval_time: 125m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_failed_authentications_total{instance="n1", listener="SSL"}', values: 0+60x20}
+      - {series: 'milena_failed_authentications_total{instance="n1", listener="HTTP"}', values: 0+1x20}
+    alert_rule_test: [{alertname: MilenaFailedAuthentications, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaFailedAuthentications", alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_nodes_fenced{instance="n1"}', values: 1x9}
+    alert_rule_test: [{alertname: MilenaNodeFenced, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaNodeFenced", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_group_lag_seconds{group="slow", topic="t", partition="0"}', values: 900x15}
+      - {series: 'milena_group_lag_seconds{group="delayed", topic="t", partition="0"}', values: 900x15}
+      - {series: 'milena_share_jobs{group="delayed", topic="t", partition="0", state="delayed"}', values: 1x15}
+    alert_rule_test: [{alertname: MilenaConsumerGroupBehind, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaConsumerGroupBehind", alertstate="firing"})', eval_time: 11m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_group_lag_unknown_partitions{group="g"}', values: 2x35}
+    alert_rule_test: [{alertname: MilenaConsumerGroupLagUnknown, eval_time: 29m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaConsumerGroupLagUnknown", alertstate="firing"})', eval_time: 31m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_share_paused{group="g", reason="memory_limit"}', values: 1x9}
+      - {series: 'milena_share_paused{group="g", reason="lock_limit"}', values: 1x9}
+    alert_rule_test: [{alertname: MilenaShareGroupPaused, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaShareGroupPaused", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_share_skipped_jobs_total{group="g", reason="lost"}', values: 0x4 3x4}
+      - {series: 'milena_share_skipped_jobs_total{group="h", reason="filtered"}', values: 0+9x9}
+    alert_rule_test: [{alertname: MilenaShareGroupLostJobs, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaShareGroupLostJobs", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_kafka_connections_malformed_total{instance="n1"}', values: 0+60x20}
+      - {series: 'milena_kafka_connections_malformed_total{instance="n2"}', values: 0+1x20}
+    alert_rule_test: [{alertname: MilenaMalformedConnections, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaMalformedConnections", alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'process_files_open_files{instance="n1"}', values: 79x9 81x9}
+      - {series: 'process_files_max_files{instance="n1"}', values: 100x19}
+    alert_rule_test: [{alertname: MilenaFileDescriptors, eval_time: 14m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaFileDescriptors", alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_http_requests_seconds_count{instance="n1", status="503"}', values: 0+600x15}
+      - {series: 'milena_http_requests_seconds_count{instance="n2", status="404"}', values: 0+600x15}
+    alert_rule_test: [{alertname: MilenaHttpErrors, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaHttpErrors", alertstate="firing"})', eval_time: 10m, exp_samples: [{value: 1}]}]
