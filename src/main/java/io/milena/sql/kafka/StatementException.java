@@ -3,11 +3,17 @@ package io.milena.sql.kafka;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import org.apache.kafka.common.errors.RetriableException;
 
 /**
  * Reports that a valid statement cannot be executed. The message names the problem and a remedy.
  */
 public final class StatementException extends RuntimeException {
+
+  /** The failure of a statement that has exhausted the heap, or was about to. */
+  public static final String OUT_OF_MEMORY =
+      "The query needs more memory than is available. Make it compute smaller values, or increase"
+          + " the heap, for example with MILENA_SQL_OPTS=-Xmx4g.";
 
   public StatementException(String message) {
     super(message);
@@ -42,6 +48,13 @@ public final class StatementException extends RuntimeException {
     while (!(cause instanceof StatementException) && cause.getCause() != null) {
       cause = cause.getCause();
     }
-    return Objects.requireNonNullElse(cause.getMessage(), cause.getClass().getSimpleName());
+    return cause instanceof OutOfMemoryError
+        ? OUT_OF_MEMORY
+        : Objects.requireNonNullElse(cause.getMessage(), cause.getClass().getSimpleName());
+  }
+
+  /** Returns whether the cluster was unavailable, as opposed to rejecting a request. */
+  public boolean isRetriable() {
+    return getCause() instanceof RetriableException;
   }
 }

@@ -1,11 +1,9 @@
 package io.milena.sql.server;
 
-import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
-import io.milena.network.sasl.SaslConfig;
-import io.milena.network.transport.TlsContext;
 import io.milena.sql.engine.User;
 import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.Credentials;
 import io.milena.sql.kafka.RegistryClient;
 import io.milena.sql.kafka.StatementException;
 import java.io.IOException;
@@ -17,12 +15,10 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.Utils;
@@ -64,22 +60,8 @@ final class Users {
       Map<String, String> properties, Supplier<Map<String, String>> currentCredentials) {
     return new Cluster(
         properties,
-        new RegistryClient(settings.bootstrap(), () -> privateClient(currentCredentials.get())));
-  }
-
-  private static PrivateClient privateClient(Map<String, String> properties) {
-    String protocol = protocol(properties);
-    return PrivateClient.ofNonMember(
-        protocol.endsWith("SSL")
-            ? new PeerSecurity(TlsContext.ofClient(properties))
-            : PeerSecurity.NONE,
-        protocol.startsWith("SASL") ? SaslConfig.ofClient(properties) : null);
-  }
-
-  private static String protocol(Map<String, String> properties) {
-    return properties
-        .getOrDefault(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, "PLAINTEXT")
-        .toUpperCase(Locale.ROOT);
+        new RegistryClient(
+            settings.bootstrap(), () -> Credentials.privateClient(currentCredentials.get())));
   }
 
   User operator() {
@@ -98,14 +80,14 @@ final class Users {
     boolean isValid =
         credentials.length == 2
             && !credentials[0].isEmpty()
-            && protocol(settings.client()).startsWith("SASL")
+            && Credentials.protocol(settings.client()).startsWith("SASL")
             && verify(credentials[0], credentials[1]);
     return isValid ? Optional.of(named(credentials[0])) : Optional.empty();
   }
 
   /** Returns a client for the private APIs that has the server's own credentials. */
   PrivateClient operatorClient() {
-    return privateClient(settings.client());
+    return Credentials.privateClient(settings.client());
   }
 
   /**
@@ -114,7 +96,7 @@ final class Users {
    */
   Optional<User> attested(KafkaPrincipal principal) {
     boolean canDelegate =
-        protocol(settings.client()).startsWith("SASL")
+        Credentials.protocol(settings.client()).startsWith("SASL")
             && principal.getPrincipalType().equals(KafkaPrincipal.USER_TYPE)
             && !principal.getName().equals(User.OPERATOR);
     return canDelegate
@@ -145,9 +127,8 @@ final class Users {
     }
     for (ScramMechanism mechanism : MECHANISMS) {
       PrivateClient client =
-          privateClient(
-              DelegatedLogin.withScram(
-                  settings.client(), mechanism, Map.of("username", name, "password", password)));
+          Credentials.privateClient(
+              Credentials.withPassword(settings.client(), mechanism, name, password));
       for (InetSocketAddress node : RegistryClient.addresses(settings.bootstrap())) {
         try {
           client.connect(node, TIMEOUT_MS).close();

@@ -1,0 +1,96 @@
+package io.milena.sql.kafka;
+
+import java.time.Duration;
+import java.util.List;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.CreateDelegationTokenOptions;
+import org.apache.kafka.clients.admin.DescribeDelegationTokenOptions;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.common.security.token.delegation.DelegationToken;
+import org.apache.kafka.common.security.token.delegation.TokenInformation;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps a valid delegation token for one user (KIP-373). This class is thread-safe. */
+public final class TokenSource {
+
+  /** The nodes are asked at most this often whether they still accept the token. */
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
+
+  private final Admin admin;
+  private final @Nullable String user;
+  private DelegationToken token;
+  private long checkedNanos = System.nanoTime() - CHECK_INTERVAL.toNanos();
+
+  /** Without the permission DescribeTokens, the server never sees the tokens of another user. */
+  private boolean hasSeenToken;
+
+  /**
+   * Requests the first token.
+   *
+   * @param admin a client with the server's own credentials
+   * @param user the owner of the tokens, or null for the server's own principal
+   * @throws StatementException if the server may not create tokens for the user
+   */
+  public TokenSource(Admin admin, @Nullable String user) {
+    this.admin = admin;
+    this.user = user;
+    this.token = request();
+  }
+
+  private DelegationToken request() {
+    CreateDelegationTokenOptions options = new CreateDelegationTokenOptions();
+    if (user != null) {
+      options.owner(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user));
+    }
+    return StatementException.await(
+        admin.createDelegationToken(options).delegationToken(),
+        user == null
+            ? "create the delegation token with which Flink authenticates"
+            : "act as user '%s', for which the SQL server needs the permission CreateTokens on that user"
+                .formatted(user));
+  }
+
+  /**
+   * Returns the token. It is replaced after half of its validity, or if an administrator has
+   * expired it. If that fails, the old token is used for as long as it is valid.
+   */
+  public synchronized Credentials.Token current() {
+    TokenInformation info = token.tokenInfo();
+    long nowMs = System.currentTimeMillis();
+    boolean hasExpired = nowMs >= info.expiryTimestamp();
+    if (hasExpired || System.nanoTime() - checkedNanos > CHECK_INTERVAL.toNanos()) {
+      try {
+        if (nowMs > (info.issueTimestamp() + info.expiryTimestamp()) / 2 || wasExpired(info)) {
+          token = request();
+        }
+      } catch (StatementException failure) {
+        if (hasExpired) {
+          throw failure;
+        }
+      } finally {
+        checkedNanos = System.nanoTime();
+      }
+    }
+    return new Credentials.Token(token.tokenInfo().tokenId(), token.hmacAsBase64String());
+  }
+
+  private boolean wasExpired(TokenInformation info) {
+    boolean isKnown = isKnown(info);
+    hasSeenToken |= isKnown;
+    return hasSeenToken && !isKnown;
+  }
+
+  private boolean isKnown(TokenInformation info) {
+    return StatementException.await(
+            admin
+                .describeDelegationToken(
+                    new DescribeDelegationTokenOptions().owners(List.of(info.owner())))
+                .delegationTokens(),
+            "describe the delegation tokens")
+        .stream()
+        .map(DelegationToken::tokenInfo)
+        .anyMatch(known ->
+            known.tokenId().equals(info.tokenId())
+                && known.expiryTimestamp() >= info.expiryTimestamp());
+  }
+}
