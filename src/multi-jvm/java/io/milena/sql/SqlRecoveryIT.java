@@ -1,23 +1,39 @@
 package io.milena.sql;
 
 import static io.milena.sql.SqlServerProcess.rows;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.NodeProcess;
+import io.milena.connect.Scripts;
 import io.milena.node.Await;
+import io.milena.sql.client.SqlClient;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,8 +41,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Kills the server and the node under persistent queries, and checks every row of the output. */
+/**
+ * Kills the server and a node of three under persistent queries, and checks every row of the
+ * output.
+ */
 @Tag("sql")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class SqlRecoveryIT {
@@ -35,26 +56,43 @@ class SqlRecoveryIT {
 
   @TempDir static Path directory;
 
-  private static NodeProcess node;
+  private static final List<NodeProcess> nodes = new ArrayList<>();
   private static SqlServerProcess server;
 
   @BeforeAll
   static void start() throws Exception {
-    node = NodeProcess.start(directory.resolve("node"));
-    server = new SqlServerProcess(directory.resolve("sql"), node.bootstrap());
+    nodes.add(NodeProcess.start(directory.resolve("node-1"), "node.id=1"));
+    for (int id = 2; id <= 3; id++) {
+      nodes.add(
+          NodeProcess.start(
+              directory.resolve("node-" + id),
+              "node.id=" + id,
+              "milena.cluster.join=" + nodes.getFirst().bootstrap()));
+    }
+    server =
+        new SqlServerProcess(
+            directory.resolve("sql"),
+            nodes.stream().map(NodeProcess::bootstrap).collect(joining(",")));
+    try (Admin admin = server.admin()) {
+      Await.until(
+          () -> admin.describeMetadataQuorum().quorumInfo().get().voters().size() == 3,
+          "all nodes are in the metadata quorum");
+    }
     server.start();
   }
 
   @AfterAll
   static void stop() throws Exception {
     server.close();
-    node.close();
+    for (NodeProcess node : nodes) {
+      node.close();
+    }
   }
 
   @AfterEach
   void terminateQueries() throws IOException {
     server.client().execute("TERMINATE ALL");
-    assertThat(server.directory().checkpoints()).isEmptyDirectory();
+    assertThat(server.directory().checkpoints()).isDirectoryNotContaining(Files::isDirectory);
   }
 
   private static List<Integer> numbers(String topic) {
@@ -103,8 +141,10 @@ class SqlRecoveryIT {
         server.start();
       }
       awaitNumber(sent.get() + 50, outputs);
-      node.kill();
-      node.start();
+      NodeProcess leader = leaderOf("COPIED");
+      leader.kill();
+      awaitNumber(sent.get() + 50, outputs);
+      leader.start();
       awaitNumber(sent.get() + 50, outputs);
     }
 
@@ -158,6 +198,183 @@ class SqlRecoveryIT {
         .asString()
         .contains("transaction expired");
     assertThat(numbers("PLAIN")).as("a clean stop repeats nothing").containsExactly(1, 2);
+  }
+
+  private static NodeProcess leaderOf(String topic) throws Exception {
+    try (Admin admin = server.admin()) {
+      TopicDescription description =
+          admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic);
+      return nodes.get(description.partitions().getFirst().leader().id() - 1);
+    }
+  }
+
+  private enum Intervention {
+    NONE,
+    FENCE_PRODUCER,
+    ABORT_IN_PARTITION
+  }
+
+  /** A job without a lease completes its savepoint but does not commit, as if it had crashed. */
+  @ParameterizedTest
+  @EnumSource
+  void openTransactionOfCheckpointIsCommittedOrRepeated(Intervention intervention)
+      throws Exception {
+    SqlClient client = server.client();
+    String sink = intervention.name();
+    client.variables().put("sink", sink);
+    client.execute(
+        """
+        CREATE STREAM in_${sink} (v INT) WITH (KAFKA_TOPIC = 'in_${sink}', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        SET 'processing.guarantee' = 'exactly_once_v2';
+        SET 'commit.interval.ms' = '99999999';
+        CREATE STREAM ${sink} AS SELECT * FROM in_${sink}\
+        """);
+    Await.until(() -> server.query(sink).path("lag").isNumber(), "the query has started");
+    client.execute("INSERT INTO in_${sink} VALUES (1)");
+    assertThat(rows(client, "SELECT v FROM ${sink}")).containsExactly("[1]");
+    server.produce("in_" + sink, null, "{\"v\":2}");
+    Await.until(() -> server.query(sink).path("lag").asLong(-1) == 0, "the record was processed");
+    Files.delete(file("lease"));
+    String id = server.query(sink).path("id").asText();
+    client.execute("PAUSE " + id);
+
+    intervene(intervention, new TopicPartition(sink, 0));
+    client.execute("RESUME " + id);
+
+    if (intervention != Intervention.NONE) {
+      server.awaitFailure(sink, "was aborted");
+    }
+    Await.await("the row is committed")
+        .atMost(RECOVERY_TIMEOUT)
+        .pollInterval(Duration.ofMillis(500))
+        .until(() -> rows(client, "SELECT v FROM ${sink}").contains("[2]"));
+    client.execute("TERMINATE " + id);
+    assertThat(numbers(sink)).containsExactly(1, 2);
+  }
+
+  private static void intervene(Intervention intervention, TopicPartition partition)
+      throws Exception {
+    try (Admin admin = server.admin()) {
+      ProducerState open =
+          admin
+              .describeProducers(List.of(partition))
+              .partitionResult(partition)
+              .get()
+              .activeProducers()
+              .stream()
+              .filter(producer -> producer.currentTransactionStartOffset().isPresent())
+              .findAny()
+              .orElseThrow();
+      switch (intervention) {
+        case NONE -> {}
+        case FENCE_PRODUCER ->
+            admin
+                .fenceProducers(
+                    admin.listTransactions().all().get().stream()
+                        .filter(each -> each.producerId() == open.producerId())
+                        .map(TransactionListing::transactionalId)
+                        .toList())
+                .all()
+                .get();
+        case ABORT_IN_PARTITION ->
+            admin
+                .abortTransaction(
+                    new AbortTransactionSpec(
+                        partition,
+                        open.producerId(),
+                        (short) open.producerEpoch(),
+                        open.coordinatorEpoch().orElse(0)))
+                .all()
+                .get();
+      }
+    }
+  }
+
+  /** Returns the newest file with a name among those of the only query. */
+  private static Path file(String name) throws IOException {
+    try (Stream<Path> files =
+        Files.find(server.directory().checkpoints(), 4, (file, _) -> file.endsWith(name))) {
+      return files.max(Comparator.comparing(file -> file.toFile().lastModified())).orElseThrow();
+    }
+  }
+
+  /** Creates a query that counts the records of a topic, and pauses it after the first one. */
+  private static String pausedCount(String name) throws IOException {
+    SqlClient client = server.client();
+    client.variables().put("name", name);
+    client.execute(
+        """
+        CREATE STREAM in_${name} (k STRING KEY, v INT) WITH (KAFKA_TOPIC = 'in_${name}', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        CREATE TABLE ${name} AS SELECT k, COUNT(*) AS n FROM in_${name} GROUP BY k;
+        INSERT INTO in_${name} VALUES ('k', 0)\
+        """);
+    awaitNumber(1, name);
+    String id = server.query(name).path("id").asText();
+    client.execute("PAUSE " + id);
+    return id;
+  }
+
+  @Test
+  void queryReportsDeletedRecordsAndReadsNewPartitions() throws Exception {
+    String id = pausedCount("TRIMMED");
+    server.produce("in_TRIMMED", "k", "{}", "k", "{}", "k", "{}");
+    assertThat(server.query("TRIMMED").path("lag").asLong()).isEqualTo(3);
+    try (Admin admin = server.admin()) {
+      admin
+          .deleteRecords(
+              Map.of(new TopicPartition("in_TRIMMED", 0), RecordsToDelete.beforeOffset(3)))
+          .all()
+          .get();
+      admin.createPartitions(Map.of("in_TRIMMED", NewPartitions.increaseTo(2))).all().get();
+    }
+    try (KafkaProducer<String, String> producer = server.producer()) {
+      producer.send(new ProducerRecord<>("in_TRIMMED", 1, "k", "{}")).get();
+    }
+
+    server.client().execute("RESUME " + id);
+
+    server.awaitFailure(
+        "TRIMMED", "Offsets 1 to 2 of partition 0 of topic 'in_TRIMMED' were deleted");
+    awaitNumber(3, "TRIMMED");
+    assertThat(numbers("TRIMMED")).containsExactly(1, 2, 3);
+    assertThat(server.query("TRIMMED").path("skippedRecords").asLong()).isEqualTo(2);
+  }
+
+  @Test
+  void queryWithCorruptCheckpointFailsInsteadOfStartingOver() throws Exception {
+    String id = pausedCount("CORRUPT");
+    Path metadata = file("_metadata");
+    byte[] intact = Files.readAllBytes(metadata);
+    Files.write(metadata, Arrays.copyOf(intact, intact.length / 2));
+    server.produce("in_CORRUPT", "k", "{}");
+
+    server.client().execute("RESUME " + id);
+
+    server.awaitFailure("CORRUPT", metadata.getParent().toString());
+    assertThat(server.query("CORRUPT").path("state").asText()).isEqualTo("ERROR");
+    Files.write(metadata, intact);
+    awaitNumber(2, "CORRUPT");
+    assertThat(numbers("CORRUPT")).containsExactly(1, 2);
+  }
+
+  @Test
+  void onlyOneCopyOfTheDirectoryRunsItsQueries() throws Exception {
+    String id = pausedCount("MOVED");
+    Path original = server.directory().path();
+    Path copied = directory.resolve("copy");
+    new Scripts(Map.of()).run(0, "cp -a", original.toString(), copied.toString());
+    server.client().execute("RESUME " + id);
+
+    try (SqlServerProcess copy = new SqlServerProcess(copied, server.bootstrap())) {
+      copy.start();
+      server.awaitFailure("MOVED", "has taken over");
+      server.produce("in_MOVED", "k", "{}");
+
+      awaitNumber(2, "MOVED");
+      assertThat(server.query("MOVED").path("state").asText()).isEqualTo("ERROR");
+      assertThat(numbers("MOVED")).containsExactly(1, 2);
+    }
+    Files.delete(file(Files.readString(original.resolve("server.id")).strip() + ".claim"));
   }
 
   private static String uuid(String sink) {

@@ -1,15 +1,15 @@
 package io.milena.sql;
 
+import static io.milena.sql.SqlServerProcess.next;
+import static io.milena.sql.SqlServerProcess.password;
 import static io.milena.sql.SqlServerProcess.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.NodeProcess;
 import io.milena.files.PropertiesFile;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,18 +19,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeDelegationTokenOptions;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.acl.AclPermissionType;
-import org.apache.kafka.common.resource.PatternType;
-import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
@@ -69,6 +63,7 @@ class SqlSecurityIT {
     administrator.put("bootstrap.servers", node.bootstrap());
     admin = Admin.create(Map.<String, Object>copyOf(administrator));
     server = new SqlServerProcess(directory.resolve("sql"), node.bootstrap());
+    server.authenticateWith(administrator);
     startServer();
     server
         .client()
@@ -92,61 +87,19 @@ class SqlSecurityIT {
     node.close();
   }
 
-  private static String password(String name) {
-    return name + "'s \"secret\\";
-  }
-
-  /** Creates a user who may do anything with the topics that begin with the user's name. */
   private static SqlClient createUser(String name) throws Exception {
-    admin
-        .alterUserScramCredentials(
-            List.of(
-                new UserScramCredentialUpsertion(
-                    name,
-                    new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096),
-                    password(name))))
-        .all()
-        .get();
-    allow(name, AclOperation.ALL, ResourceType.TOPIC, name);
-    return client(name);
-  }
-
-  private static SqlClient client(String name) throws IOException {
-    return SqlClient.of(server.directory().readEndpoint().url(), name, password(name));
+    return server.createUser(admin, name);
   }
 
   private static AclBinding allow(
       String user, AclOperation operation, ResourceType type, String prefix) throws Exception {
-    AclBinding acl =
-        new AclBinding(
-            new ResourcePattern(type, prefix, PatternType.PREFIXED),
-            new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW));
-    admin.createAcls(List.of(acl)).all().get();
-    return acl;
+    return SqlServerProcess.allow(admin, user, operation, type, prefix);
   }
 
   private static void assertDenied(ThrowableAssert.ThrowingCallable call, String reason) {
     assertThatThrownBy(call)
         .isInstanceOf(SqlClient.RejectedException.class)
         .hasMessageContaining(reason);
-  }
-
-  private static JsonNode query(String sink) throws IOException {
-    return server
-        .client()
-        .execute("SHOW QUERIES")
-        .at("/0/queries")
-        .valueStream()
-        .filter(query -> query.at("/sinks/0").asText().equals(sink))
-        .findFirst()
-        .orElseThrow();
-  }
-
-  private static void awaitFailure(String sink, String reason) {
-    Await.await(sink + " fails")
-        .atMost(Duration.ofMinutes(2))
-        .pollInterval(Duration.ofMillis(250))
-        .until(() -> query(sink).at("/queryErrors/0/errorMessage").asText().contains(reason));
   }
 
   @Test
@@ -195,17 +148,71 @@ class SqlSecurityIT {
     assertDenied(() -> rows(bo, "SELECT v FROM salaries"), "not authorized to READ");
   }
 
+  /** Nothing is written after the revocation, so no fetch of the table is ever denied. */
+  @Test
+  void joinsStopWhenThePermissionOnTheirTableIsRevoked() throws Exception {
+    SqlClient hal = createUser("hal");
+    allow("hal", AclOperation.DESCRIBE, ResourceType.TOPIC, "salaries");
+    AclBinding read = allow("hal", AclOperation.READ, ResourceType.TOPIC, "salaries");
+    String join = "SELECT n, v FROM hal_in JOIN salaries ON n = k EMIT CHANGES";
+    hal.execute(
+        """
+        CREATE STREAM hal_in (n STRING KEY, x INT) WITH (KAFKA_TOPIC = 'hal-in', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        CREATE STREAM hal_out WITH (KAFKA_TOPIC = 'hal-out') AS %s;
+        INSERT INTO hal_in VALUES ('ana', 0)\
+        """
+            .formatted(join));
+
+    try (SqlClient.Result push = hal.query(join)) {
+      assertThat(next(push, 1)).containsExactly("[\"ana\",1]");
+      admin.deleteAcls(List.of(read.toFilter())).all().get();
+
+      assertDenied(() -> next(push, 1), "authoriz");
+    }
+    server.awaitFailure("HAL_OUT", "authoriz");
+    hal.execute("TERMINATE ALL");
+  }
+
+  @Test
+  void descriptionsAndPlansContainNoCredentials() throws Exception {
+    String password =
+        administrator.get("sasl.jaas.config").replaceFirst(".*password=\"([^\"]+)\".*", "$1");
+
+    assertThat(
+            server
+                .client()
+                .execute(
+                    "DESCRIBE secrets EXTENDED; EXPLAIN SELECT v FROM secrets EMIT CHANGES; SHOW"
+                        + " PROPERTIES")
+                .toString())
+        .contains("secrets")
+        .doesNotContain(password, "sasl.jaas.config");
+  }
+
+  @Test
+  void columnsAreSampledOnlyForUsersWhoMayReadTheTopic() throws Exception {
+    server.produce("patients", "1", "{\"diagnosis\":\"flu\"}");
+    SqlClient ida = createUser("ida");
+    allow("ida", AclOperation.DESCRIBE, ResourceType.TOPIC, "patients");
+    AclBinding read = allow("ida", AclOperation.READ, ResourceType.TOPIC, "patients");
+    assertThat(ida.execute("DESCRIBE patients").toString()).containsIgnoringCase("diagnosis");
+
+    admin.deleteAcls(List.of(read.toFilter())).all().get();
+
+    assertDenied(() -> ida.execute("DESCRIBE patients"), "not authorized to READ");
+    assertDenied(() -> ida.execute("EXPLAIN SELECT * FROM patients"), "not authorized to READ");
+  }
+
   @Test
   void persistentQueryKeepsItsOwnersPermissionsAcrossRestartsAndTokens() throws Exception {
     SqlClient cy = createUser("cy");
-    allow("cy", AclOperation.ALL, ResourceType.TRANSACTIONAL_ID, "milena-sql-cy-");
     AclBinding read = allow("cy", AclOperation.READ, ResourceType.TOPIC, "secrets");
     cy.execute(
         "SET 'processing.guarantee' = 'exactly_once_v2'; CREATE STREAM leak WITH (KAFKA_TOPIC ="
             + " 'cy-leak') AS SELECT LEN(v) AS n FROM secrets");
     assertThat(rows(cy, "SELECT * FROM leak")).containsExactly("[10]");
     assertDenied(
-        () -> createUser("di").execute("TERMINATE " + query("LEAK").path("id").asText()),
+        () -> createUser("di").execute("TERMINATE " + server.query("LEAK").path("id").asText()),
         "There is no query");
     server.kill();
     startServer();
@@ -219,10 +226,10 @@ class SqlSecurityIT {
         .until(() ->
             admin.describeDelegationToken(tokens).delegationTokens().get().stream()
                 .anyMatch(token -> token.tokenInfo().issueTimestamp() > startedMs + 30_000));
-    assertThat(query("LEAK").path("state").asText()).isEqualTo("RUNNING");
+    assertThat(server.query("LEAK").path("state").asText()).isEqualTo("RUNNING");
     admin.deleteAcls(List.of(read.toFilter())).all().get();
 
-    awaitFailure("LEAK", "authoriz");
+    server.awaitFailure("LEAK", "authoriz");
     assertThat(Files.readString(server.directory().log())).doesNotContain(password("cy"));
   }
 
@@ -241,8 +248,8 @@ class SqlSecurityIT {
         .all()
         .get();
 
-    awaitFailure("ED_OUT", "no longer exists");
-    assertThat(query("ED_OUT").path("state").asText()).isEqualTo("ERROR");
+    server.awaitFailure("ED_OUT", "no longer exists");
+    assertThat(server.query("ED_OUT").path("state").asText()).isEqualTo("ERROR");
   }
 
   @Test
@@ -268,7 +275,7 @@ class SqlSecurityIT {
             Map.<String, Object>copyOf(administrator),
             new StringSerializer(),
             new StringSerializer())) {
-      String key = "query/" + query("FY_OUT").path("id").asText();
+      String key = "query/" + server.query("FY_OUT").path("id").asText();
       producer
           .send(
               new ProducerRecord<>(
@@ -276,7 +283,7 @@ class SqlSecurityIT {
           .get();
     }
 
-    awaitFailure("FY_OUT", "another definition");
+    server.awaitFailure("FY_OUT", "another definition");
   }
 
   @Test

@@ -22,6 +22,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyStore;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -315,6 +316,49 @@ class SqlServerIT {
   }
 
   @Test
+  void runningQueryStopsWhenItsTopicIsCreatedAgain() throws Exception {
+    createStream();
+    client.execute("CREATE STREAM s${n} AS SELECT * FROM ${n}; INSERT INTO ${n} VALUES ('a', 1)");
+    Await.until(() -> records("S" + n).size() == 1, "the query is running");
+
+    try (Admin admin = server.admin()) {
+      admin.deleteTopics(List.of(n)).all().get();
+      admin.createTopics(List.of(new NewTopic(n, 1, (short) 1))).all().get();
+    }
+
+    server.awaitFailure("S" + n, "was deleted and created again");
+    assertThat(server.query("S" + n).path("state").asText()).isEqualTo("ERROR");
+  }
+
+  @Test
+  void tableQueryStopsWhenItsOwnTopicIsCreatedAgain() throws Exception {
+    createStream();
+    client.execute("CREATE TABLE t${n} AS SELECT k, COUNT(*) FROM ${n} GROUP BY k");
+
+    try (Admin admin = server.admin()) {
+      admin.deleteTopics(List.of("T" + n)).all().get();
+    }
+    server.produce("T" + n, "a", "{}"); // Like the query's own producer, this creates the topic.
+
+    server.awaitFailure("T" + n, "lacks the table's earlier rows");
+  }
+
+  @Test
+  void showQueriesReportsTheRate() throws Exception {
+    createStream();
+    client.execute("CREATE STREAM s${n} AS SELECT * FROM ${n}");
+
+    Await.await("the rate is positive")
+        .pollInterval(Duration.ofMillis(250))
+        .until(() -> {
+          client.execute("INSERT INTO ${n} VALUES ('a', 1)");
+          return server.query("S" + n).path("recordsPerSecond").asDouble() > 0;
+        });
+    Await.until(
+        () -> server.query("S" + n).path("recordsPerSecond").asDouble() == 0, "the query is idle");
+  }
+
+  @Test
   void rejectsWhatItCannotDo() throws Exception {
     createStream();
 
@@ -326,8 +370,43 @@ class SqlServerIT {
             + " = 2)",
         "exists with 1 partitions");
     assertRejected("SET 'table.dynamic-table-options.enabled' = 'true'", "cannot be set");
+    assertRejected(
+        "SET 'parallelism.default' = '2'; CREATE STREAM x${n} AS SELECT * FROM ${n}", "flink.url");
     assertRejected("RUN SCRIPT '/etc/passwd'", "does not read files");
     assertRejected("SELECT * FROM ${n}", "/query");
+  }
+
+  /** FlinkDialectTest has more variants of these attacks. Here they reach a real server. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT * FROM ${n} /*+ OPTIONS('properties.config.providers' = 'file') */",
+        "CREATE TABLE x${n} (a STRING) WITH ('connector' = 'legacy-csv', 'path' = '/etc/passwd')",
+        "ALTER TABLE ${n} SET ('properties.bootstrap.servers' = 'other:9092')",
+        "SELECT CAST(V AS RAW('java.lang.Thread', '')) FROM ${n}",
+        "SELECT OBJECT_OF('java.lang.Thread') FROM ${n}",
+        "ADD JAR '/tmp/x.jar'",
+        "CREATE FUNCTION f AS 'java.lang.Thread'",
+        "EXECUTE PLAN '/etc/passwd'",
+        "CREATE CATALOG c WITH ('type' = 'generic_in_memory')",
+        "STOP JOB '1'",
+        "SET 'pipeline.jars' = 'file:///tmp/x.jar'"
+      })
+  void flinksDialectCannotReachFilesClassesOrHosts(String statement) throws Exception {
+    createStream();
+    client.properties().put("sql.dialect", "flink");
+
+    assertThatThrownBy(
+            () -> {
+              if (statement.startsWith("SELECT")) {
+                rows(client, statement);
+              } else {
+                client.execute(statement);
+              }
+            })
+        .isInstanceOf(SqlClient.RejectedException.class)
+        .hasMessageMatching("(?s)line 1:\\d+: .*|The property .* cannot be set.*")
+        .hasMessageNotContaining("root:");
   }
 
   @Test
@@ -346,6 +425,12 @@ class SqlServerIT {
     assertThat(client.execute("SHOW QUERIES; SHOW STREAMS").findValuesAsText("name"))
         .contains(n)
         .doesNotContain("X" + n);
+    assertRejected("DESCRIBE x${n}", "is corrupt");
+    assertThat(client.execute("SHOW QUERIES").at("/0/queries"))
+        .anyMatch(query ->
+            query.path("id").asText().equals(n) && query.path("state").asText().equals("ERROR"));
+    client.execute("TERMINATE ${n}");
+    assertThat(client.execute("SHOW QUERIES").findValuesAsText("id")).doesNotContain(n);
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.milena.sql;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.NodeProcess;
 import io.milena.cli.Connection;
@@ -10,21 +12,34 @@ import io.milena.network.peer.PrivateClient;
 import io.milena.node.Await;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.client.SqlClient;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
@@ -40,9 +55,11 @@ public final class SqlServerProcess implements AutoCloseable {
   private final ServerDirectory directory;
   private final String bootstrap;
   private final Scripts scripts;
+  private final Map<String, Object> clientSettings = new HashMap<>();
 
   /** Creates a server without starting it. */
-  public SqlServerProcess(Path data, String bootstrap) {
+  public SqlServerProcess(Path data, String bootstrap, String... jvmFlags) {
+    clientSettings.put("bootstrap.servers", bootstrap);
     this.directory = new ServerDirectory(data);
     this.bootstrap = bootstrap;
     this.scripts =
@@ -53,7 +70,7 @@ public final class SqlServerProcess implements AutoCloseable {
                 "MILENA_BOOTSTRAP",
                 bootstrap,
                 "MILENA_SQL_OPTS",
-                "-XX:TieredStopAtLevel=1"));
+                "-XX:TieredStopAtLevel=1 " + String.join(" ", jvmFlags)));
   }
 
   /**
@@ -138,13 +155,80 @@ public final class SqlServerProcess implements AutoCloseable {
     return rows;
   }
 
+  /** Returns the entry of SHOW QUERIES for the query that writes to a stream or table. */
+  public JsonNode query(String sink) throws IOException {
+    return client()
+        .execute("SHOW QUERIES")
+        .at("/0/queries")
+        .valueStream()
+        .filter(query -> query.at("/sinks/0").asText().equals(sink))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Waits until the last failure of a query contains a text. */
+  public void awaitFailure(String sink, String reason) {
+    Await.await(sink + " fails")
+        .atMost(Duration.ofMinutes(2))
+        .pollInterval(Duration.ofMillis(250))
+        .untilAsserted(() ->
+            assertThat(query(sink).at("/queryErrors/0/errorMessage").asText()).contains(reason));
+  }
+
+  /** Sets the credentials of the Kafka clients that this class creates. */
+  public void authenticateWith(Map<String, String> credentials) {
+    clientSettings.putAll(credentials);
+    clientSettings.put("bootstrap.servers", bootstrap);
+  }
+
+  /** Returns the password that {@link #createUser} sets. It needs escaping. */
+  public static String password(String user) {
+    return user + "'s \"secret\\";
+  }
+
+  /**
+   * Creates a user who may use the topics that begin with the user's name, and exactly-once
+   * queries. Returns a session of that user.
+   */
+  public SqlClient createUser(Admin admin, String name) throws Exception {
+    ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
+    admin
+        .alterUserScramCredentials(
+            List.of(new UserScramCredentialUpsertion(name, scram, password(name))))
+        .all()
+        .get();
+    allow(admin, name, AclOperation.ALL, ResourceType.TOPIC, name);
+    allow(admin, name, AclOperation.ALL, ResourceType.TRANSACTIONAL_ID, "milena-sql-" + name + "-");
+    return SqlClient.of(directory.readEndpoint().url(), name, password(name));
+  }
+
+  /** Allows an operation on the resources whose names have a prefix. */
+  public static AclBinding allow(
+      Admin admin, String user, AclOperation operation, ResourceType type, String prefix)
+      throws Exception {
+    AclBinding acl =
+        new AclBinding(
+            new ResourcePattern(type, prefix, PatternType.PREFIXED),
+            new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW));
+    admin.createAcls(List.of(acl)).all().get();
+    return acl;
+  }
+
+  /** Returns the class path of the running server. */
+  public List<String> classPath() throws IOException {
+    List<String> arguments =
+        List.of(
+            Files.readString(Path.of("/proc/" + process().orElseThrow().pid() + "/cmdline"))
+                .split("\0"));
+    return List.of(arguments.get(arguments.indexOf("-cp") + 1).split(File.pathSeparator));
+  }
+
   public Admin admin() {
-    return Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap));
+    return Admin.create(clientSettings);
   }
 
   public KafkaProducer<String, String> producer() {
-    return new KafkaProducer<>(
-        Map.of("bootstrap.servers", bootstrap), new StringSerializer(), new StringSerializer());
+    return new KafkaProducer<>(clientSettings, new StringSerializer(), new StringSerializer());
   }
 
   /** Writes records to partition 0. The arguments alternate between keys and values. */
@@ -158,19 +242,12 @@ public final class SqlServerProcess implements AutoCloseable {
 
   /** Returns the committed records of partition 0 of a topic, as far as they are stable now. */
   public List<ConsumerRecord<String, String>> consume(String topic) {
+    Map<String, Object> settings = new HashMap<>(clientSettings);
+    settings.put("isolation.level", "read_committed");
+    settings.put("auto.offset.reset", "earliest");
+    settings.put("fetch.max.wait.ms", "20");
     try (KafkaConsumer<String, String> consumer =
-        new KafkaConsumer<>(
-            Map.of(
-                "bootstrap.servers",
-                bootstrap,
-                "isolation.level",
-                "read_committed",
-                "auto.offset.reset",
-                "earliest",
-                "fetch.max.wait.ms",
-                "20"),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       TopicPartition partition = new TopicPartition(topic, 0);
       consumer.assign(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).get(partition);

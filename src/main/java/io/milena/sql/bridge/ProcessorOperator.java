@@ -102,7 +102,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     savedHorizon =
         initialization
             .getOperatorStateStore()
-            .getUnionListState(new ListStateDescriptor<>("horizon", LongSerializer.INSTANCE));
+            .getListState(new ListStateDescriptor<>("horizon", LongSerializer.INSTANCE));
   }
 
   @Override

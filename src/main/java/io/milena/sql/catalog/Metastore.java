@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores what users have defined in a compacted topic with one partition. A key is {@code
- * source/NAME}, {@code type/NAME} or {@code query/ID}, and a value is JSON with a {@code version}.
- * The topic is created by the first write. This class is thread-safe.
+ * source/NAME}, {@code type/NAME}, {@code query/ID} or {@code server/ID}, and a value is JSON with
+ * a {@code version}. The topic is created by the first write. This class is thread-safe.
  */
 public final class Metastore implements AutoCloseable {
 
@@ -50,6 +50,7 @@ public final class Metastore implements AutoCloseable {
   private static final String SOURCE = "source/";
   private static final String TYPE = "type/";
   private static final String QUERY = "query/";
+  private static final String SERVER = "server/";
 
   private static final JsonMapper JSON =
       JsonMapper.builder()
@@ -63,22 +64,46 @@ public final class Metastore implements AutoCloseable {
   /**
    * The content of the store at one moment. The maps are sorted by name.
    *
+   * @param servers the process that has most recently claimed each data directory, by server ID
    * @param unreadable the keys of the entries that this release cannot read
    */
   public record Snapshot(
       Map<String, StoredSource> sources,
       Map<String, StoredType> types,
       Map<String, StoredQuery> queries,
+      Map<String, StoredServer> servers,
       Set<String> unreadable) {
 
     private static Snapshot empty() {
-      return new Snapshot(new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), new TreeSet<>());
+      return new Snapshot(
+          new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), new TreeSet<>());
     }
 
     /** Returns a copy that the caller may change. */
     public Snapshot copy() {
       return new Snapshot(
-          new TreeMap<>(sources), new TreeMap<>(types), new TreeMap<>(queries), unreadable);
+          new TreeMap<>(sources),
+          new TreeMap<>(types),
+          new TreeMap<>(queries),
+          servers,
+          unreadable);
+    }
+
+    /** Returns the names of the streams and tables whose entries cannot be read. */
+    public List<String> unreadableSources() {
+      return unreadable(SOURCE);
+    }
+
+    /** Returns the IDs of the queries whose entries cannot be read. */
+    public List<String> unreadableQueries() {
+      return unreadable(QUERY);
+    }
+
+    private List<String> unreadable(String prefix) {
+      return unreadable.stream()
+          .filter(key -> key.startsWith(prefix))
+          .map(key -> key.substring(prefix.length()))
+          .toList();
     }
 
     /** Returns the custom types as the parser needs them. */
@@ -153,6 +178,7 @@ public final class Metastore implements AutoCloseable {
           case SOURCE -> parsed.sources().put(name, JSON.treeToValue(value, StoredSource.class));
           case TYPE -> parsed.types().put(name, JSON.treeToValue(value, StoredType.class));
           case QUERY -> parsed.queries().put(name, JSON.treeToValue(value, StoredQuery.class));
+          case SERVER -> parsed.servers().put(name, JSON.treeToValue(value, StoredServer.class));
           default -> throw new IOException("its kind is unknown");
         }
       } catch (IOException | SqlException unreadable) {
@@ -182,6 +208,11 @@ public final class Metastore implements AutoCloseable {
   /** Stores a query, or removes it if {@code query} is null. */
   public void putQuery(String id, @Nullable StoredQuery query) {
     write(QUERY + id, query);
+  }
+
+  /** Stores the process that uses a data directory. */
+  public void putServer(String id, StoredServer server) {
+    write(SERVER + id, server);
   }
 
   private synchronized void write(String key, @Nullable Record value) {

@@ -73,6 +73,13 @@ public final class TopicCatalog implements Catalog {
 
   /** Finds a stream or table that a statement has created. */
   public Optional<StoredSource> findStored(Identifier name) {
+    // A topic with the same name must not silently take the place of the definition.
+    if (only(name, stored.unreadableSources()).isPresent()) {
+      throw new SqlException(
+          name.position(),
+          "The stored definition of %s is corrupt, or is from a later release.".formatted(name),
+          "CREATE it again, which replaces the definition.");
+    }
     Optional<StoredSource> found = only(name, stored.sources().keySet()).map(stored.sources()::get);
     // This fails if the user may not describe the topic.
     found

@@ -5,6 +5,7 @@ import io.milena.sql.flink.EmbeddedFlink;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.JobPlanner;
 import io.milena.sql.flink.Offsets;
+import io.milena.sql.flink.ResultBuffer;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.format.RecordText;
 import io.milena.sql.format.RowCodec;
@@ -37,11 +38,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -56,6 +58,9 @@ final class ClientQueries {
 
   /** The interval at which an idle query checks whether it was closed or its client has left. */
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(250);
+
+  /** The interval at which the permissions and the topics of a running query are checked. */
+  private static final Duration VERIFY_INTERVAL = Duration.ofSeconds(5);
 
   private static final List<Column> PRINTED =
       List.of(
@@ -160,14 +165,20 @@ final class ClientQueries {
               request.cluster(),
               tables,
               new SkippedRecords(request.cluster().deadLetters(), false));
-      job = flink.submit(JobPlanner.forClient(translation, context, offsets(request, translation)));
+      List<Topic> topics =
+          translation.scans().stream()
+              .map(scan -> request.cluster().require(scan.definition().topic(), AclOperation.READ))
+              .toList();
+      job =
+          flink.submit(
+              JobPlanner.forClient(translation, context, offsets(request, translation, topics)));
       Translation.Output output = translation.output();
       if (output.updating()) {
         sink.updatesBy(output.key());
       }
       sink.header(
           id, output.columns().subList(0, output.visible()), translation.mode() == Mode.PUSH);
-      deliver(id, job, translation, sink);
+      deliver(whileAllowed(id, request.cluster(), topics), job, context, translation, sink);
     } finally {
       running.remove(id);
       if (job == null) {
@@ -198,16 +209,27 @@ final class ClientQueries {
     return user != null;
   }
 
-  private static Offsets offsets(Request request, Translation translation) {
+  /** Returns whether a query is open, and throws once it may no longer read one of its topics. */
+  private BooleanSupplier whileAllowed(String id, Cluster cluster, List<Topic> topics) {
+    AtomicLong verifiedNanos = new AtomicLong(System.nanoTime());
+    return () -> {
+      if (System.nanoTime() - verifiedNanos.get() > VERIFY_INTERVAL.toNanos()) {
+        try {
+          topics.forEach(topic -> cluster.requireUnchanged(topic.name(), topic.id().toString()));
+        } catch (StatementException failure) {
+          if (!failure.isRetriable()) {
+            throw failure;
+          }
+        }
+        verifiedNanos.set(System.nanoTime());
+      }
+      return isOpen(id);
+    };
+  }
+
+  private static Offsets offsets(Request request, Translation translation, List<Topic> topics) {
     List<TopicPartition> partitions =
-        translation.scans().stream()
-            .flatMap(scan ->
-                request
-                    .cluster()
-                    .require(scan.definition().topic(), AclOperation.READ)
-                    .partitions()
-                    .stream())
-            .toList();
+        topics.stream().flatMap(topic -> topic.partitions().stream()).toList();
     if (translation.mode() == Mode.ONE_SHOT) {
       return new Offsets(Map.of(), request.cluster().endOffsets(partitions));
     }
@@ -215,29 +237,34 @@ final class ClientQueries {
     return new Offsets(isLatest ? request.cluster().endOffsets(partitions) : Map.of(), Map.of());
   }
 
-  private void deliver(String id, RunningJob job, Translation translation, RowSink sink)
+  private void deliver(
+      BooleanSupplier isOpen,
+      RunningJob job,
+      JobContext context,
+      Translation translation,
+      RowSink sink)
       throws IOException, InterruptedException {
     Translation.Output output = translation.output();
     boolean isPush = translation.mode() == Mode.PUSH;
-    BlockingQueue<JobContext.Change> results = job.context().results();
-    job.end().thenRun(() -> results.offer(JobContext.Change.NONE));
+    ResultBuffer results = context.results();
+    job.end().thenRun(results::wakeUp);
     Set<String> warnings = new HashSet<>();
     long remaining = Objects.requireNonNullElse(output.limit(), Long.MAX_VALUE);
-    while (remaining > 0 && isOpen(id) && !(job.end().isDone() && results.isEmpty())) {
-      JobContext.Change change = results.poll();
-      if (change == null) {
+    while (remaining > 0 && isOpen.getAsBoolean() && !(job.end().isDone() && results.isEmpty())) {
+      ResultBuffer.Change change = results.poll(Duration.ZERO);
+      if (change == null && !job.end().isDone()) {
         if (isPush && warnings.isEmpty()) {
-          warn(job.context(), warnings, sink);
+          warn(job, context, warnings, sink);
         }
         sink.flush();
-        change = results.poll(POLL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        change = results.poll(POLL_TIMEOUT);
       }
-      if (change != null && !change.row().isEmpty()) {
+      if (change != null) {
         sink.row(visible(change, output), change.isDeletion());
         remaining--;
       }
     }
-    warn(job.context(), warnings, sink);
+    warn(job, context, warnings, sink);
     Optional<Throwable> failure = job.end().getNow(Optional.empty());
     if (failure.isPresent() && remaining > 0) {
       throw new StatementException(
@@ -245,7 +272,7 @@ final class ClientQueries {
     }
   }
 
-  private static List<?> visible(JobContext.Change change, Translation.Output output) {
+  private static List<?> visible(ResultBuffer.Change change, Translation.Output output) {
     return change.isDeletion()
         ? IntStream.range(0, output.visible())
             .mapToObj(i -> output.key().contains(i) ? change.row().get(i) : null)
@@ -253,11 +280,16 @@ final class ClientQueries {
         : change.row().subList(0, output.visible());
   }
 
-  private static void warn(JobContext job, Set<String> sent, RowSink sink) throws IOException {
-    for (SkippedRecords skipped : job.allSkipped()) {
-      Optional<String> warning = skipped.warning();
-      if (warning.isPresent() && sent.add(warning.get())) {
-        sink.warning(warning.get());
+  private static void warn(RunningJob job, JobContext context, Set<String> sent, RowSink sink)
+      throws IOException {
+    List<String> warnings =
+        Stream.concat(
+                context.allSkipped().stream().flatMap(skipped -> skipped.warning().stream()),
+                Stream.ofNullable(job.report().problem()))
+            .toList();
+    for (String warning : warnings) {
+      if (sent.add(warning)) {
+        sink.warning(warning);
       }
     }
   }
@@ -278,7 +310,8 @@ final class ClientQueries {
       starts.forEach(consumer::seek);
       sink.header(id, PRINTED, true);
       long remaining = Objects.requireNonNullElse(print.limit(), Long.MAX_VALUE);
-      for (long seen = 0; remaining > 0 && isOpen(id); ) {
+      BooleanSupplier isOpen = whileAllowed(id, cluster, List.of(topic));
+      for (long seen = 0; remaining > 0 && isOpen.getAsBoolean(); ) {
         sink.flush();
         for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
           if (seen++ % print.interval() == 0 && remaining-- > 0) {

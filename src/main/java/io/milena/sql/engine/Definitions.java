@@ -252,6 +252,7 @@ final class Definitions {
     return IntStream.iterate(request.stored().queries().size() + 1, number -> number + 1)
         .mapToObj(number -> prefix + "_" + number)
         .filter(id -> !request.stored().queries().containsKey(id))
+        .filter(id -> !request.stored().unreadableQueries().contains(id))
         .findFirst()
         .orElseThrow();
   }
@@ -497,6 +498,13 @@ final class Definitions {
   }
 
   private ObjectNode control(Request request, Statement.ControlQuery control) {
+    Identifier id = control.queryId();
+    List<String> unreadable =
+        id == null ? List.of() : id.select(request.unreadableQueries(), each -> each);
+    if (control.action() == Statement.QueryAction.TERMINATE && unreadable.size() == 1) {
+      metastore.putQuery(unreadable.getFirst(), null);
+      return Entities.status(request, unreadable.getFirst() + " terminated.", null);
+    }
     List<StoredQuery> queries =
         control.queryId() == null ? request.queries() : List.of(request.query(control.queryId()));
     for (StoredQuery query : queries) {

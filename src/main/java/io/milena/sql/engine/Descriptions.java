@@ -35,7 +35,9 @@ record Descriptions(TableCache tables, PersistentQueries persistent) {
               request,
               "queries",
               "queries",
-              request.queries().stream().map(query -> query(request, query)));
+              Stream.concat(
+                  request.queries().stream().map(query -> query(request, query)),
+                  request.unreadableQueries().stream().map(Entities::unreadableQuery)));
       case FUNCTIONS ->
           list(
               request,

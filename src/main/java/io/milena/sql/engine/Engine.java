@@ -6,6 +6,7 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.flink.EmbeddedFlink;
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlException;
@@ -15,7 +16,6 @@ import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Inserts;
 import io.milena.sql.translate.Translator;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.kafka.common.acl.AclOperation;
@@ -37,20 +37,17 @@ public final class Engine implements AutoCloseable {
    * Creates the engine, and resumes the persistent queries in the background.
    *
    * @param users returns the owner of a persistent query, given the name
-   * @param serverId identifies the directory that contains {@code checkpoints}
    * @param onFatalError is called if Flink can no longer run jobs
    */
   public Engine(
       EmbeddedFlink flink,
       Metastore metastore,
       Function<String, User> users,
-      String serverId,
-      Path checkpoints,
+      Hosting hosting,
       Runnable onFatalError) {
     TableCache tables = new TableCache(Runtime.getRuntime().maxMemory() * 2 / 5);
     this.metastore = metastore;
-    this.persistent =
-        new PersistentQueries(flink, metastore, tables, users, serverId, checkpoints, onFatalError);
+    this.persistent = new PersistentQueries(flink, metastore, tables, users, hosting, onFatalError);
     this.queries = new ClientQueries(flink, tables, persistent);
     this.definitions = new Definitions(metastore, persistent);
     this.descriptions = new Descriptions(tables, persistent);
@@ -64,7 +61,11 @@ public final class Engine implements AutoCloseable {
     Statement statement = Parser.parse(substituted, request.stored().customTypes());
     checkDialect(session, statement);
     checkPurpose(session, statement);
-    return Optional.ofNullable(execute(request, statement));
+    try {
+      return Optional.ofNullable(execute(request, statement));
+    } catch (OutOfMemoryError exhausted) {
+      throw new StatementException(StatementException.OUT_OF_MEMORY, exhausted);
+    }
   }
 
   private static boolean usesFlinkDialect(Session session) {
@@ -168,6 +169,15 @@ public final class Engine implements AutoCloseable {
 
   /** Runs a SELECT or PRINT until it is complete, it is closed, or its client leaves. */
   public void query(Session session, Script.Entry entry, RowSink sink)
+      throws IOException, InterruptedException {
+    try {
+      select(session, entry, sink);
+    } catch (OutOfMemoryError exhausted) {
+      throw new StatementException(StatementException.OUT_OF_MEMORY, exhausted);
+    }
+  }
+
+  private void select(Session session, Script.Entry entry, RowSink sink)
       throws IOException, InterruptedException {
     Script.Entry substituted = Script.substitute(entry, session.variables());
     Request request = new Request(session, substituted.text(), metastore.read());

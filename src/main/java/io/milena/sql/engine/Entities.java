@@ -84,6 +84,26 @@ final class Entities {
         .put("isWindowed", definition.window() != null);
   }
 
+  /** Describes a query that no server can run, so that it does not disappear unnoticed. */
+  static ObjectNode unreadableQuery(String id) {
+    ObjectNode entity =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("id", id)
+            .put("queryType", "PERSISTENT")
+            .put("queryString", "")
+            .put("state", QueryStatus.State.ERROR.name());
+    entity
+        .putArray("queryErrors")
+        .addObject()
+        .put("timestamp", System.currentTimeMillis())
+        .put(
+            "errorMessage",
+            "The stored definition is corrupt, or is from a later release. Upgrade this server, or"
+                + " TERMINATE the query and create it again.");
+    return entity;
+  }
+
   static ObjectNode query(StoredQuery query, QueryStatus status) {
     ObjectNode entity =
         JsonNodeFactory.instance

@@ -1,18 +1,22 @@
 package io.milena.sql.engine;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.flink.EmbeddedFlink;
 import io.milena.sql.flink.PlannedJob;
-import io.milena.sql.flink.Progress;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
 import io.milena.sql.plan.Translation;
+import io.milena.sql.recovery.Checkpoints;
+import io.milena.sql.recovery.DirectoryClaim;
+import io.milena.sql.recovery.JobReport;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,13 +32,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.admin.TransactionState;
+import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,7 +56,7 @@ final class PersistentQueries implements AutoCloseable {
   private static final Duration CATCH_UP_PAUSE = Duration.ofMillis(20);
 
   /** A query whose job Flink has accepted as valid. Nothing has been stored or started. */
-  record Prepared(QueryRun run, User owner, Translation translation, PlannedJob job) {
+  record Prepared(QueryRun run, User owner, PlannedJob job) {
     StoredQuery query() {
       return run.query();
     }
@@ -62,8 +66,8 @@ final class PersistentQueries implements AutoCloseable {
   private final Metastore metastore;
   private final TableCache tables;
   private final Function<String, User> users;
-  private final String serverId;
-  private final Path directory;
+  private final Hosting hosting;
+  private final DirectoryClaim claim;
   private final Runnable onFatalError;
   private final ScheduledExecutorService supervisor =
       Executors.newSingleThreadScheduledExecutor(
@@ -77,28 +81,31 @@ final class PersistentQueries implements AutoCloseable {
 
   private boolean isClosed;
   private boolean isFailing;
+  private boolean hasStoppedOrphans;
 
   PersistentQueries(
       EmbeddedFlink flink,
       Metastore metastore,
       TableCache tables,
       Function<String, User> users,
-      String serverId,
-      Path directory,
+      Hosting hosting,
       Runnable onFatalError) {
     this.flink = flink;
     this.metastore = metastore;
     this.tables = tables;
     this.users = users;
-    this.serverId = serverId;
-    this.directory = directory;
+    this.hosting = hosting;
+    this.claim =
+        new DirectoryClaim(
+            hosting.checkpoints().resolve(serverId() + ".claim"),
+            server -> metastore.putServer(serverId(), server));
     this.onFatalError = onFatalError;
     supervisor.scheduleWithFixedDelay(
         this::supervise, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   String serverId() {
-    return serverId;
+    return hosting.serverId();
   }
 
   /** Plans a new query, which validates it. */
@@ -109,32 +116,42 @@ final class PersistentQueries implements AutoCloseable {
               .formatted(QUERIES_MAX));
     }
     QueryRun run = newRun(query);
-    return new Prepared(run, owner, translation, run.plan(owner, translation, tables));
+    return new Prepared(run, owner, run.plan(owner, translation));
   }
 
   private QueryRun newRun(StoredQuery query) {
-    return new QueryRun(query, new Checkpoints(directory.resolve(query.uuid())));
+    return new QueryRun(
+        query,
+        new Checkpoints(hosting.checkpoints().resolve(query.uuid())),
+        hosting.host(),
+        tables);
   }
 
   /** Stores a query and starts it. If it fails, it is restarted like any other. */
   synchronized void start(Prepared prepared) {
     StoredQuery query = prepared.query();
     QueryRun run = prepared.run();
+    QueryRun replaced = runs.get(query.uuid());
     try {
+      claim.require(metastore.read().servers().get(serverId()));
+      if (replaced != null) {
+        replaced.recover();
+        replaced.stop();
+      }
       run.checkpoints().assignTo(query);
     } catch (IOException failure) {
       throw new StatementException(
           "Cannot create the directory for checkpoints: " + failure, failure);
     }
-    if (runs.containsKey(query.uuid())) {
+    if (replaced != null) {
       update(query);
       return;
     }
     metastore.putQuery(query.id(), query);
     runs.put(query.uuid(), run);
     try {
-      launch(run, prepared.owner(), prepared.translation(), prepared.job());
-    } catch (StatementException failure) {
+      launch(run, prepared.owner(), prepared.job());
+    } catch (IOException | StatementException failure) {
       run.onFailure(failure);
     }
   }
@@ -149,13 +166,12 @@ final class PersistentQueries implements AutoCloseable {
   synchronized void terminate(StoredQuery query) {
     metastore.putQuery(query.id(), null);
     QueryRun run = runs.remove(query.uuid());
-    if (run == null) {
-      return;
-    }
-    run.stop();
     behind.remove(query.uuid());
     try {
-      run.checkpoints().delete();
+      if (run != null) {
+        run.stop();
+        run.checkpoints().delete();
+      }
       if (QueryRun.isExactlyOnce(query)) {
         abortTransactions(query);
       }
@@ -187,13 +203,13 @@ final class PersistentQueries implements AutoCloseable {
       return;
     }
     try {
-      if (!flink.isHealthy()) {
+      if (!flink.repair()) {
         onFatalError.run();
       }
       reconcile();
       tables.maintain();
       isFailing = false;
-    } catch (RuntimeException failure) {
+    } catch (RuntimeException | OutOfMemoryError failure) {
       if (!isFailing) {
         LOG.warn("Cannot check the persistent queries: {}", failure.toString());
       }
@@ -205,41 +221,94 @@ final class PersistentQueries implements AutoCloseable {
     Metastore.Snapshot stored = metastore.read();
     Map<String, StoredQuery> own =
         stored.queries().values().stream()
-            .filter(query -> query.serverId().equals(serverId))
+            .filter(query -> query.serverId().equals(serverId()))
             .collect(Collectors.toMap(StoredQuery::uuid, query -> query, (first, _) -> first));
     for (QueryRun run : List.copyOf(runs.values())) {
       // The checkpoints remain, because the topic may be missing only temporarily.
       if (!own.containsKey(run.query().uuid())) {
+        LOG.warn(
+            "Stopping query {}, whose stored definition is gone or unreadable", run.query().id());
         run.stop();
         runs.remove(run.query().uuid());
       }
     }
-    own.values()
-        .forEach(query -> reconcile(runs.computeIfAbsent(query.uuid(), _ -> newRun(query)), query));
+    own.forEach((uuid, query) -> runs.computeIfAbsent(uuid, _ -> newRun(query)));
+    if (!own.isEmpty() && holdsClaim(stored)) {
+      runs.forEach((uuid, run) -> reconcile(run, requireNonNull(own.get(uuid))));
+    }
+    if (!hasStoppedOrphans) {
+      stopOrphans();
+      hasStoppedOrphans = true;
+    }
+  }
+
+  private boolean holdsClaim(Metastore.Snapshot stored) {
+    try {
+      claim.require(stored.servers().get(serverId()));
+      return true;
+    } catch (IOException | StatementException failure) {
+      for (QueryRun run : runs.values()) {
+        run.stop();
+        run.onFailure(failure);
+      }
+      return false;
+    }
+  }
+
+  /** Stops the remote jobs of the queries that were removed while this server was down. */
+  private void stopOrphans() {
+    for (Checkpoints checkpoints : Checkpoints.listAll(hosting.checkpoints())) {
+      StoredQuery query = checkpoints.assignee().orElse(null);
+      if (query != null && query.serverId().equals(serverId()) && !runs.containsKey(query.uuid())) {
+        QueryRun orphan = newRun(query);
+        try {
+          orphan.recover();
+        } catch (IOException failure) {
+          throw new UncheckedIOException(failure);
+        }
+        orphan.stop();
+      }
+    }
   }
 
   private void reconcile(QueryRun run, StoredQuery query) {
     try {
       run.update(query);
       run.check();
-      if (run.isDue()) {
+      if (run.isIdle()) {
+        run.recover();
+      }
+      if (query.isPaused()) {
+        run.stop();
+      } else if (run.isIdle()) {
         User owner = users.apply(query.owner());
-        Translation translation = QueryRun.translate(query);
-        launch(run, owner, translation, run.plan(owner, translation, tables));
-      } else if (run.job().isPresent() && !users.apply(query.owner()).exists().getAsBoolean()) {
-        run.stop(); // The next start fails with the reason.
+        launch(run, owner, run.plan(owner, QueryRun.translate(query)));
+      } else if (run.takeVerification()) {
+        verify(run);
       }
     } catch (IOException
         | RuntimeException
         | AssertionError
         | LinkageError
-        | StackOverflowError failure) {
+        | StackOverflowError
+        | OutOfMemoryError failure) {
       run.onFailure(failure);
     }
   }
 
-  private void launch(QueryRun run, User owner, Translation translation, PlannedJob job) {
-    var _ = run.start(owner, translation, job, flink);
+  private void verify(QueryRun run) throws IOException {
+    try {
+      run.verify(users.apply(run.query().owner()));
+    } catch (StatementException failure) {
+      if (!failure.isRetriable()) {
+        run.stop();
+        throw failure;
+      }
+    }
+  }
+
+  private void launch(QueryRun run, User owner, PlannedJob job) throws IOException {
+    run.start(owner, job);
     behind.put(run.query().uuid(), new Object());
     onWrite(run.query().sink().topic());
   }
@@ -317,12 +386,19 @@ final class PersistentQueries implements AutoCloseable {
     if (job == null) {
       return false;
     }
-    Progress progress = job.context().progress();
     Cluster cluster = users.apply(run.query().owner()).cluster();
-    BooleanSupplier isCaughtUp = progress.hasProcessed(cluster.endOffsets(progress.partitions()));
+    Map<TopicPartition, Long> ends = null;
+    long target = Long.MAX_VALUE;
     while (!job.end().isDone() && System.nanoTime() - deadlineNanos < 0) {
+      JobReport report = job.report();
+      if (ends == null && run.isComplete(report)) {
+        ends = cluster.endOffsets(report.partitions());
+      }
+      if (ends != null && report.unfetched(ends) == 0) {
+        target = Math.min(target, report.fetched());
+      }
       try {
-        if (isCaughtUp.getAsBoolean()) {
+        if (report.processed() >= target) {
           job.checkpoint().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
           if (QueryRun.isExactlyOnce(run.query())) {
             // A transaction is committed after its checkpoint, and before the next one.
@@ -344,7 +420,7 @@ final class PersistentQueries implements AutoCloseable {
       return run.status(cluster);
     }
     return QueryStatus.of(
-        query.serverId().equals(serverId)
+        query.serverId().equals(serverId())
             ? QueryStatus.State.STARTING
             : QueryStatus.State.ELSEWHERE);
   }

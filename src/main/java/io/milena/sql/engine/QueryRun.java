@@ -2,40 +2,44 @@ package io.milena.sql.engine;
 
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.catalog.TopicCatalog;
-import io.milena.sql.flink.Durability;
-import io.milena.sql.flink.EmbeddedFlink;
-import io.milena.sql.flink.ExpiredTransactionException;
+import io.milena.sql.flink.AbortedTransactionException;
 import io.milena.sql.flink.JobContext;
-import io.milena.sql.flink.JobPlanner;
+import io.milena.sql.flink.JobHost;
 import io.milena.sql.flink.Offsets;
 import io.milena.sql.flink.PlannedJob;
-import io.milena.sql.flink.Progress;
+import io.milena.sql.flink.RunSettings;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.kafka.Topic;
+import io.milena.sql.model.Definition;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
+import io.milena.sql.recovery.Checkpoints;
+import io.milena.sql.recovery.JobReport;
+import io.milena.sql.recovery.RunDirectory;
 import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Catalog;
 import io.milena.sql.translate.Translator;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.apache.flink.util.ExceptionUtils;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
@@ -52,23 +56,44 @@ final class QueryRun {
   private static final Duration RETRY_DELAY_MAX = Duration.ofSeconds(30);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
+  /** The interval at which the owner, the permissions and the topics of a job are checked. */
+  private static final Duration VERIFY_INTERVAL = Duration.ofSeconds(5);
+
+  private static final Pattern RESTORE_FAILURE =
+      Pattern.compile(
+          "CheckpointCoordinator\\.restoreSavepoint|Could not restore \\w+ state backend");
+
   private final Checkpoints checkpoints;
+  private final JobHost host;
+  private final TableCache tables;
   private volatile StoredQuery query;
   private volatile @Nullable RunningJob job;
-  private volatile @Nullable SkippedRecords skipped;
   private volatile QueryStatus.@Nullable Failure failure;
   private volatile double recordsPerSecond;
-  private Path runDirectory;
+
+  /** The last report of a job that has ended, and the records that all of those have skipped. */
+  private volatile JobReport finalReport = JobReport.NONE;
+
+  private final AtomicLong skippedEarlier = new AtomicLong();
+
+  /** The number of positions that the job reports once all of its sources have started. */
+  private volatile int readerCount;
+
+  private RunDirectory directory;
+  private @Nullable String reportedProblem;
   private Duration retryDelay = Duration.ZERO;
   private long retryNanos = System.nanoTime();
   private long startedNanos;
+  private long verifiedNanos;
   private long measuredNanos;
   private long measuredRecords;
 
-  QueryRun(StoredQuery query, Checkpoints checkpoints) {
+  QueryRun(StoredQuery query, Checkpoints checkpoints, JobHost host, TableCache tables) {
     this.query = query;
     this.checkpoints = checkpoints;
-    this.runDirectory = checkpoints.nextRun();
+    this.host = host;
+    this.tables = tables;
+    this.directory = checkpoints.nextRun();
   }
 
   /** Translates a stored query with the definitions that it was created with. */
@@ -106,27 +131,48 @@ final class QueryRun {
     return Optional.ofNullable(job).filter(running -> !running.end().isDone());
   }
 
-  /** Plans a job that continues at the newest checkpoint. */
-  PlannedJob plan(User owner, Translation translation, TableCache tables) {
-    SkippedRecords counter =
-        Objects.requireNonNullElseGet(
-            skipped, () -> new SkippedRecords(owner.cluster().deadLetters(), true));
-    skipped = counter;
-    runDirectory = checkpoints.nextRun();
-    Durability durability =
-        new Durability(
-            runDirectory,
+  /** Returns whether a report of the job covers all partitions of all its sources. */
+  boolean isComplete(JobReport report) {
+    return !report.positions().isEmpty() && report.positions().size() >= readerCount;
+  }
+
+  /**
+   * Takes over the job of an earlier process if it is still running, and otherwise fences it. The
+   * query must not be started before this has succeeded.
+   */
+  void recover() throws IOException {
+    for (RunDirectory leased : job == null ? checkpoints.leasedRuns() : List.<RunDirectory>of()) {
+      // The job runs the statement that this server has recorded, whatever the metastore contains.
+      Optional<RunningJob> found =
+          checkpoints.assignee().flatMap(own -> host.find(new JobHost.Run(own.owner(), leased)));
+      if (found.isPresent()) {
+        directory = leased;
+        onStarted(found.get());
+        verifiedNanos -= VERIFY_INTERVAL.toNanos();
+      } else {
+        leased.revokeLease();
+      }
+    }
+  }
+
+  /** Plans the next run, which continues at the newest checkpoint. */
+  PlannedJob plan(User owner, Translation translation) {
+    directory = checkpoints.nextRun();
+    Cluster cluster = owner.cluster();
+    return host.plan(
+        translation,
+        new JobContext(cluster, tables, new SkippedRecords(cluster.deadLetters(), true)),
+        new Offsets(startOffsets(), Map.of()),
+        new RunSettings(
+            "Milena SQL " + query.id(),
+            directory,
             checkpoints.latest().orElse(null),
             duration(Setting.COMMIT_INTERVAL),
             isExactlyOnce(query)
-                ? new Durability.Transactions(
+                ? new RunSettings.Transactions(
                     transactionalIdPrefix(query), duration(Setting.TRANSACTION_TIMEOUT))
-                : null);
-    return JobPlanner.forTopic(
-        translation,
-        new JobContext(owner.cluster(), tables, counter),
-        new Offsets(startOffsets(), Map.of()),
-        durability);
+                : null,
+            Integer.parseInt(Setting.PARALLELISM.in(query.properties()))));
   }
 
   private Duration duration(Setting setting) {
@@ -143,45 +189,61 @@ final class QueryRun {
     return starts;
   }
 
-  /** Returns whether the query should be started now. */
-  boolean isDue() {
-    return job == null && !query.isPaused() && System.nanoTime() - retryNanos >= 0;
+  /** Returns whether the query has no job, and the delay after its last failure has passed. */
+  boolean isIdle() {
+    return job == null && System.nanoTime() - retryNanos >= 0;
   }
 
-  /** Submits a planned job, unless it would skip or repeat records without anyone noticing. */
-  RunningJob start(User owner, Translation translation, PlannedJob planned, EmbeddedFlink flink) {
+  /** Submits the job that was planned last, unless it would skip or repeat records unnoticed. */
+  void start(User owner, PlannedJob planned) throws IOException {
+    verify(owner);
+    directory.grantLease();
+    checkpoints.prune(directory);
+    onStarted(host.submit(planned, new JobHost.Run(query.owner(), directory)));
+  }
+
+  private void onStarted(RunningJob started) {
+    job = started;
+    startedNanos = verifiedNanos = measuredNanos = System.nanoTime();
+    measuredRecords = started.report().processed();
+    recordsPerSecond = 0;
+  }
+
+  /**
+   * Checks that the query may run.
+   *
+   * @throws StatementException otherwise, or if the cluster is unavailable
+   */
+  void verify(User owner) throws IOException {
     owner.requireExistence();
     if (!checkpoints.isAssignedTo(query)) {
       throw new StatementException(
           "The checkpoints in %s are missing, or belong to another definition of the query. TERMINATE the query and create it again."
               .formatted(checkpoints.directory()));
     }
-    var _ = owner.cluster().require(query.sink().topic(), AclOperation.WRITE);
-    boolean isRestored = checkpoints.latest().isPresent();
-    for (Scan scan : translation.scans()) {
-      Topic topic = owner.cluster().require(scan.definition().topic(), AclOperation.READ);
-      if (!topic.id().toString().equals(query.topicIds().get(topic.name()))) {
-        throw new StatementException(
-            "Topic '%s' was deleted and created again, so the query's offsets are invalid. TERMINATE the query and create it again."
-                .formatted(topic.name()));
-      }
-      if (scan.kind() != Scan.Kind.LOOKUP) {
-        // A restored source that is behind reports its position with its first fetch.
-        Map<TopicPartition, Long> positions =
-            isRestored
-                ? owner.cluster().endOffsets(topic.partitions())
-                : owner.cluster().startOffsets(topic.partitions());
-        if (!isRestored && scan.kind() == Scan.Kind.RECORDS) {
-          startOffsets().forEach(positions::replace);
-        }
-        planned.context().progress().assume(scan.name(), positions);
-      }
+    Topic sink = owner.cluster().require(query.sink().topic(), AclOperation.WRITE);
+    // The query writes only the rows that change, so a new topic would lack the others.
+    if (query.sink().kind() == Definition.Kind.TABLE && !checkpoints.belongsToSink(sink.id())) {
+      throw new StatementException(
+          "Topic '%s' was deleted and created again, so it lacks the table's earlier rows. DROP the table and create it again."
+              .formatted(sink.name()));
     }
-    RunningJob started = flink.submit(planned);
-    job = started;
-    startedNanos = measuredNanos = System.nanoTime();
-    measuredRecords = 0;
-    return started;
+    int readers = 0;
+    for (Scan scan : translate(query).scans()) {
+      String name = scan.definition().topic();
+      Topic topic = owner.cluster().requireUnchanged(name, query.topicIds().getOrDefault(name, ""));
+      readers += scan.kind() == Scan.Kind.LOOKUP ? 0 : topic.partitionCount();
+    }
+    readerCount = readers;
+  }
+
+  /** Returns whether the running job should be {@linkplain #verify verified} again now. */
+  boolean takeVerification() {
+    if (job == null || System.nanoTime() - verifiedNanos < VERIFY_INTERVAL.toNanos()) {
+      return false;
+    }
+    verifiedNanos = System.nanoTime();
+    return true;
   }
 
   /**
@@ -190,30 +252,69 @@ final class QueryRun {
   void check() throws IOException {
     RunningJob running = job;
     if (running != null && running.end().isDone()) {
+      onEnded(running);
+      if (System.nanoTime() - startedNanos > RETRY_DELAY_MAX.toNanos()) {
+        retryDelay = Duration.ZERO;
+      }
       Throwable cause =
-          running.end().join().orElseGet(() -> new StatementException("The job has ended."));
-      if (ExpiredTransactionException.isCauseOf(cause)) {
+          running
+              .end()
+              .join()
+              .orElseGet(() -> new StatementException("The job was canceled in Flink."));
+      if (AbortedTransactionException.isCauseOf(cause)) {
         checkpoints.discardLatest();
         cause =
             new StatementException(
-                "A transaction expired before it was committed. The query repeats it from the"
-                    + " previous checkpoint, so no row is lost.",
+                "A transaction expired or was aborted before it was committed. The query repeats it"
+                    + " from the previous checkpoint, so no row is lost.",
                 cause);
-      }
-      job = null;
-      if (System.nanoTime() - startedNanos > RETRY_DELAY_MAX.toNanos()) {
-        retryDelay = Duration.ZERO;
+      } else if (isRestoreFailure(cause)) {
+        cause =
+            new StatementException(
+                "Cannot restore the checkpoint %s: %s. Restore its files, or TERMINATE the query and create it again."
+                    .formatted(
+                        checkpoints.latest().orElse(checkpoints.directory()),
+                        StatementException.describe(cause)),
+                cause);
       }
       onFailure(cause);
     } else if (running != null
         && System.nanoTime() - measuredNanos > Duration.ofSeconds(1).toNanos()) {
       long now = System.nanoTime();
-      long records = running.context().progress().processed();
-      recordsPerSecond = (records - measuredRecords) * 1e9 / (now - measuredNanos);
-      measuredRecords = records;
+      JobReport report = running.report();
+      recordsPerSecond = (report.processed() - measuredRecords) * 1e9 / (now - measuredNanos);
+      measuredRecords = report.processed();
       measuredNanos = now;
-      checkpoints.prune(runDirectory);
+      noteProblem(report);
+      checkpoints.prune(directory);
     }
+  }
+
+  /** Flink has no exception for a checkpoint that it cannot read, and its causes name no file. */
+  private static boolean isRestoreFailure(Throwable failure) {
+    return ExceptionUtils.stringifyException(failure)
+        .lines()
+        .anyMatch(RESTORE_FAILURE.asPredicate());
+  }
+
+  private void noteProblem(JobReport report) {
+    String problem = report.problem();
+    if (problem != null && !problem.equals(reportedProblem)) {
+      LOG.warn("Query {}: {}", query.id(), problem);
+      failure = new QueryStatus.Failure(System.currentTimeMillis(), problem);
+    }
+    reportedProblem = problem;
+  }
+
+  private void onEnded(RunningJob ended) throws IOException {
+    JobReport report = ended.report();
+    noteProblem(report);
+    if (isComplete(report)) {
+      finalReport = report;
+    }
+    job = null;
+    skippedEarlier.addAndGet(report.skipped());
+    directory.revokeLease();
   }
 
   /** Records a failure, and delays the next start by a time that doubles with each failure. */
@@ -238,44 +339,43 @@ final class QueryRun {
     }
   }
 
-  /** Stops the job with a savepoint if possible, and waits until it has ended. */
+  /** Stops the job with a savepoint if possible. A job that does not end in time is fenced. */
   void stop() {
     RunningJob running = job;
     if (running == null) {
       return;
     }
+    await(running.suspend(directory.path()), "without a savepoint");
+    running.cancel();
+    await(running.end(), "before Flink has confirmed the end of its job");
     try {
-      running.suspend(runDirectory).get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      onEnded(running);
+    } catch (IOException cause) {
+      onFailure(cause); // The next start tries again.
+    }
+  }
+
+  private void await(Future<?> step, String otherwise) {
+    try {
+      step.get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException failed) {
-      LOG.info(
-          "Query {} stops without a savepoint: {}",
-          query.id(),
-          StatementException.describe(failed));
+      LOG.info("Query {} stops {}: {}", query.id(), otherwise, StatementException.describe(failed));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
-    running.cancel();
-    var _ = running.end().join();
-    job = null;
   }
 
   /** Returns the status, which takes a request for the end offsets. */
   QueryStatus status(Cluster cluster) {
-    Optional<Progress> progress = job().map(running -> running.context().progress());
-    QueryStatus.State idle = failure == null ? QueryStatus.State.STARTING : QueryStatus.State.ERROR;
-    SkippedRecords counter = skipped;
+    Optional<JobReport> current = job().map(RunningJob::report);
+    boolean isReading = current.filter(report -> !report.positions().isEmpty()).isPresent();
+    JobReport positions = isReading ? current.orElseThrow() : finalReport;
     return new QueryStatus(
-        query.isPaused()
-            ? QueryStatus.State.PAUSED
-            : progress.isPresent() ? QueryStatus.State.RUNNING : idle,
-        progress.map(current -> lag(current, cluster)).orElse(null),
-        progress.isPresent() ? recordsPerSecond : 0,
-        job()
-            .map(running -> running.context().allSkipped())
-            .orElse(counter == null ? List.of() : List.of(counter))
-            .stream()
-            .mapToLong(SkippedRecords::count)
-            .sum(),
+        state(current.isPresent(), isReading),
+        isComplete(positions) ? lag(positions, cluster) : null,
+        current.isPresent() ? recordsPerSecond : 0,
+        skippedEarlier.get()
+            + current.map(report -> report.skipped() + report.skippedInTables()).orElse(0L),
         checkpoints
             .latestTimeMs()
             .map(time -> Math.max(0, System.currentTimeMillis() - time))
@@ -283,9 +383,20 @@ final class QueryRun {
         failure);
   }
 
-  private static @Nullable Long lag(Progress progress, Cluster cluster) {
+  /** A query that fails whenever it starts must not appear to be running in between. */
+  private QueryStatus.State state(boolean hasJob, boolean isReading) {
+    if (query.isPaused()) {
+      return QueryStatus.State.PAUSED;
+    }
+    if (failure != null && !isReading) {
+      return QueryStatus.State.ERROR;
+    }
+    return hasJob ? QueryStatus.State.RUNNING : QueryStatus.State.STARTING;
+  }
+
+  private static @Nullable Long lag(JobReport report, Cluster cluster) {
     try {
-      return progress.lag(cluster.endOffsets(progress.partitions()));
+      return report.lag(cluster.endOffsets(report.partitions()));
     } catch (StatementException _) {
       return null; // The query reports the same problem as its failure.
     }

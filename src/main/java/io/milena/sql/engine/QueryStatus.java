@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The health of a persistent query.
  *
- * @param lag the number of offsets that remain to be read, or null if the query is not running here
- * @param skipped the number of invalid records since the server started
+ * @param lag the number of offsets that remain to be read, or null if that is unknown
+ * @param skipped the number of invalid or deleted records since the server started
  * @param checkpointAgeMs the age of the newest checkpoint, or null if there is none
  * @param failure the most recent failure since the server started, even if the query has recovered
  */

@@ -39,6 +39,11 @@ record Request(Session session, String text, Metastore.Snapshot stored, TopicCat
     return stored.queries().values().stream().filter(query -> user().owns(query.owner())).toList();
   }
 
+  /** Returns the IDs of the queries whose owner is unknown, which only the operator may see. */
+  List<String> unreadableQueries() {
+    return user().name().equals(User.OPERATOR) ? stored.unreadableQueries() : List.of();
+  }
+
   /** Returns one of {@link #queries}. */
   StoredQuery query(Identifier id) {
     return id.select(queries(), StoredQuery::id).stream()

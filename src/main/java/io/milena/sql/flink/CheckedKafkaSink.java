@@ -1,9 +1,13 @@
 package io.milena.sql.flink;
 
 import io.milena.sql.kafka.StatementException;
+import io.milena.sql.recovery.CommitLog;
+import io.milena.sql.recovery.RunDirectory;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import org.apache.flink.api.connector.sink2.Committer;
 import org.apache.flink.api.connector.sink2.Committer.CommitRequest;
 import org.apache.flink.api.connector.sink2.CommitterInitContext;
@@ -17,17 +21,22 @@ import org.apache.flink.table.data.RowData;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
+import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Flink's exactly-once sink, except that it fails if a transaction has expired.
+ * Flink's exactly-once sink, except that it fails if a transaction was aborted.
  *
  * <p>After a restore, Flink commits the transactions of the checkpoint again. If the cluster
  * rejects a commit, Flink logs a warning and continues, because the transaction was usually
- * committed before the crash. If it was aborted by its timeout instead, its rows are lost. The
- * transaction coordinator can tell the two apart: ending a transaction increments the producer
- * epoch once (KIP-890), and any reuse of the transactional ID increments it again.
+ * committed before the crash. If its timeout or an administrator has aborted it instead, its rows
+ * are lost. This sink records each commit in a {@link CommitLog} before the writer, which runs on
+ * the same thread, can reuse the transactional ID. The coordinator therefore still has the outcome
+ * of any transaction that is missing from the log.
+ *
+ * @param directory the path of the {@link RunDirectory}
  */
-record CheckedKafkaSink(String jobId, KafkaSink<RowData> sink)
+record CheckedKafkaSink(String jobId, String directory, KafkaSink<RowData> sink)
     implements TwoPhaseCommittingStatefulSink<RowData, KafkaWriterState, KafkaCommittable> {
 
   @Override
@@ -39,6 +48,9 @@ record CheckedKafkaSink(String jobId, KafkaSink<RowData> sink)
   @Override
   public PrecommittingStatefulSinkWriter<RowData, KafkaWriterState, KafkaCommittable> restoreWriter(
       WriterInitContext context, Collection<KafkaWriterState> state) throws IOException {
+    // A new writer aborts the open transactions, which could be those of a later run.
+    new RunDirectory(Path.of(directory)).requireLease();
+    var _ = JobContext.open(jobId, context.getUserCodeClassLoader());
     TwoPhaseCommittingStatefulSink<RowData, KafkaWriterState, KafkaCommittable> writers = sink;
     return writers.restoreWriter(context, state);
   }
@@ -54,51 +66,125 @@ record CheckedKafkaSink(String jobId, KafkaSink<RowData> sink)
   }
 
   @Override
-  @SuppressWarnings("try") // Flink declares that close() throws Exception.
-  public Committer<KafkaCommittable> createCommitter(CommitterInitContext context) {
-    Committer<KafkaCommittable> committer = sink.createCommitter(context);
-    Admin admin = JobContext.of(jobId).cluster().admin();
-    return new Committer<>() {
-      @Override
-      public void commit(Collection<CommitRequest<KafkaCommittable>> requests)
-          throws IOException, InterruptedException {
-        committer.commit(
-            requests.stream()
-                .<CommitRequest<KafkaCommittable>>map(request -> new Checked(request, admin))
-                .toList());
-      }
-
-      @Override
-      public void close() throws Exception {
-        committer.close();
-      }
-    };
+  public Committer<KafkaCommittable> createCommitter(CommitterInitContext context)
+      throws IOException {
+    RunDirectory run = new RunDirectory(Path.of(directory));
+    CommitLog log = new CommitLog(run, context.getTaskInfo().getIndexOfThisSubtask());
+    return new CheckedCommitter(
+        sink.createCommitter(context), run, log, JobContext.of(jobId).cluster().admin());
   }
 
-  private record Checked(CommitRequest<KafkaCommittable> request, Admin admin)
-      implements CommitRequest<KafkaCommittable> {
+  @SuppressWarnings("try") // Flink declares that close() throws Exception.
+  private record CheckedCommitter(
+      Committer<KafkaCommittable> committer, RunDirectory run, CommitLog log, Admin admin)
+      implements Committer<KafkaCommittable> {
 
     @Override
-    public void signalFailedWithKnownReason(Throwable reason) {
-      KafkaCommittable transaction = request.getCommittable();
-      String id = transaction.getTransactionalId();
-      if (transaction.getProducer().isPresent()) {
-        // The transaction is not from a restored checkpoint, so this was its first commit.
-        throw new ExpiredTransactionException(id);
+    public void commit(Collection<CommitRequest<KafkaCommittable>> requests)
+        throws IOException, InterruptedException {
+      for (CommitRequest<KafkaCommittable> request : requests) {
+        run.requireLease();
+        KafkaCommittable transaction = request.getCommittable();
+        boolean isLogged = log.contains(transaction.getProducerId(), transaction.getEpoch());
+        boolean isRestored = transaction.getProducer().isEmpty();
+        if (isRestored && !isLogged) {
+          requireNotAborted(transaction);
+        }
+        Attempt attempt = new Attempt(request);
+        committer.commit(List.of(attempt));
+        if (!isLogged) {
+          if (attempt.failure != null) {
+            requireCommitted(transaction, attempt.failure);
+          }
+          log.add(transaction.getProducerId(), transaction.getEpoch());
+        }
       }
+    }
+
+    /**
+     * An administrator can abort a transaction in its partitions without notifying the coordinator
+     * (KIP-664). The commit would then succeed.
+     */
+    private void requireNotAborted(KafkaCommittable transaction) {
       TransactionDescription current =
-          StatementException.await(
-              admin.describeTransactions(List.of(id)).description(id),
-              "check whether transaction " + id + " was committed");
-      boolean isAborted =
-          current.state() == TransactionState.COMPLETE_ABORT
-              || current.state() == TransactionState.PREPARE_ABORT;
-      if (isAborted
-          && current.producerId() == transaction.getProducerId()
-          && current.producerEpoch() <= transaction.getEpoch() + 1) {
-        throw new ExpiredTransactionException(id);
+          describe(transaction)
+              .orElseThrow(() -> new AbortedTransactionException(transaction.getTransactionalId()));
+      if (current.state() != TransactionState.ONGOING) {
+        return;
       }
-      request.signalAlreadyCommitted();
+      boolean isOpenEverywhere =
+          StatementException.await(
+                  admin.describeProducers(current.topicPartitions()).all(),
+                  "check transaction " + transaction.getTransactionalId())
+              .values()
+              .stream()
+              .allMatch(partition ->
+                  partition.activeProducers().stream()
+                      .anyMatch(producer ->
+                          producer.producerId() == transaction.getProducerId()
+                              && producer.currentTransactionStartOffset().isPresent()));
+      if (!isOpenEverywhere && !isCommitted(transaction)) {
+        throw new AbortedTransactionException(transaction.getTransactionalId());
+      }
+    }
+
+    private void requireCommitted(KafkaCommittable transaction, Throwable failure) {
+      if (isCommitted(transaction)) {
+        return;
+      }
+      boolean isStillOpen =
+          describe(transaction)
+              .filter(current ->
+                  current.state() == TransactionState.ONGOING
+                      && current.producerId() == transaction.getProducerId()
+                      && current.producerEpoch() == transaction.getEpoch())
+              .isPresent();
+      throw isStillOpen
+          ? new StatementException(
+              "Cannot commit transaction %s: %s"
+                  .formatted(
+                      transaction.getTransactionalId(), StatementException.describe(failure)),
+              failure)
+          : new AbortedTransactionException(transaction.getTransactionalId());
+    }
+
+    private boolean isCommitted(KafkaCommittable transaction) {
+      return describe(transaction)
+          .map(TransactionDescription::state)
+          .filter(state ->
+              state == TransactionState.PREPARE_COMMIT || state == TransactionState.COMPLETE_COMMIT)
+          .isPresent();
+    }
+
+    /** Returns empty if the transactional ID has expired. */
+    private Optional<TransactionDescription> describe(KafkaCommittable transaction) {
+      String id = transaction.getTransactionalId();
+      try {
+        return Optional.of(
+            StatementException.await(
+                admin.describeTransactions(List.of(id)).description(id),
+                "check whether transaction " + id + " was committed"));
+      } catch (StatementException failure) {
+        if (failure.getCause() instanceof TransactionalIdNotFoundException) {
+          return Optional.empty();
+        }
+        throw failure;
+      }
+    }
+
+    @Override
+    public void close() throws Exception {
+      committer.close();
+    }
+  }
+
+  /** Captures the outcome of a commit. Flink regards a request without a signal as committed. */
+  private static final class Attempt implements CommitRequest<KafkaCommittable> {
+    private final CommitRequest<KafkaCommittable> request;
+    private @Nullable Throwable failure;
+
+    Attempt(CommitRequest<KafkaCommittable> request) {
+      this.request = request;
     }
 
     @Override
@@ -112,23 +198,27 @@ record CheckedKafkaSink(String jobId, KafkaSink<RowData> sink)
     }
 
     @Override
-    public void signalFailedWithUnknownReason(Throwable reason) {
-      request.signalFailedWithUnknownReason(reason);
+    public void signalFailedWithKnownReason(Throwable reason) {
+      failure = reason;
     }
 
     @Override
+    public void signalFailedWithUnknownReason(Throwable reason) {
+      failure = reason;
+    }
+
+    /** The producer has already retried until its timeout. The next run tries again. */
+    @Override
     public void retryLater() {
-      request.retryLater();
+      failure = new StatementException("The transaction coordinator is unavailable.");
     }
 
     @Override
     public void updateAndRetryLater(KafkaCommittable committable) {
-      request.updateAndRetryLater(committable);
+      retryLater();
     }
 
     @Override
-    public void signalAlreadyCommitted() {
-      request.signalAlreadyCommitted();
-    }
+    public void signalAlreadyCommitted() {}
   }
 }

@@ -1,6 +1,5 @@
 package io.milena.sql.flink;
 
-import java.util.concurrent.BlockingQueue;
 import org.apache.flink.api.connector.sink2.Sink;
 import org.apache.flink.api.connector.sink2.SinkWriter;
 import org.apache.flink.api.connector.sink2.WriterInitContext;
@@ -11,11 +10,11 @@ record ClientSink(String jobId, Rows rows) implements Sink<RowData> {
 
   @Override
   public SinkWriter<RowData> createWriter(WriterInitContext context) {
-    BlockingQueue<JobContext.Change> results = JobContext.of(jobId).results();
+    ResultBuffer results = JobContext.of(jobId).results();
     return new SinkWriter<>() {
       @Override
       public void write(RowData row, Context context) throws InterruptedException {
-        results.put(new JobContext.Change(rows.fromFlink(row), UpdateMerger.isRetraction(row)));
+        results.put(new ResultBuffer.Change(rows.fromFlink(row), UpdateMerger.isRetraction(row)));
       }
 
       @Override

@@ -3,6 +3,7 @@ package io.milena.sql.flink;
 import io.milena.files.AtomicFileWriter;
 import io.milena.security.CertificateAuthority;
 import io.milena.sql.kafka.StatementException;
+import io.milena.sql.plan.Translation;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,25 +16,24 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.ServiceLoader;
-import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.configuration.Configuration;
-import org.apache.flink.runtime.dispatcher.MemoryArchivedApplicationStore;
-import org.apache.flink.runtime.entrypoint.component.DispatcherResourceManagerComponentFactory;
-import org.apache.flink.runtime.jobmaster.JobResult;
 import org.apache.flink.runtime.minicluster.MiniCluster;
 import org.apache.flink.runtime.minicluster.MiniClusterConfiguration;
-import org.apache.flink.runtime.rpc.RpcSystem;
-import org.apache.flink.util.Reference;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A Flink cluster in this process. Flink always opens a REST port and a blob port, through which a
  * client could run any code. Both listen on the loopback interface, and require a TLS client
  * certificate that only the server's directory contains.
  */
-public final class EmbeddedFlink implements AutoCloseable {
+public final class EmbeddedFlink implements JobHost, AutoCloseable {
 
   /** The number of jobs that can run at the same time. */
   public static final int SLOTS = 64;
@@ -49,7 +49,10 @@ public final class EmbeddedFlink implements AutoCloseable {
   /** The format requires a password. The file's permissions protect the key. */
   private static final String KEY_STORE_PASSWORD = "milena";
 
+  private static final Logger LOG = LoggerFactory.getLogger(EmbeddedFlink.class);
+
   private final MiniCluster cluster;
+  private final Set<EmbeddedJob> jobs = ConcurrentHashMap.newKeySet();
 
   private EmbeddedFlink(MiniCluster cluster) {
     this.cluster = cluster;
@@ -75,14 +78,19 @@ public final class EmbeddedFlink implements AutoCloseable {
                 .build());
     cluster.start();
     EmbeddedFlink flink = new EmbeddedFlink(cluster);
+    flink.awaitTaskManager();
+    HeapWatchdog.start(flink.jobs);
+    return flink;
+  }
+
+  private void awaitTaskManager() throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + START_TIMEOUT.toNanos();
-    while (!flink.isHealthy()) {
+    while (!hasTaskManager()) {
       if (System.nanoTime() - deadlineNanos > 0) {
         throw new IOException("Flink's TaskManager has not started");
       }
       Thread.sleep(START_PAUSE);
     }
-    return flink;
   }
 
   private static Map<String, String> settings(Path keyStore, Path temporary) {
@@ -118,6 +126,8 @@ public final class EmbeddedFlink implements AutoCloseable {
     settings.put("state.backend.rocksdb.memory.fixed-per-tm", "128m");
     // All components share this process, so a missed heartbeat only means that it was paused.
     settings.put("heartbeat.timeout", "1 d");
+    // By default, a task that ignores its cancellation stops the TaskManager with all other jobs.
+    settings.put("task.cancellation.timeout", "0 ms");
     settings.put("slot.request.timeout", "1 min");
     settings.put("slotmanager.requirement-check.delay", "0 ms");
     settings.put("slotmanager.declare-need-resource.delay", "0 ms");
@@ -143,6 +153,22 @@ public final class EmbeddedFlink implements AutoCloseable {
     AtomicFileWriter.write(file, bytes.toByteArray());
   }
 
+  @Override
+  public PlannedJob plan(
+      Translation translation, JobContext context, Offsets offsets, RunSettings runSettings) {
+    if (runSettings.parallelism() > 1) {
+      throw new StatementException(
+          "'parallelism.default' must be 1, unless the server was started with -o flink.url=URL to"
+              + " run queries on a Flink cluster.");
+    }
+    return JobPlanner.forTopic(translation, context, offsets, runSettings, Map.of());
+  }
+
+  @Override
+  public RunningJob submit(PlannedJob job, Run run) {
+    return submit(job);
+  }
+
   /** Submits a job. */
   public RunningJob submit(PlannedJob job) {
     JobContext context = job.context();
@@ -150,73 +176,55 @@ public final class EmbeddedFlink implements AutoCloseable {
     try {
       JobID id =
           StatementException.await(cluster.submitJob(job.graph()), "start the query").getJobID();
-      CompletableFuture<JobResult> result = cluster.requestJobResult(id);
-      return new RunningJob(
-          cluster, id, context, result.whenComplete((_, _) -> context.unregister()));
+      EmbeddedJob running = new EmbeddedJob(cluster, id, context);
+      jobs.add(running);
+      running
+          .end()
+          .thenRun(() -> {
+            jobs.remove(running);
+            context.unregister();
+          });
+      return running;
     } catch (RuntimeException failure) {
       context.unregister();
       throw failure;
     }
   }
 
-  /** Returns whether jobs can run. A fatal error in a task stops the TaskManager for good. */
-  public boolean isHealthy() {
-    return cluster.isRunning()
-        && StatementException.await(cluster.getResourceOverview(), "query Flink")
-                .getNumberTaskManagers()
-            > 0;
+  /** No job outlives the server. */
+  @Override
+  public Optional<RunningJob> find(Run run) {
+    return Optional.empty();
+  }
+
+  /**
+   * Replaces the TaskManager if a fatal error has stopped it, which has failed its jobs.
+   *
+   * @return whether jobs can run; if not, the process must be restarted
+   */
+  public boolean repair() {
+    try {
+      if (!hasTaskManager()) {
+        LOG.error("Flink's TaskManager has stopped after a fatal error. Starting another one.");
+        cluster.startTaskManager();
+        awaitTaskManager();
+      }
+      return true;
+    } catch (Exception failure) {
+      // A request can also time out because the process was paused.
+      LOG.error("Cannot check or start Flink's TaskManager", failure);
+      return cluster.isRunning() && failure.getCause() instanceof TimeoutException;
+    }
+  }
+
+  private boolean hasTaskManager() {
+    return StatementException.await(cluster.getResourceOverview(), "query Flink")
+            .getNumberTaskManagers()
+        > 0;
   }
 
   @Override
   public void close() {
     var _ = StatementException.await(cluster.closeAsync(), "stop Flink");
-  }
-
-  /** A {@link MiniCluster} keeps every finished job in memory. This one keeps only the last few. */
-  @SuppressWarnings("try") // Flink declares that close() throws Exception.
-  private static final class ForgetfulCluster extends MiniCluster {
-
-    private static final int FINISHED_JOBS_MAX = 2 * SLOTS;
-
-    /** Takes the RPC system from the class path. Flink's loader would unpack it at every start. */
-    ForgetfulCluster(MiniClusterConfiguration configuration) {
-      super(
-          configuration,
-          () -> Reference.owned(ServiceLoader.load(RpcSystem.class).findFirst().orElseThrow()));
-    }
-
-    @Override
-    protected DispatcherResourceManagerComponentFactory
-        createDispatcherResourceManagerComponentFactory() {
-      DispatcherResourceManagerComponentFactory factory =
-          super.createDispatcherResourceManagerComponentFactory();
-      return (settings,
-          id,
-          io,
-          rpc,
-          services,
-          blobs,
-          heartbeats,
-          tokens,
-          metrics,
-          _,
-          retriever,
-          enrichers,
-          onError) ->
-          factory.create(
-              settings,
-              id,
-              io,
-              rpc,
-              services,
-              blobs,
-              heartbeats,
-              tokens,
-              metrics,
-              new MemoryArchivedApplicationStore(Duration.ZERO, FINISHED_JOBS_MAX, null, null),
-              retriever,
-              enrichers,
-              onError);
-    }
   }
 }

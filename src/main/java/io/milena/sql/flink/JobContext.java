@@ -8,65 +8,122 @@ import io.milena.sql.kafka.SchemaCache;
 import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
+import io.milena.sql.recovery.JobReport;
+import io.milena.sql.recovery.RunDirectory;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import org.apache.flink.util.UserCodeClassLoader;
 
 /**
- * The objects that the operators of a job share with the server. Flink serializes operators, so
- * they find their context by its ID. This works only because the TaskManager is in the server's
- * process: a remote one would have to create the clients itself, and send results and progress over
- * the network.
+ * The clients, tables and counters that the operators of a job share. Flink serializes operators,
+ * so they find their context by its ID. In the embedded cluster, it is the object that the server
+ * has created. On a remote cluster, the ID is the path of the {@link RunDirectory}, from which each
+ * TaskManager creates a context of its own.
  */
 public final class JobContext {
 
-  /** A job is backpressured when its client has not taken this many rows. */
-  private static final int BUFFERED_ROWS_MAX = 1_024;
+  private static final Map<String, JobContext> EMBEDDED = new ConcurrentHashMap<>();
+  private static final Map<String, RemoteContext> REMOTE = new ConcurrentHashMap<>();
 
-  private static final Map<String, JobContext> RUNNING = new ConcurrentHashMap<>();
-
-  /** A row of a query's result, or the deletion of the row with its key. */
-  public record Change(List<@Nullable Object> row, boolean isDeletion) {
-
-    /** A change without columns, which only wakes the thread that waits for the next one. */
-    public static final Change NONE = new Change(List.of(), false);
-  }
-
-  private final String id = UUID.randomUUID().toString();
+  private final String id;
+  private final Map<String, String> clientSettings;
   private final Cluster cluster;
   private final TableCache tables;
   private final SkippedRecords skipped;
-  private final Progress progress = new Progress();
+  private final Progress progress;
   private final Set<SkippedRecords> skippedInTables = ConcurrentHashMap.newKeySet();
-  private final BlockingQueue<Change> results = new ArrayBlockingQueue<>(BUFFERED_ROWS_MAX);
+  private final Set<Long> threadIds = ConcurrentHashMap.newKeySet();
+  private final ResultBuffer results = new ResultBuffer();
 
   /** Creates the context of a job that has the permissions of {@code cluster}. */
   public JobContext(Cluster cluster, TableCache tables, SkippedRecords skipped) {
+    this(UUID.randomUUID().toString(), cluster.settings(), cluster, tables, skipped);
+  }
+
+  private JobContext(
+      String id,
+      Map<String, String> clientSettings,
+      Cluster cluster,
+      TableCache tables,
+      SkippedRecords skipped) {
+    this.id = id;
+    this.clientSettings = clientSettings;
     this.cluster = cluster;
     this.tables = tables;
     this.skipped = skipped;
+    this.progress = new Progress(cluster);
+  }
+
+  /**
+   * Returns a context with which a job is planned for a remote cluster.
+   *
+   * @param settings the settings of the job's clients, which become part of its plan
+   */
+  public JobContext forRemoteCluster(RunDirectory run, Map<String, String> settings) {
+    return new JobContext(
+        run.path().toAbsolutePath().toString(), settings, cluster, tables, skipped);
   }
 
   static JobContext of(String id) {
-    return requireNonNull(RUNNING.get(id), "the query has ended");
+    JobContext context =
+        isRemote(id)
+            ? REMOTE
+                .computeIfAbsent(
+                    id, _ -> new RemoteContext(new RunDirectory(Path.of(id)), () -> release(id)))
+                .context()
+            : requireNonNull(EMBEDDED.get(id), "the query has ended");
+    context.threadIds.add(Thread.currentThread().threadId());
+    return context;
+  }
+
+  /** Returns the context, which a remote TaskManager closes before it unloads the job's classes. */
+  static JobContext open(String id, UserCodeClassLoader classes) {
+    if (isRemote(id)) {
+      classes.registerReleaseHookIfAbsent(id, () -> release(id));
+    }
+    return of(id);
+  }
+
+  private static boolean isRemote(String id) {
+    return id.startsWith("/");
+  }
+
+  private static void release(String id) {
+    RemoteContext context = REMOTE.remove(id);
+    if (context != null) {
+      context.close();
+    }
   }
 
   void register() {
-    RUNNING.put(id, this);
+    EMBEDDED.put(id, this);
   }
 
   void unregister() {
-    RUNNING.remove(id);
+    EMBEDDED.remove(id);
   }
 
   String id() {
     return id;
+  }
+
+  /** Returns the bootstrap servers and the security settings of the job's sources and sinks. */
+  Map<String, String> clientSettings() {
+    return clientSettings;
+  }
+
+  /** Returns the threads that have used this context, which include the sources and the sink. */
+  Set<Long> threadIds() {
+    return threadIds;
+  }
+
+  boolean isPersistent() {
+    return skipped.isPersistent();
   }
 
   Cluster cluster() {
@@ -87,12 +144,17 @@ public final class JobContext {
     return lease;
   }
 
-  public Progress progress() {
+  Progress progress() {
     return progress;
   }
 
+  JobReport report() {
+    return progress.report(
+        skipped.count(), skippedInTables.stream().mapToLong(SkippedRecords::count).sum());
+  }
+
   /** Returns the rows that a query has produced for its client. */
-  public BlockingQueue<Change> results() {
+  public ResultBuffer results() {
     return results;
   }
 

@@ -1,33 +1,89 @@
 package io.milena.sql.flink;
 
+import io.milena.sql.kafka.Cluster;
+import io.milena.sql.recovery.JobReport;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
-/** How far the sources of a job have read. This class is thread-safe. */
+/** How far the sources of a job have read in this process. This class is thread-safe. */
 public final class Progress {
 
   private record Reader(String scan, TopicPartition partition) {}
 
+  private final Cluster cluster;
   private final Map<Reader, Long> positions = new ConcurrentHashMap<>();
   private final AtomicLong fetches = new AtomicLong();
   private final AtomicLong fetched = new AtomicLong();
   private final LongAdder processed = new LongAdder();
+  private final LongAdder deleted = new LongAdder();
+  private volatile @Nullable String problem;
+  private volatile @Nullable RuntimeException fence;
 
-  /** Sets the positions that are assumed until a source has fetched from a partition. */
-  public void assume(String scan, Map<TopicPartition, Long> offsets) {
-    offsets.forEach(
-        (partition, offset) -> positions.putIfAbsent(new Reader(scan, partition), offset));
+  Progress(Cluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /**
+   * Sets the positions of a source, and reports those whose records no longer exist. The consumer
+   * silently continues at the log start offset in that case.
+   *
+   * @param offsets the positions; a negative one stands for the beginning of its partition
+   */
+  void seek(String scan, Map<TopicPartition, Long> offsets) {
+    Map<TopicPartition, Long> starts = cluster.startOffsets(offsets.keySet());
+    offsets.forEach((partition, offset) -> {
+      long start = starts.getOrDefault(partition, 0L);
+      if (0 <= offset && offset < start) {
+        deleted.add(start - offset);
+        problem =
+            "Offsets %d to %d of partition %d of topic '%s' were deleted before the query read them, so its result lacks their records. Increase the topic's retention."
+                .formatted(offset, start - 1, partition.partition(), partition.topic());
+      }
+      positions.put(new Reader(scan, partition), Math.max(offset, start));
+    });
+  }
+
+  private void onFetch(String scan, ConsumerRecords<?, ?> records) {
+    fetched.addAndGet(records.count());
+    fetches.incrementAndGet();
+    // Compaction and transactions leave gaps too, so only the log start offset proves a deletion.
+    Map<TopicPartition, Long> gaps = new HashMap<>();
+    for (TopicPartition partition : records.partitions()) {
+      Long expected = positions.get(new Reader(scan, partition));
+      if (expected != null && records.records(partition).getFirst().offset() > expected) {
+        gaps.put(partition, expected);
+      }
+    }
+    try {
+      if (!gaps.isEmpty()) {
+        seek(scan, gaps);
+      }
+    } finally {
+      records
+          .nextOffsets()
+          .forEach((partition, next) -> positions.put(new Reader(scan, partition), next.offset()));
+    }
+  }
+
+  /** Fails the job when it processes its next record. */
+  void fence(RuntimeException reason) {
+    fence = reason;
   }
 
   void onProcessed() {
+    RuntimeException reason = fence;
+    if (reason != null) {
+      throw reason;
+    }
     processed.increment();
   }
 
@@ -36,37 +92,18 @@ public final class Progress {
     return fetches.get();
   }
 
-  /** Returns the number of records that the sources have passed on or skipped. */
-  public long processed() {
-    return processed.sum();
-  }
-
-  /** Returns the partitions that the sources read. */
-  public List<TopicPartition> partitions() {
-    return positions.keySet().stream().map(Reader::partition).distinct().toList();
-  }
-
-  /** Returns the number of offsets before the given end offsets that remain to be processed. */
-  public long lag(Map<TopicPartition, Long> ends) {
-    return unfetched(ends) + Math.max(0, fetched.get() - processed.sum());
-  }
-
-  /** Returns a condition that holds once the records before the given offsets are processed. */
-  public BooleanSupplier hasProcessed(Map<TopicPartition, Long> ends) {
-    AtomicLong target = new AtomicLong(Long.MAX_VALUE);
-    return () -> {
-      if (unfetched(ends) == 0) {
-        target.compareAndSet(Long.MAX_VALUE, fetched.get());
-      }
-      return processed.sum() >= target.get();
-    };
-  }
-
-  private long unfetched(Map<TopicPartition, Long> ends) {
-    return positions.entrySet().stream()
-        .mapToLong(entry ->
-            Math.max(0, ends.getOrDefault(entry.getKey().partition(), 0L) - entry.getValue()))
-        .sum();
+  JobReport report(long invalid, long invalidInTables) {
+    // The positions are read first, so that the count includes all records before them.
+    List<JobReport.Position> current =
+        positions.entrySet().stream()
+            .map(entry ->
+                new JobReport.Position(
+                    entry.getKey().partition().topic(),
+                    entry.getKey().partition().partition(),
+                    entry.getValue()))
+            .toList();
+    return new JobReport(
+        current, fetched.get(), processed.sum(), invalid + deleted.sum(), invalidInTables, problem);
   }
 
   /**
@@ -78,7 +115,7 @@ public final class Progress {
     static final String JOB = "milena.sql.job";
     static final String SCAN = "milena.sql.scan";
 
-    private Progress progress = new Progress();
+    private @Nullable Progress progress;
     private String scan = "";
 
     @Override
@@ -89,12 +126,9 @@ public final class Progress {
 
     @Override
     public ConsumerRecords<byte[], byte[]> onConsume(ConsumerRecords<byte[], byte[]> records) {
-      progress.fetched.addAndGet(records.count());
-      progress.fetches.incrementAndGet();
-      records
-          .nextOffsets()
-          .forEach((partition, next) ->
-              progress.positions.put(new Reader(scan, partition), next.offset()));
+      if (progress != null) {
+        progress.onFetch(scan, records);
+      }
       return records;
     }
 

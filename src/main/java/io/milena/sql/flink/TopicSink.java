@@ -6,6 +6,7 @@ import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.format.JsonStyle;
 import io.milena.sql.format.JsonValues;
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.kafka.Cluster;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
 import java.util.List;
@@ -34,12 +35,12 @@ final class TopicSink {
 
   private TopicSink() {}
 
-  static Sink<RowData> of(Definition definition, JobContext job, Durability durability) {
-    Properties producer = job.cluster().producerProperties();
+  static Sink<RowData> of(Definition definition, JobContext job, RunSettings runSettings) {
+    Properties producer = Cluster.producerProperties(job.clientSettings());
     producer.put("register.producer.metrics", "false");
     KafkaSinkBuilder<RowData> sink =
         KafkaSink.<RowData>builder().setRecordSerializer(new Encoder(job.id(), definition));
-    Durability.Transactions transactions = durability.transactions();
+    RunSettings.Transactions transactions = runSettings.transactions();
     if (transactions == null) {
       return sink.setKafkaProducerConfig(producer)
           .setDeliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
@@ -50,6 +51,7 @@ final class TopicSink {
         Long.toString(transactions.timeout().toMillis()));
     return new CheckedKafkaSink(
         job.id(),
+        runSettings.run().path().toAbsolutePath().toString(),
         sink.setKafkaProducerConfig(producer)
             .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)
             .setTransactionalIdPrefix(transactions.idPrefix())
@@ -73,7 +75,7 @@ final class TopicSink {
 
     @Override
     public void open(SerializationSchema.InitializationContext context, KafkaSinkContext sink) {
-      codec = JobContext.of(jobId).codec(definition);
+      codec = JobContext.open(jobId, context.getUserCodeClassLoader()).codec(definition);
       // A rejected schema must fail the query. Later, it would make every row a dead letter.
       codec.registerSchemas();
     }

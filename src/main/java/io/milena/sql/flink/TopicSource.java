@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.bridge.FlinkTypes;
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.kafka.Cluster;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.plan.Scan;
@@ -18,6 +19,7 @@ import org.apache.flink.api.common.eventtime.WatermarkOutput;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.DeserializationSchema;
 import org.apache.flink.api.common.typeinfo.TypeInformation;
+import org.apache.flink.api.connector.source.Source;
 import org.apache.flink.connector.kafka.source.KafkaSource;
 import org.apache.flink.connector.kafka.source.KafkaSourceBuilder;
 import org.apache.flink.connector.kafka.source.enumerator.initializer.OffsetsInitializer;
@@ -111,17 +113,17 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
     };
   }
 
-  private KafkaSource<RowData> source(TypeInformation<RowData> type) {
+  private Source<RowData, ?, ?> source(TypeInformation<RowData> type) {
     KafkaSourceBuilder<RowData> source =
         KafkaSource.<RowData>builder()
-            .setProperties(job.cluster().consumerProperties())
+            .setProperties(Cluster.consumerProperties(job.clientSettings()))
             .setProperty(
                 ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, Progress.Interceptor.class.getName())
             .setProperty(Progress.Interceptor.JOB, job.id())
             .setProperty(Progress.Interceptor.SCAN, scan.name())
             .setProperty("register.consumer.metrics", "false")
             .setClientIdPrefix(
-                "milena-sql-" + job.id() + "-" + Integer.toHexString(scan.name().hashCode()))
+                "milena-sql-%x-%x".formatted(job.id().hashCode(), scan.name().hashCode()))
             .setTopics(scan.definition().topic())
             .setStartingOffsets(
                 scan.kind() == Scan.Kind.CHANGELOG
@@ -136,11 +138,14 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
                     type));
     return isBounded
         ? source.setBounded(offsets.end()).build()
-        : source
-            .setProperty(
-                "partition.discovery.interval.ms",
-                Long.toString(PARTITION_DISCOVERY_INTERVAL.toMillis()))
-            .build();
+        : new ObservedSource(
+            job.id(),
+            scan.name(),
+            source
+                .setProperty(
+                    "partition.discovery.interval.ms",
+                    Long.toString(PARTITION_DISCOVERY_INTERVAL.toMillis()))
+                .build());
   }
 
   private WatermarkStrategy<RowData> watermarks() {

@@ -57,7 +57,7 @@ public final class Cluster implements AutoCloseable {
 
   private static final int SAMPLED_PARTITIONS_MAX = 16;
 
-  private final Map<String, String> properties;
+  private final Map<String, String> settings;
   private final Admin admin;
   private final Producer<byte[], byte[]> producer;
   private final SchemaLookup schemas;
@@ -66,18 +66,16 @@ public final class Cluster implements AutoCloseable {
   /**
    * Creates the clients without waiting for the cluster.
    *
-   * @param properties the bootstrap servers and the security settings
+   * @param settings the bootstrap servers and the security settings
    */
-  public Cluster(Map<String, String> properties, SchemaLookup schemas) {
-    this.properties = new HashMap<>(properties);
-    this.properties.put(CommonClientConfigs.METRIC_REPORTER_CLASSES_CONFIG, "");
-    this.properties.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, "false");
+  public Cluster(Map<String, String> settings, SchemaLookup schemas) {
+    this.settings = Map.copyOf(settings);
     this.schemas = schemas;
-    Properties adminProperties = properties();
+    Properties adminProperties = properties(settings);
     adminProperties.put(
         CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, Long.toString(TIMEOUT.toMillis()));
     this.admin = Admin.create(adminProperties);
-    Properties producerProperties = producerProperties();
+    Properties producerProperties = producerProperties(settings);
     producerProperties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, Long.toString(TIMEOUT.toMillis()));
     this.producer =
         new KafkaProducer<>(
@@ -85,14 +83,21 @@ public final class Cluster implements AutoCloseable {
     this.deadLetters = new DeadLetters(this);
   }
 
-  /** Returns a copy of the settings that all clients of this user share. */
-  public Properties properties() {
-    return Utils.mkProperties(properties);
+  /** Returns the bootstrap servers and the security settings of this user's clients. */
+  public Map<String, String> settings() {
+    return settings;
+  }
+
+  private static Properties properties(Map<String, String> settings) {
+    Properties properties = Utils.mkProperties(settings);
+    properties.put(CommonClientConfigs.METRIC_REPORTER_CLASSES_CONFIG, "");
+    properties.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, "false");
+    return properties;
   }
 
   /** Returns the settings of a consumer that reads committed records and has no group. */
-  public Properties consumerProperties() {
-    Properties consumer = properties();
+  public static Properties consumerProperties(Map<String, String> settings) {
+    Properties consumer = properties(settings);
     consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
     consumer.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, "false");
     consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
@@ -103,18 +108,18 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Returns the settings of a producer that favors latency and uses little memory. */
-  public Properties producerProperties() {
-    Properties settings = properties();
-    settings.put(ProducerConfig.LINGER_MS_CONFIG, "0");
-    settings.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Integer.toString(4 << 20));
-    return settings;
+  public static Properties producerProperties(Map<String, String> settings) {
+    Properties producer = properties(settings);
+    producer.put(ProducerConfig.LINGER_MS_CONFIG, "0");
+    producer.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Integer.toString(4 << 20));
+    return producer;
   }
 
   /** Creates a consumer that is assigned the given partitions. */
   public KafkaConsumer<byte[], byte[]> consumer(Collection<TopicPartition> partitions) {
     KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
-            consumerProperties(), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+            consumerProperties(settings), new ByteArrayDeserializer(), new ByteArrayDeserializer());
     consumer.assign(partitions);
     return consumer;
   }
@@ -190,6 +195,22 @@ public final class Cluster implements AutoCloseable {
             new StatementException(
                 "Topic '%s' does not exist. SHOW TOPICS lists the topics.".formatted(name)))
         .require(operation);
+  }
+
+  /**
+   * Checks that the user can still read a topic that a query has begun to read. Its consumer would
+   * not notice that the topic was created again, and a table in memory needs no fetch.
+   *
+   * @param id the topic's ID when the query was created
+   */
+  public Topic requireUnchanged(String name, String id) {
+    Topic topic = require(name, AclOperation.READ);
+    if (!topic.id().toString().equals(id)) {
+      throw new StatementException(
+          "Topic '%s' was deleted and created again, so the query's offsets are invalid. Stop the query and create it again."
+              .formatted(name));
+    }
+    return topic;
   }
 
   /** Creates a topic unless it exists, and waits until clients can see it. */

@@ -57,6 +57,10 @@ public final class SkippedRecords {
     }
   }
 
+  public boolean isPersistent() {
+    return isPersistent;
+  }
+
   public synchronized long count() {
     return count;
   }

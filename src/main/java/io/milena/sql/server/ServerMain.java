@@ -7,6 +7,7 @@ import io.milena.files.PidFile;
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.engine.Engine;
+import io.milena.sql.engine.Hosting;
 import io.milena.sql.flink.EmbeddedFlink;
 import io.milena.sql.kafka.StatementException;
 import java.io.IOException;
@@ -84,8 +85,7 @@ public final class ServerMain {
             flink,
             metastore,
             users::named,
-            serverId(directory),
-            directory.checkpoints(),
+            new Hosting(flink, serverId(directory), directory.checkpoints()),
             ServerMain::halt);
     RestApi api = new RestApi(engine, users, settings);
     Executor requests =

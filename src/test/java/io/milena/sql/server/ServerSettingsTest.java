@@ -34,7 +34,7 @@ class ServerSettingsTest {
     "listeners, https://127.0.0.1:8088, no TLS",
     "ksql.service.id, a/b, letters",
     "processing.guarantee, never, at_least_once or",
-    "parallelism.default, 2, not a setting"
+    "pipeline.jars, a.jar, not a setting"
   })
   void rejectsInvalidSetting(String name, String value, String reason) {
     assertThatThrownBy(() -> ServerSettings.of(Map.of(name, value)))

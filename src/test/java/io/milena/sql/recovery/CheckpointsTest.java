@@ -1,4 +1,4 @@
-package io.milena.sql.engine;
+package io.milena.sql.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,7 +33,7 @@ class CheckpointsTest {
     }
 
     assertThat(newestFirst).containsExactly("10/savepoint-0a", "10/chk-10", "10/chk-9", "9/chk-50");
-    assertThat(checkpoints.nextRun()).hasFileName("12");
+    assertThat(checkpoints.nextRun().path()).hasFileName("12");
   }
 
   @Test
@@ -43,7 +43,7 @@ class CheckpointsTest {
     Files.createDirectories(directory.resolve("3"));
     Files.createDirectories(directory.resolve("5"));
 
-    checkpoints.prune(directory.resolve("5"));
+    checkpoints.prune(new RunDirectory(directory.resolve("5")));
 
     assertThat(directory.toFile().list()).containsExactlyInAnyOrder("2", "4", "5");
   }

@@ -1,9 +1,8 @@
-package io.milena.sql.engine;
+package io.milena.sql.recovery;
 
 import io.milena.files.AtomicFileWriter;
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
-import io.milena.sql.flink.Durability;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -13,13 +12,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
 
 /**
  * The checkpoints of one persistent query. Each run has a numbered directory of its own, and does
  * not depend on the files of earlier runs once it has completed a checkpoint.
  */
-record Checkpoints(Path directory) {
+public record Checkpoints(Path directory) {
+
+  /** The older checkpoints replace those whose transactions were aborted. */
+  public static final int RETAINED = 3;
 
   /** Flink writes this file last and atomically, so it marks a complete checkpoint. */
   private static final String METADATA = "_metadata";
@@ -27,9 +30,10 @@ record Checkpoints(Path directory) {
   private static final String CHECKPOINT_PREFIX = "chk-";
 
   private static final String QUERY = "query.json";
+  private static final String SINK_ID = "sink.id";
 
   /** Creates the directory if necessary, and records the query that may use it. */
-  void assignTo(StoredQuery query) throws IOException {
+  public void assignTo(StoredQuery query) throws IOException {
     Files.createDirectories(directory);
     AtomicFileWriter.write(directory.resolve(QUERY), Metastore.toJson(query.withPaused(false)));
     AtomicFileWriter.syncDirectory(directory.getParent());
@@ -39,57 +43,77 @@ record Checkpoints(Path directory) {
    * Returns whether this server has created the query. The metastore alone is not trusted, because
    * any writer of its topic could run a query with another user's permissions.
    */
-  boolean isAssignedTo(StoredQuery query) {
+  public boolean isAssignedTo(StoredQuery query) {
+    return assignee().filter(query.withPaused(false)::equals).isPresent();
+  }
+
+  /** Returns the query that the directory was assigned to, unless that cannot be read. */
+  public Optional<StoredQuery> assignee() {
     try {
-      return Metastore.parseQuery(Files.readString(directory.resolve(QUERY)))
-          .equals(query.withPaused(false));
+      return Optional.of(Metastore.parseQuery(Files.readString(directory.resolve(QUERY))));
     } catch (IOException _) {
-      return false;
+      return Optional.empty();
     }
   }
 
+  /** Returns whether the query has written to no other topic. The first call records the ID. */
+  public boolean belongsToSink(Uuid topicId) throws IOException {
+    Path file = directory.resolve(SINK_ID);
+    if (!Files.exists(file)) {
+      AtomicFileWriter.write(file, topicId.toString());
+    }
+    return Files.readString(file).equals(topicId.toString());
+  }
+
+  /** Returns the checkpoints of all queries in a directory. */
+  public static List<Checkpoints> listAll(Path parent) {
+    return children(parent).filter(Files::isDirectory).map(Checkpoints::new).toList();
+  }
+
   /** Returns the directory for a new run, without creating it. */
-  Path nextRun() {
-    return directory.resolve(
-        Long.toString(runs().stream().mapToLong(Checkpoints::number).max().orElse(0) + 1));
+  public RunDirectory nextRun() {
+    return new RunDirectory(
+        directory.resolve(
+            Long.toString(runs().stream().mapToLong(Checkpoints::number).max().orElse(0) + 1)));
+  }
+
+  /** Returns the runs whose jobs may still be running. */
+  public List<RunDirectory> leasedRuns() {
+    return runs().stream().map(RunDirectory::new).filter(RunDirectory::hasLease).toList();
   }
 
   /** Returns the newest checkpoint or savepoint. */
-  Optional<Path> latest() {
+  public Optional<Path> latest() {
     return all().reversed().stream().findFirst();
   }
 
   /**
    * Returns the time at which the newest checkpoint was completed, in milliseconds since the epoch.
    */
-  Optional<Long> latestTimeMs() {
+  public Optional<Long> latestTimeMs() {
     return latest()
         .map(checkpoint -> checkpoint.resolve(METADATA).toFile().lastModified())
         .filter(time -> time > 0);
   }
 
   /** Durably invalidates the newest checkpoint. */
-  void discardLatest() throws IOException {
+  public void discardLatest() throws IOException {
     Path latest = latest().orElseThrow();
     Files.delete(latest.resolve(METADATA));
     AtomicFileWriter.syncDirectory(latest);
   }
 
   /** Deletes the finished runs that have none of the newest checkpoints. */
-  void prune(Path currentRun) throws IOException {
-    List<Path> retained =
-        all().reversed().stream()
-            .limit(Durability.RETAINED_CHECKPOINTS)
-            .map(Path::getParent)
-            .toList();
+  public void prune(RunDirectory current) throws IOException {
+    List<Path> retained = all().reversed().stream().limit(RETAINED).map(Path::getParent).toList();
     for (Path run : runs()) {
-      if (!run.equals(currentRun) && !retained.contains(run)) {
+      if (!run.equals(current.path()) && !retained.contains(run)) {
         Utils.delete(run.toFile());
       }
     }
   }
 
-  void delete() throws IOException {
+  public void delete() throws IOException {
     Utils.delete(directory.toFile());
   }
 

@@ -6,18 +6,18 @@ import org.apache.flink.util.ExceptionUtils;
  * Reports that the cluster has aborted a transaction that a checkpoint was going to commit. The
  * query must resume from an earlier checkpoint, or it would lose the rows of that transaction.
  */
-public final class ExpiredTransactionException extends RuntimeException {
+public final class AbortedTransactionException extends RuntimeException {
 
-  ExpiredTransactionException(String transactionalId) {
-    super("Transaction " + transactionalId + " expired before it was committed.");
+  AbortedTransactionException(String transactionalId) {
+    super("Transaction " + transactionalId + " was aborted before it was committed.");
   }
 
   /** Returns whether a job has failed for this reason. */
   public static boolean isCauseOf(Throwable failure) {
     return ExceptionUtils.findSerializedThrowable(
             failure,
-            ExpiredTransactionException.class,
-            ExpiredTransactionException.class.getClassLoader())
+            AbortedTransactionException.class,
+            AbortedTransactionException.class.getClassLoader())
         .isPresent();
   }
 }

@@ -1,0 +1,79 @@
+package io.milena.sql.flink;
+
+import io.milena.sql.recovery.JobReport;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.flink.api.common.JobID;
+import org.apache.flink.core.execution.SavepointFormatType;
+import org.apache.flink.runtime.jobmaster.JobResult;
+import org.apache.flink.runtime.minicluster.MiniCluster;
+import org.jspecify.annotations.Nullable;
+
+/** A job in the server's process. */
+final class EmbeddedJob implements RunningJob {
+
+  private final MiniCluster cluster;
+  private final JobID id;
+  private final JobContext context;
+  private final CompletableFuture<Optional<Throwable>> end;
+  private volatile @Nullable Throwable abortReason;
+
+  EmbeddedJob(MiniCluster cluster, JobID id, JobContext context) {
+    this.cluster = cluster;
+    this.id = id;
+    this.context = context;
+    this.end = cluster.requestJobResult(id).handle(this::failure);
+  }
+
+  private Optional<Throwable> failure(@Nullable JobResult result, @Nullable Throwable unknown) {
+    if (result == null) {
+      return Optional.ofNullable(unknown);
+    }
+    return result.isSuccess()
+        ? Optional.empty()
+        : Optional.ofNullable(abortReason)
+            .or(() ->
+                result
+                    .getSerializedThrowable()
+                    .map(cause -> cause.deserializeError(EmbeddedJob.class.getClassLoader())));
+  }
+
+  JobContext context() {
+    return context;
+  }
+
+  /** Cancels the job, which then counts as failed. */
+  void abort(Throwable reason) {
+    abortReason = reason;
+    cancel();
+  }
+
+  @Override
+  public CompletableFuture<Optional<Throwable>> end() {
+    return end;
+  }
+
+  @Override
+  public JobReport report() {
+    return context.report();
+  }
+
+  @Override
+  public void cancel() {
+    if (!end.isDone()) {
+      cluster.cancelJob(id);
+    }
+  }
+
+  @Override
+  public CompletableFuture<?> checkpoint() {
+    return cluster.triggerCheckpoint(id);
+  }
+
+  @Override
+  public CompletableFuture<?> suspend(Path directory) {
+    return cluster.stopWithSavepoint(
+        id, directory.toUri().toString(), false, SavepointFormatType.NATIVE);
+  }
+}

@@ -1,0 +1,135 @@
+package io.milena.sql.flink;
+
+import static java.util.stream.Collectors.toMap;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.flink.api.common.typeinfo.TypeInformation;
+import org.apache.flink.api.connector.source.Boundedness;
+import org.apache.flink.api.connector.source.ReaderOutput;
+import org.apache.flink.api.connector.source.Source;
+import org.apache.flink.api.connector.source.SourceEvent;
+import org.apache.flink.api.connector.source.SourceReader;
+import org.apache.flink.api.connector.source.SourceReaderContext;
+import org.apache.flink.api.connector.source.SplitEnumerator;
+import org.apache.flink.api.connector.source.SplitEnumeratorContext;
+import org.apache.flink.api.java.typeutils.ResultTypeQueryable;
+import org.apache.flink.connector.kafka.source.KafkaSource;
+import org.apache.flink.connector.kafka.source.enumerator.KafkaSourceEnumState;
+import org.apache.flink.connector.kafka.source.split.KafkaPartitionSplit;
+import org.apache.flink.core.io.InputStatus;
+import org.apache.flink.core.io.SimpleVersionedSerializer;
+import org.apache.flink.table.data.RowData;
+
+/**
+ * Flink's Kafka source, except that it reports the offset at which it begins to read each
+ * partition. After a restore, only the source knows these offsets.
+ */
+record ObservedSource(String jobId, String scan, KafkaSource<RowData> source)
+    implements Source<RowData, KafkaPartitionSplit, KafkaSourceEnumState>,
+        ResultTypeQueryable<RowData> {
+
+  @Override
+  public SourceReader<RowData, KafkaPartitionSplit> createReader(SourceReaderContext context)
+      throws Exception {
+    Progress progress = JobContext.open(jobId, context.getUserCodeClassLoader()).progress();
+    return new Reader(source.createReader(context), progress, scan);
+  }
+
+  @Override
+  public Boundedness getBoundedness() {
+    return source.getBoundedness();
+  }
+
+  @Override
+  public SplitEnumerator<KafkaPartitionSplit, KafkaSourceEnumState> createEnumerator(
+      SplitEnumeratorContext<KafkaPartitionSplit> context) {
+    return source.createEnumerator(context);
+  }
+
+  @Override
+  public SplitEnumerator<KafkaPartitionSplit, KafkaSourceEnumState> restoreEnumerator(
+      SplitEnumeratorContext<KafkaPartitionSplit> context, KafkaSourceEnumState state)
+      throws Exception {
+    return source.restoreEnumerator(context, state);
+  }
+
+  @Override
+  public SimpleVersionedSerializer<KafkaPartitionSplit> getSplitSerializer() {
+    return source.getSplitSerializer();
+  }
+
+  @Override
+  public SimpleVersionedSerializer<KafkaSourceEnumState> getEnumeratorCheckpointSerializer() {
+    return source.getEnumeratorCheckpointSerializer();
+  }
+
+  @Override
+  public TypeInformation<RowData> getProducedType() {
+    return source.getProducedType();
+  }
+
+  @SuppressWarnings("try") // Flink declares that close() throws Exception.
+  private record Reader(
+      SourceReader<RowData, KafkaPartitionSplit> reader, Progress progress, String scan)
+      implements SourceReader<RowData, KafkaPartitionSplit> {
+
+    @Override
+    public void addSplits(List<KafkaPartitionSplit> splits) {
+      progress.seek(
+          scan,
+          splits.stream()
+              .collect(
+                  toMap(
+                      KafkaPartitionSplit::getTopicPartition,
+                      KafkaPartitionSplit::getStartingOffset)));
+      reader.addSplits(splits);
+    }
+
+    @Override
+    public void start() {
+      reader.start();
+    }
+
+    @Override
+    public InputStatus pollNext(ReaderOutput<RowData> output) throws Exception {
+      return reader.pollNext(output);
+    }
+
+    @Override
+    public List<KafkaPartitionSplit> snapshotState(long checkpointId) {
+      return reader.snapshotState(checkpointId);
+    }
+
+    @Override
+    public CompletableFuture<Void> isAvailable() {
+      return reader.isAvailable();
+    }
+
+    @Override
+    public void notifyNoMoreSplits() {
+      reader.notifyNoMoreSplits();
+    }
+
+    @Override
+    public void handleSourceEvents(SourceEvent event) {
+      reader.handleSourceEvents(event);
+    }
+
+    @Override
+    public void notifyCheckpointComplete(long checkpointId) throws Exception {
+      reader.notifyCheckpointComplete(checkpointId);
+    }
+
+    @Override
+    public void pauseOrResumeSplits(Collection<String> paused, Collection<String> resumed) {
+      reader.pauseOrResumeSplits(paused, resumed);
+    }
+
+    @Override
+    public void close() throws Exception {
+      reader.close();
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.milena.sql.recovery;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The progress of a job at one moment. The counts begin when the job starts.
+ *
+ * @param positions the partitions that the sources have begun to read
+ * @param fetched the number of records that the sources have fetched
+ * @param processed the number of those that they have passed on or skipped
+ * @param skipped the number of invalid records, and of offsets that were deleted before being read
+ * @param skippedInTables the number of invalid records in the tables that the job looks up
+ * @param problem the most recent problem that did not stop the job
+ */
+public record JobReport(
+    List<Position> positions,
+    long fetched,
+    long processed,
+    long skipped,
+    long skippedInTables,
+    @Nullable String problem) {
+
+  /** The report of a job that has not started. */
+  public static final JobReport NONE = new JobReport(List.of(), 0, 0, 0, 0, null);
+
+  /** The next offset that one source fetches from a partition. */
+  public record Position(String topic, int partition, long offset) {
+    TopicPartition topicPartition() {
+      return new TopicPartition(topic, partition);
+    }
+  }
+
+  /** Combines the reports of two TaskManagers, each of which has its own copy of a table. */
+  JobReport plus(JobReport other) {
+    return new JobReport(
+        Stream.concat(positions.stream(), other.positions.stream()).toList(),
+        fetched + other.fetched,
+        processed + other.processed,
+        skipped + other.skipped,
+        Math.max(skippedInTables, other.skippedInTables),
+        other.problem == null ? problem : other.problem);
+  }
+
+  /** Returns a copy with another problem. */
+  public JobReport withProblem(String newProblem) {
+    return new JobReport(positions, fetched, processed, skipped, skippedInTables, newProblem);
+  }
+
+  /** Returns the partitions that the sources read. */
+  public List<TopicPartition> partitions() {
+    return positions.stream().map(Position::topicPartition).distinct().toList();
+  }
+
+  /** Returns the number of offsets before the given end offsets that remain to be processed. */
+  public long lag(Map<TopicPartition, Long> ends) {
+    return unfetched(ends) + Math.max(0, fetched - processed);
+  }
+
+  /** Returns the number of offsets before the given end offsets that remain to be fetched. */
+  public long unfetched(Map<TopicPartition, Long> ends) {
+    return positions.stream()
+        .mapToLong(
+            each -> Math.max(0, ends.getOrDefault(each.topicPartition(), 0L) - each.offset()))
+        .sum();
+  }
+}
