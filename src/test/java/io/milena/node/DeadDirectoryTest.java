@@ -2,6 +2,8 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.http.HttpClients;
+import io.milena.metadata.image.MetadataImage;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -191,8 +193,21 @@ class DeadDirectoryTest {
     nodes.get(2).close();
     Utils.delete(two.toFile());
     Files.createDirectory(two);
-    start(2);
-    Await.until(() -> isEverywhereInSync(admin), "the replicas are copied again");
+    try (HttpClients first = new HttpClients(nodes.get(1).http())) {
+      Await.until(
+          () -> first.get("/health/safe-to-stop").body().contains("at risk: 4 partition(s)"),
+          "node 1 is the only in-sync replica");
+      assertThat(first.get("/health/safe-to-stop?wait=1").statusCode()).isEqualTo(503);
+      start(2);
+      try (HttpClients second = new HttpClients(nodes.get(2).http())) {
+        Await.until(() -> second.get("/health/ready").statusCode() == 200, "node 2 is ready");
+      }
+      MetadataImage image = nodes.get(2).image();
+      assertThat(image.topic(TOPIC).partitions())
+          .allMatch(partition -> image.replicaSetOf(partition).isr().contains(2));
+      Await.until(
+          () -> first.get("/health/safe-to-stop?wait=5").statusCode() == 200, "node 1 may stop");
+    }
     write(producer, 400);
     assertThat(inDirectory(admin, 2, two)).isNotEmpty();
     for (int partition : lost) {
