@@ -117,3 +117,23 @@ tests:
       - {series: 'milena_http_requests_seconds_count{instance="n2", status="404"}', values: 0+600x15}
     alert_rule_test: [{alertname: MilenaHttpErrors, eval_time: 4m, exp_alerts: []}]
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaHttpErrors", alertstate="firing"})', eval_time: 10m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_corruptions_unrepaired{instance="n1"}', values: 1x15}
+      - {series: 'milena_scrub_skipped{instance="n2"}', values: 1x15}
+      - {series: 'milena_corruptions_unrepaired{instance="n3"}', values: 1x3 0x12}
+    alert_rule_test: [{alertname: MilenaCorruptionUnrepaired, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaCorruptionUnrepaired", alertstate="firing"})', eval_time: 11m, exp_samples: [{value: 2}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_corruptions_repaired_total{instance="n1"}', values: 0x4 1x4}
+    alert_rule_test: [{alertname: MilenaCorruptionRepaired, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaCorruptionRepaired", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_scrub_age_seconds{instance="n1"}', values: 201x70}
+      - {series: 'milena_scrub_interval_seconds{instance="n1"}', values: 100x70}
+      - {series: 'milena_scrub_age_seconds{instance="n2"}', values: 201x70}
+      - {series: 'milena_scrub_interval_seconds{instance="n2"}', values: 0x70}
+    alert_rule_test: [{alertname: MilenaScrubOverdue, eval_time: 59m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaScrubOverdue", alertstate="firing"})', eval_time: 61m, exp_samples: [{value: 1}]}]

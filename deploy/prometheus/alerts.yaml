@@ -162,3 +162,26 @@ groups:
           summary: "The HTTP port of {{ $labels.instance }} returns {{ $value }} server errors (5xx) per second"
           description: "Group milena_http_requests_seconds_count by resource and status to find the failing requests."
           runbook_url: docs/operations/runbook.md#milenahttperrors
+      - alert: MilenaCorruptionUnrepaired
+        expr: milena_corruptions_unrepaired > 0 or milena_scrub_skipped > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has records that are corrupt or could not be verified"
+          description: "The node's log names the partitions, offsets and files."
+          runbook_url: docs/operations/runbook.md#milenacorruptionunrepaired
+      - alert: MilenaCorruptionRepaired
+        expr: increase(milena_corruptions_repaired_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired corrupt records"
+          description: "No records were lost, but the disk may be failing."
+          runbook_url: docs/operations/runbook.md#milenacorruptionrepaired
+      - alert: MilenaScrubOverdue
+        expr: milena_scrub_age_seconds > 2 * (milena_scrub_interval_seconds > 0)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not completed a scrub pass for twice its interval"
+          description: "Raise milena.scrub.max-bytes-per-second."
+          runbook_url: docs/operations/runbook.md#milenascruboverdue
