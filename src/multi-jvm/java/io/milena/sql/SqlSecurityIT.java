@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.NodeProcess;
 import io.milena.files.PropertiesFile;
+import io.milena.network.transport.TlsContext;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,6 +59,7 @@ class SqlSecurityIT {
         NodeProcess.start(
             directory.resolve("node"),
             "milena.secure=true",
+            "milena.http=127.0.0.1:0",
             "delegation.token.expiry.time.ms=30000",
             "connections.max.reauth.ms=10000");
     administrator = PropertiesFile.read(node.data().resolve("client.properties"));
@@ -100,6 +103,47 @@ class SqlSecurityIT {
     assertThatThrownBy(call)
         .isInstanceOf(SqlClient.RejectedException.class)
         .hasMessageContaining(reason);
+  }
+
+  /** Returns a client of the node's HTTPS port. */
+  private static SqlClient throughNode(String name, String password) throws IOException {
+    return SqlClient.of("https://" + node.http(), name, password)
+        .useTls(TlsContext.ofClient(administrator).socketFactory());
+  }
+
+  @Test
+  void nodeRelaysRequestsWithThePermissionsOfTheirUser() throws Exception {
+    createUser("nia");
+    SqlClient nia = throughNode("nia", password("nia"));
+
+    assertDenied(() -> throughNode("nia", "wrong").info(), "credentials");
+    assertDenied(() -> nia.execute("DESCRIBE salaries"), "authoriz");
+    nia.execute(
+        """
+        CREATE STREAM nia_notes (v INT) WITH (KAFKA_TOPIC = 'nia-notes', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        INSERT INTO nia_notes VALUES (1)\
+        """);
+    // A query ends with the HTTP session of its user, which lasts only 10 s here.
+    Await.await("the user reads the row")
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> SqlServerProcess.rows(nia, "SELECT v FROM nia_notes").equals(List.of("[1]")));
+  }
+
+  @Test
+  void commandLineUsesServerThroughNode() throws Exception {
+    String output =
+        server.command(
+            0,
+            "sql --output json --service default",
+            "--command-config",
+            node.data().resolve("client.properties").toString(),
+            "--data",
+            directory.resolve("unused").toString(),
+            "-e",
+            "SHOW TABLES");
+
+    assertThat(output).contains("SALARIES");
+    assertThat(directory.resolve("unused")).doesNotExist();
   }
 
   @Test

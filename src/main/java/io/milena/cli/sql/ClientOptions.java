@@ -1,10 +1,10 @@
 package io.milena.cli.sql;
 
-import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Output;
 import io.milena.sql.client.SqlClient;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -26,30 +26,38 @@ final class ClientOptions {
       names = "--server",
       paramLabel = "URL",
       description =
-          "Use the running server of another local user, and authenticate with your password for"
-              + " the secured cluster.")
+          "The HTTP port of a node, which relays statements to a running SQL server. Default: your"
+              + " own server, or else the HTTP port of a bootstrap server.")
   private @Nullable String url;
+
+  @Option(
+      names = "--service",
+      paramLabel = "ID",
+      description = "Use the running server with this ksql.service.id, through a node.")
+  private @Nullable String service;
 
   @Mixin private LocalServer server = new LocalServer();
   @Mixin private Connection connection = new Connection();
 
   SqlClient connect(Output output) throws IOException, InterruptedException {
-    if (url != null && !url.matches("https://.+|http://(localhost|127\\.[\\d.]+|\\[::1]):\\d+/?")) {
-      throw CliException.usage(
-          "--server must be a loopback address such as http://127.0.0.1:8088, or use https, because"
-              + " it receives your password");
+    SqlClient client;
+    if (url != null) {
+      client = RemoteServer.at(url, connection);
+    } else if (service != null) {
+      client = RemoteServer.throughNode(connection);
+    } else {
+      client = server.connect(connection, output);
     }
-    SqlClient client =
-        url == null
-            ? server.connect(connection, output)
-            : LocalServer.withPassword(url, connection);
+    if (service != null) {
+      client.useService(service);
+    }
     client.variables().putAll(variables);
     return client;
   }
 
   /** Returns the file for the shell's history, if the user has a directory for it. */
   Optional<Path> history() {
-    return url == null
+    return Files.exists(server.directory().settings())
         ? Optional.of(server.directory().path().resolve("history"))
         : Optional.empty();
   }

@@ -23,8 +23,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
-import org.apache.kafka.common.config.types.Password;
-import org.apache.kafka.common.security.JaasContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -114,16 +112,30 @@ final class LocalServer {
     Files.createDirectories(directory().temporary());
   }
 
-  /** Connects to the server as the caller, and first starts the server if none is running. */
+  /**
+   * Connects to a server as the caller. If this directory has no server for the cluster, it uses
+   * the one that the nodes relay to. Only for a local cluster does it start a new server, because
+   * persistent queries run only while their server does.
+   */
   SqlClient connect(Connection connection, Output output) throws IOException, InterruptedException {
+    requireCluster(connection);
+    if (hasRunFor(connection)) {
+      return connectLocally(connection, output);
+    }
+    if (!connection.addresses().stream().allMatch(RemoteServer::isLocal)) {
+      return RemoteServer.throughNode(connection);
+    }
+    Optional<SqlClient> running =
+        data == null ? RemoteServer.ifRunning(connection) : Optional.empty();
+    return running.isPresent() ? running.get() : connectLocally(connection, output);
+  }
+
+  private SqlClient connectLocally(Connection connection, Output output)
+      throws IOException, InterruptedException {
     Map<String, String> caller = clientSettings(connection);
     Optional<Map<String, String>> previous = storedSettings(connection);
-    requireCluster(connection);
     LocalService service = service();
     if (!service.isActive()) {
-      if (previous.isEmpty()) {
-        requireLocal(connection);
-      }
       var _ = start(LocalService.Mode.SUPERVISED, previous.orElse(caller), output);
     } else if (!service.isReady()) {
       output.note("waiting for the SQL server to start ...");
@@ -140,7 +152,21 @@ final class LocalServer {
                 SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG,
                 SslConfigs.SSL_KEYSTORE_KEY_CONFIG)
             .allMatch(name -> Objects.equals(caller.get(name), server.get(name)));
-    return isOperator ? SqlClient.of(endpoint) : withPassword(endpoint.url(), connection);
+    return isOperator ? SqlClient.of(endpoint) : RemoteServer.at(endpoint.url(), connection);
+  }
+
+  /**
+   * Lists that have a node in common, such as localhost:9092 and 127.0.0.1:9092, are equivalent.
+   */
+  private boolean hasRunFor(Connection connection) throws IOException {
+    return Files.exists(directory().settings())
+        && !Collections.disjoint(Connection.parseAll(storedBootstrap()), connection.addresses());
+  }
+
+  private String storedBootstrap() throws IOException {
+    return directory()
+        .readSettings()
+        .getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, "");
   }
 
   /** Returns the settings of the last start, which must have been for the caller's cluster. */
@@ -148,16 +174,13 @@ final class LocalServer {
     if (!Files.exists(directory().settings())) {
       return Optional.empty();
     }
-    Map<String, String> settings = directory().readSettings();
-    String bootstrap = settings.getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, "");
-    // Lists that have a node in common, such as localhost:9092 and 127.0.0.1:9092, are equivalent.
-    if (Collections.disjoint(Connection.parseAll(bootstrap), connection.addresses())) {
+    if (!hasRunFor(connection)) {
       throw new CliException(
           ExitCode.CONFLICT,
           "the SQL server in %s is for the cluster at %s: specify that with --bootstrap, choose another directory with --data, or change it with 'bin/milena sql start'"
-              .formatted(directory().path(), bootstrap));
+              .formatted(directory().path(), storedBootstrap()));
     }
-    return Optional.of(settings);
+    return Optional.of(directory().readSettings());
   }
 
   static void requireCluster(Connection connection) {
@@ -166,36 +189,5 @@ final class LocalServer {
             .userProperties()
             .getOrDefault(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, "PLAINTEXT")
             .equals("PLAINTEXT"));
-  }
-
-  /** Persistent queries run only while the server does, which should be a deliberate choice. */
-  private static void requireLocal(Connection connection) {
-    if (!connection.addresses().stream()
-        .allMatch(node -> !node.isUnresolved() && node.getAddress().isLoopbackAddress())) {
-      throw new CliException(
-          ExitCode.NOT_FOUND,
-          "no SQL server is running: start one for this cluster with 'bin/milena sql start --daemon --bootstrap %s'"
-              .formatted(connection.bootstrap()));
-    }
-  }
-
-  /** Creates a client that authenticates with the caller's user name and password. */
-  static SqlClient withPassword(String url, Connection connection) {
-    Map<String, ?> options =
-        Optional.ofNullable(connection.userProperties().get(SaslConfigs.SASL_JAAS_CONFIG))
-            .<Map<String, ?>>map(jaas ->
-                JaasContext.loadClientContext(
-                        Map.of(SaslConfigs.SASL_JAAS_CONFIG, new Password(jaas)))
-                    .configurationEntries()
-                    .getFirst()
-                    .getOptions())
-            .orElse(Map.of());
-    if (options.get("username") instanceof String user
-        && options.get("password") instanceof String password) {
-      return SqlClient.of(url, user, password);
-    }
-    throw CliException.usage(
-        "the SQL server was started with other credentials, and yours have no password: specify a"
-            + " SCRAM user with --command-config, or use your own server with --data");
   }
 }

@@ -26,6 +26,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigException;
@@ -364,6 +365,11 @@ public final class TlsContext {
       engine.setSSLParameters(parameters);
     }
     return engine;
+  }
+
+  /** Returns a factory for HTTPS clients, which verify the host name themselves. */
+  public SSLSocketFactory socketFactory() {
+    return loaded.engines().sslContext().getSocketFactory();
   }
 
   /** Performs a blocking client handshake on a connected socket. */

@@ -17,12 +17,15 @@ import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -47,11 +50,13 @@ public final class SqlClient {
   }
 
   private final String url;
-  private final String authorization;
+  private final @Nullable String authorization;
   private final Map<String, String> properties = new LinkedHashMap<>();
   private final Map<String, String> variables = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+  private @Nullable SSLSocketFactory tls;
+  private String query = "";
 
-  private SqlClient(String url, String authorization) {
+  private SqlClient(String url, @Nullable String authorization) {
     this.url = url.replaceFirst("/+$", "");
     this.authorization = authorization;
   }
@@ -65,6 +70,22 @@ public final class SqlClient {
   public static SqlClient of(String url, String user, String password) {
     return new SqlClient(
         url, "Basic " + Base64.getEncoder().encodeToString(Utils.utf8(user + ":" + password)));
+  }
+
+  /** Creates a client that sends no password, for an open cluster or a client certificate. */
+  public static SqlClient of(String url) {
+    return new SqlClient(url, null);
+  }
+
+  /** Replaces the JVM's default trust store and certificate for HTTPS, and returns this client. */
+  public SqlClient useTls(@Nullable SSLSocketFactory tls) {
+    this.tls = tls;
+    return this;
+  }
+
+  /** Selects the server that a node relays to by its {@code ksql.service.id}. */
+  public void useService(String service) {
+    query = "?service=" + URLEncoder.encode(service, UTF_8);
   }
 
   /** Returns the properties of the session, which the caller may change. */
@@ -104,10 +125,15 @@ public final class SqlClient {
 
   private HttpURLConnection send(String path, @Nullable JsonNode body) throws IOException {
     HttpURLConnection http =
-        (HttpURLConnection) URI.create(url + path).toURL().openConnection(Proxy.NO_PROXY);
+        (HttpURLConnection) URI.create(url + path + query).toURL().openConnection(Proxy.NO_PROXY);
     http.setConnectTimeout(CONNECT_TIMEOUT_MS);
     http.setInstanceFollowRedirects(false);
-    http.setRequestProperty("Authorization", authorization);
+    if (tls != null && http instanceof HttpsURLConnection https) {
+      https.setSSLSocketFactory(tls);
+    }
+    if (authorization != null) {
+      http.setRequestProperty("Authorization", authorization);
+    }
     if (body != null) {
       byte[] json = JSON.writeValueAsBytes(body);
       http.setDoOutput(true);
@@ -120,7 +146,7 @@ public final class SqlClient {
     }
     if (http.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED) {
       throw new RejectedException(
-          "The SQL server at " + url + " does not accept these credentials.");
+          url + " does not accept these credentials. Specify a SCRAM user with --command-config.");
     }
     if (http.getResponseCode() != HttpURLConnection.HTTP_OK) {
       try (InputStream error =
