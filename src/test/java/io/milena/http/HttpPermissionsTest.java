@@ -102,6 +102,7 @@ class HttpPermissionsTest {
       POST /ksql                                              | | {} | LOGIN
       POST /query                                             | | {} | LOGIN
       POST /query-stream                                      | | {} | LOGIN
+      POST /inserts-stream                                    | | {} | LOGIN
       POST /close-query                                       | | {} | LOGIN
       GET /produce                                            | topic=guarded | | WRITE TOPIC
       POST /transactions                                      | | {"records": [{"topic": "guarded", "value": 1}]} | WRITE TOPIC

@@ -66,6 +66,7 @@ public final class SqlEndpoints {
         new Endpoint("POST", "/ksql", this::relay),
         new Endpoint("POST", "/query", this::relay).streaming(),
         new Endpoint("POST", "/query-stream", this::relay).streaming(),
+        new Endpoint("POST", "/inserts-stream", this::relay),
         new Endpoint("POST", "/close-query", this::relay));
   }
 

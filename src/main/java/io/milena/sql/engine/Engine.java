@@ -1,5 +1,6 @@
 package io.milena.sql.engine;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.catalog.Metastore;
@@ -16,6 +17,7 @@ import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Inserts;
 import io.milena.sql.translate.Translator;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.kafka.common.acl.AclOperation;
@@ -141,6 +143,18 @@ public final class Engine implements AutoCloseable {
           descriptions.explain(request, request.query(explain.queryId()));
       default -> definitions.change(request.session(), request.text(), statement);
     };
+  }
+
+  /**
+   * Inserts rows, but none if one of them is invalid.
+   *
+   * @param target the name of a stream or a table, which may be in backticks
+   * @param rows JSON objects whose field names are columns
+   */
+  public void insert(Session session, String target, List<JsonNode> rows)
+      throws InterruptedException {
+    Request request = new Request(session, "", metastore.read());
+    insert(request, JsonInserts.statement(request, target, rows));
   }
 
   private void insert(Request request, Statement.InsertValues insert) throws InterruptedException {

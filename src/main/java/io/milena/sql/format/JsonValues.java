@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.sql.model.SqlType;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,16 @@ public final class JsonValues {
     } catch (JsonProcessingException impossible) {
       throw new UncheckedIOException(impossible);
     }
+  }
+
+  /**
+   * Converts JSON in the style of a query's result to a value.
+   *
+   * @throws io.milena.schema.payload.InvalidPayloadException if it does not have the type
+   */
+  public static @Nullable Object fromJson(JsonNode json, SqlType type) {
+    return new JsonReader(type, JsonStyle.RESULT, false)
+        .read(toText(json).getBytes(StandardCharsets.UTF_8), 0);
   }
 
   private static JsonNode struct(List<?> values, SqlType.Struct type, JsonStyle style) {

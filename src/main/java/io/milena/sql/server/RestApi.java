@@ -1,6 +1,10 @@
 package io.milena.sql.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -18,7 +22,10 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.syntax.Script;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
 import java.net.HttpURLConnection;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -33,7 +40,8 @@ final class RestApi implements HttpHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(RestApi.class);
   private static final int BODY_BYTES_MAX = SqlEndpoints.BODY_BYTES_MAX;
-  private static final JsonMapper JSON = new JsonMapper();
+  private static final JsonMapper JSON =
+      JsonMapper.builder().enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS).build();
 
   /** The error codes of ksqlDB, which begin with the HTTP status. */
   private static final int BAD_REQUEST = 40_000;
@@ -124,6 +132,7 @@ final class RestApi implements HttpHandler {
               exchange.accept().startsWith("application/json")
                   ? ResultWriter.Protocol.ARRAY
                   : ResultWriter.Protocol.DELIMITED);
+      case "POST /inserts-stream" -> insert(exchange, user);
       case "POST /close-query" -> {
         if (!engine.closeQuery(user, body(exchange).path("queryId").asText())) {
           throw new RequestException(BAD_REQUEST, "You have no running query with this queryId.");
@@ -134,7 +143,7 @@ final class RestApi implements HttpHandler {
           throw new RequestException(
               NOT_FOUND,
               "The server supports GET /info and /healthcheck, and POST /ksql, /query,"
-                  + " /query-stream and /close-query.");
+                  + " /query-stream, /inserts-stream and /close-query.");
     }
   }
 
@@ -203,6 +212,23 @@ final class RestApi implements HttpHandler {
     }
   }
 
+  private void insert(Exchange exchange, User user) throws IOException, InterruptedException {
+    List<JsonNode> values = values(exchange);
+    if (values.isEmpty() || !values.getFirst().path("target").isTextual()) {
+      throw new RequestException(
+          BAD_REQUEST, "Send {\"target\": \"NAME\"}, and then a JSON object for each row.");
+    }
+    JsonNode arguments = values.getFirst();
+    List<JsonNode> rows = values.subList(1, values.size());
+    engine.insert(session(user, arguments), arguments.path("target").asText(), rows);
+    try (Writer out =
+        new OutputStreamWriter(exchange.respond(HttpURLConnection.HTTP_OK, true), UTF_8)) {
+      for (int sequence = 0; sequence < rows.size(); sequence++) {
+        out.write(JSON.createObjectNode().put("status", "ok").put("seq", sequence) + "\n");
+      }
+    }
+  }
+
   private static List<Script.Entry> statements(JsonNode body) {
     JsonNode sql = body.has("ksql") ? body.path("ksql") : body.path("sql");
     if (!sql.isTextual()) {
@@ -232,6 +258,15 @@ final class RestApi implements HttpHandler {
   }
 
   private static JsonNode body(Exchange exchange) throws IOException {
+    List<JsonNode> values = values(exchange);
+    if (values.size() != 1) {
+      throw new RequestException(BAD_REQUEST, "The body must be one JSON object.");
+    }
+    return values.getFirst();
+  }
+
+  /** Parses a body that is a sequence of JSON values. */
+  private static List<JsonNode> values(Exchange exchange) throws IOException {
     byte[] body = exchange.body().readNBytes(BODY_BYTES_MAX + 1);
     if (body.length > BODY_BYTES_MAX) {
       throw new RequestException(
@@ -240,8 +275,12 @@ final class RestApi implements HttpHandler {
               + BODY_BYTES_MAX
               + " bytes. Send fewer statements at a time.");
     }
-    try {
-      return JSON.readTree(body);
+    try (JsonParser parser = JSON.createParser(body)) {
+      List<JsonNode> values = new ArrayList<>();
+      while (parser.nextToken() != null) {
+        values.add(parser.readValueAsTree());
+      }
+      return values;
     } catch (JsonProcessingException malformed) {
       throw new RequestException(
           BAD_REQUEST, "The request is not valid JSON: " + malformed.getOriginalMessage());
