@@ -15,11 +15,12 @@ export const v3 = path => `/v3/clusters/${session.cluster_id}${path}`;
 /** Returns the URL of an API path. It is relative to the console's URL, so that it also works behind a reverse proxy with a path prefix. */
 export const url = (path, query) => new URL(`..${path}${search(query)}`, location.origin + location.pathname).href;
 
-const failure = (status, message) => Object.assign(new Error(message), { status });
+const failure = (status, message, details) => Object.assign(new Error(message), { status, details });
 
 /**
  * @param {{query?: object, body?: object|string, headers?: object, signal?: AbortSignal}} options a string body must already be JSON
- * @returns {Promise<Response>} on failure, rejected with the node's error message and a `status`, which is 0 if the node did not respond
+ * @returns {Promise<Response>} on failure, rejected with the node's error message, its whole body as `details`, and a `status`, which is
+ *   0 if the node did not respond
  */
 export async function request(method, path, { query, body, headers, signal } = {}) {
   if (/\/\.\.?(\/|$)/.test(path)) throw failure(400, 'Browsers cannot request a resource named "." or "..". Use bin/milena instead.');
@@ -39,7 +40,7 @@ export async function request(method, path, { query, body, headers, signal } = {
   if (response.ok) return response;
   if (response.status === 401 && credentials && session.user) logOut(); // The password has changed or the token has expired.
   const errorBody = await response.json().catch(() => ({}));
-  throw failure(response.status, errorBody.message ?? `The node responded with ${response.status} ${response.statusText}`);
+  throw failure(response.status, errorBody.message ?? `The node responded with ${response.status} ${response.statusText}`, errorBody);
 }
 
 /** Parses JSON. An integer too large for a JavaScript number is returned as a string, which `number` formats without rounding. */

@@ -1,6 +1,6 @@
 // Hooks that load the data of a page. The node streams updates for as long as the page is visible.
 
-import { get, parse, request } from './api.js';
+import { parse, request, requestJson } from './api.js';
 import { useEffect, useRef, useState } from './html.js';
 import { search } from './route.js';
 
@@ -28,17 +28,26 @@ function useWhileVisible(effect, dependencies) {
   }, dependencies);
 }
 
+/** Yields the complete lines of a response until it ends or fails. A caller that stops early closes the connection. */
+export async function* linesOf(response) {
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  try {
+    while (true) {
+      const chunk = await reader.read().catch(() => ({ done: true }));
+      if (chunk.done) return;
+      const lines = (rest + chunk.value).split('\n');
+      rest = lines.pop();
+      yield* lines;
+    }
+  } finally {
+    reader.cancel().catch(() => {});
+  }
+}
+
 /** Reads a stream of JSON lines. It uses fetch because EventSource can neither send credentials nor report why a request was rejected. */
 async function readLines(path, signal, onLine) {
-  const reader = (await request('GET', path, { signal })).body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
-  while (true) {
-    const chunk = await reader.read().catch(() => ({ done: true }));
-    if (chunk.done) return;
-    const lines = (rest + chunk.value).split('\n');
-    rest = lines.pop();
-    for (const line of lines) onLine(parse(line));
-  }
+  for await (const line of linesOf(await request('GET', path, { signal }))) onLine(parse(line));
 }
 
 /**
@@ -71,14 +80,14 @@ export function useLive(path, query) {
   return state;
 }
 
-/** Like {@link useLive}, for resources that have no live view. Polls the resource while the page is visible. */
-export function usePolled(path, query) {
+/** Like {@link useLive}, for resources that have no live view. Polls the resource while the page is visible, with POST if there is a `body`. */
+export function usePolled(path, query, body) {
   const [state, setState] = useState({});
   useWhileVisible(() => {
     let isActive = true;
     const poll = async () => {
       if (!isActive) return;
-      const next = await get(path, query).then(
+      const next = await requestJson(body ? 'POST' : 'GET', path, { query, body }).then(
         result => ({ view: { ...result, at_ms: Date.now(), complete: true } }),
         failure => ({ failure }),
       );

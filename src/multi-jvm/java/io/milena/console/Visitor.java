@@ -269,7 +269,8 @@ public final class Visitor implements AutoCloseable {
     return Files.readAllLines(file);
   }
 
-  JsonNode evaluate(String script) throws Exception {
+  /** Runs JavaScript in the page, and returns its result. */
+  public JsonNode evaluate(String script) throws Exception {
     JsonNode result =
         browser.call(
             "Runtime.evaluate",
