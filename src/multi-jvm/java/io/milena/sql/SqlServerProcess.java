@@ -114,6 +114,11 @@ public final class SqlServerProcess implements AutoCloseable {
     return scripts.run(exitCode, "bin/milena " + words, more);
   }
 
+  /** Runs a script that uses this server, asserts that it succeeds, and returns its output. */
+  public String script(String path) throws Exception {
+    return scripts.run(0, path);
+  }
+
   public String bootstrap() {
     return bootstrap;
   }
