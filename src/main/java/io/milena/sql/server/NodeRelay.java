@@ -17,7 +17,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,7 +90,7 @@ final class NodeRelay implements AutoCloseable {
       while (true) {
         try {
           update(admin.describeCluster().nodes().get());
-        } catch (ExecutionException failure) {
+        } catch (ExecutionException | RuntimeException | OutOfMemoryError failure) {
           LOG.debug("Failed to list the nodes", failure);
         }
         Thread.sleep(DISCOVERY_INTERVAL);
@@ -133,7 +132,8 @@ final class NodeRelay implements AutoCloseable {
       try {
         dispatch(node.call(poll), node);
         backoffMs = 0;
-      } catch (IOException | KafkaException failure) {
+      } catch (IOException | RuntimeException | OutOfMemoryError failure) {
+        // The server survives a query that fills the heap, so this thread must survive it too.
         if (backoffMs == 0 && !node.isClosed()) {
           LOG.warn(
               "SQL is unavailable through the HTTP port of the node at {}, and the server keeps"

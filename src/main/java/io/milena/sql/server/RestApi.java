@@ -204,7 +204,7 @@ final class RestApi implements HttpHandler {
     try {
       engine.query(session(user, body), statements.getFirst(), result);
       result.finish(null);
-    } catch (RuntimeException failure) {
+    } catch (RuntimeException | StackOverflowError | AssertionError | LinkageError failure) {
       if (!result.hasStarted()) {
         throw failure;
       }
