@@ -118,11 +118,11 @@ final class LocalServer {
    * persistent queries run only while their server does.
    */
   SqlClient connect(Connection connection, Output output) throws IOException, InterruptedException {
-    requireCluster(connection);
     if (hasRunFor(connection)) {
       return connectLocally(connection, output);
     }
     if (!connection.addresses().stream().allMatch(RemoteServer::isLocal)) {
+      requireCluster(connection);
       return RemoteServer.throughNode(connection);
     }
     Optional<SqlClient> running =
@@ -134,6 +134,7 @@ final class LocalServer {
       throws IOException, InterruptedException {
     Map<String, String> caller = clientSettings(connection);
     Optional<Map<String, String>> previous = storedSettings(connection);
+    requireCluster(connection);
     LocalService service = service();
     if (!service.isActive()) {
       var _ = start(LocalService.Mode.SUPERVISED, previous.orElse(caller), output);
