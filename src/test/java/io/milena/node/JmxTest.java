@@ -16,9 +16,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.management.Attribute;
 import javax.management.AttributeNotFoundException;
 import javax.management.MBeanServerConnection;
+import javax.management.MBeanServerDelegate;
+import javax.management.NotificationListener;
 import javax.management.ObjectName;
 import javax.management.Query;
 import javax.management.remote.JMXConnector;
@@ -57,6 +60,45 @@ class JmxTest {
 
   private static final String TOPICS = "kafka.server:type=BrokerTopicMetrics,name=";
   private static final String PASSWORD = "the password";
+
+  /**
+   * The node-wide beans and attributes that Datadog's check and Strimzi's dashboard and alerts
+   * read.
+   */
+  private static final String MONITORED =
+      """
+      kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec Count
+      kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec Count
+      kafka.server:type=BrokerTopicMetrics,name=MessagesInPerSec Count
+      kafka.server:type=BrokerTopicMetrics,name=BytesRejectedPerSec Count
+      kafka.server:type=BrokerTopicMetrics,name=TotalProduceRequestsPerSec Count
+      kafka.server:type=BrokerTopicMetrics,name=FailedProduceRequestsPerSec Count
+      kafka.server:type=BrokerTopicMetrics,name=TotalFetchRequestsPerSec Count
+      kafka.server:type=BrokerTopicMetrics,name=FailedFetchRequestsPerSec Count
+      kafka.server:type=ReplicaManager,name=UnderReplicatedPartitions Value
+      kafka.server:type=ReplicaManager,name=UnderMinIsrPartitionCount Value
+      kafka.server:type=ReplicaManager,name=PartitionCount Value
+      kafka.server:type=ReplicaManager,name=LeaderCount Value
+      kafka.server:type=ReplicaManager,name=IsrShrinksPerSec Count
+      kafka.server:type=ReplicaManager,name=IsrExpandsPerSec Count
+      kafka.server:type=ReplicaFetcherManager,name=MaxLag,clientId=Replica Value
+      kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent MeanRate OneMinuteRate
+      kafka.server:type=DelayedOperationPurgatory,name=PurgatorySize,delayedOperation=Produce Value
+      kafka.server:type=DelayedOperationPurgatory,name=PurgatorySize,delayedOperation=Fetch Value
+      kafka.server:type=FetchSessionCache,name=NumIncrementalFetchSessions Value
+      kafka.server:type=FetchSessionCache,name=IncrementalFetchSessionEvictionsPerSec Count
+      kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Produce Mean 99thPercentile
+      kafka.network:type=RequestMetrics,name=TotalTimeMs,request=FetchConsumer Mean 99thPercentile
+      kafka.network:type=RequestMetrics,name=TotalTimeMs,request=FetchFollower Mean 99thPercentile
+      kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Metadata Mean 99thPercentile
+      kafka.network:type=RequestChannel,name=RequestQueueSize Value
+      kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent Value
+      kafka.controller:type=KafkaController,name=ActiveControllerCount Value
+      kafka.controller:type=KafkaController,name=OfflinePartitionsCount Value
+      kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec Count
+      kafka.log:type=LogManager,name=OfflineLogDirectoryCount Value
+      kafka.log:type=LogFlushStats,name=LogFlushRateAndTimeMs Count
+      """;
 
   @Test
   void aSecuredNodeRequiresTls(@TempDir Path data) throws Exception {
@@ -216,6 +258,19 @@ class JmxTest {
     }
 
     @Test
+    void theBeansThatMonitoringToolsReadExist() throws Exception {
+      for (String line : MONITORED.lines().toList()) {
+        List<String> words = List.of(line.split(" ", -1));
+        ObjectName registered =
+            beans.queryNames(new ObjectName(words.getFirst()), null).iterator().next();
+        assertThat(registered.toString()).as("the order of the keys").isEqualTo(words.getFirst());
+        for (String attribute : words.subList(1, words.size())) {
+          assertThat(read(words.getFirst(), attribute)).as(line).isNotNegative();
+        }
+      }
+    }
+
+    @Test
     void failedAuthenticationsOfKafkaClientsAreCounted() throws Exception {
       try (var producer = node.producer(login("wrong"))) {
         assertThatThrownBy(() -> producer.partitionsFor("any"))
@@ -271,6 +326,17 @@ class JmxTest {
       writes.forEach(write -> assertThatThrownBy(write).isInstanceOf(SecurityException.class));
       assertThatThrownBy(() -> beans.setAttribute(memory, new Attribute("Verbose", false)))
           .isNotNull();
+    }
+
+    @Test
+    void aClientCanSubscribeToTheRegistrationOfBeans() throws Exception {
+      AtomicBoolean isNotified = new AtomicBoolean();
+      NotificationListener listener = (_, _) -> isNotified.set(true);
+      beans.addNotificationListener(MBeanServerDelegate.DELEGATE_NAME, listener, null, null);
+      admin.createTopics(List.of(new NewTopic("announced", 1, (short) 1))).all().get();
+
+      Await.until(isNotified::get, "a notification");
+      beans.removeNotificationListener(MBeanServerDelegate.DELEGATE_NAME, listener);
     }
 
     @Test

@@ -40,6 +40,23 @@ final class ClientCollector implements MultiCollector {
   @Override
   public MetricSnapshots collect() {
     Map<ClientInstance, List<ClientSample>> clients = metrics.samples();
+    List<MetricSnapshot> snapshots = translate(clients);
+    snapshots.add(
+        new Samples(
+                "milena_client_metrics_instances", "Clients that push their metrics to this node")
+            .add(clients.size())
+            .gauge());
+    snapshots.add(
+        new Samples(
+                "milena_client_metrics_dropped",
+                "Pushed values that exceeded a limit or had an unsupported type")
+            .add(metrics.dropped())
+            .counter());
+    return new MetricSnapshots(snapshots);
+  }
+
+  /** Groups the samples of all clients into Prometheus metrics. */
+  static List<MetricSnapshot> translate(Map<ClientInstance, List<ClientSample>> clients) {
     Map<String, Family> families = new HashMap<>();
     clients.forEach((client, samples) -> {
       for (ClientSample sample : samples) {
@@ -57,18 +74,7 @@ final class ClientCollector implements MultiCollector {
       family.values().forEach((labels, value) -> samples.add(value, labels));
       snapshots.add(family.isCounter() ? samples.counter() : samples.gauge());
     });
-    snapshots.add(
-        new Samples(
-                "milena_client_metrics_instances", "Clients that push their metrics to this node")
-            .add(clients.size())
-            .gauge());
-    snapshots.add(
-        new Samples(
-                "milena_client_metrics_dropped",
-                "Pushed values that exceeded a limit or had an unsupported type")
-            .add(metrics.dropped())
-            .counter());
-    return new MetricSnapshots(snapshots);
+    return snapshots;
   }
 
   private static String nameOf(ClientSample sample) {
