@@ -14,7 +14,8 @@ import org.apache.kafka.streams.processor.api.Record;
 
 /**
  * Copies a topic to another one, partition by partition, with Kafka Streams and exactly_once_v2.
- * Arguments: client properties file, topic to read, topic to write, name of this copier.
+ * Arguments: client properties file, topic to read, topic to write, name of this copier, and
+ * optionally a group protocol other than the classic one.
  */
 public class StreamsCopier {
 
@@ -35,7 +36,11 @@ public class StreamsCopier {
         "state.dir", System.getProperty("java.io.tmpdir") + "/" + input + "-" + arguments[3]);
     settings.put("processing.guarantee", "exactly_once_v2");
     settings.put("commit.interval.ms", "100");
-    settings.put("consumer.session.timeout.ms", "6000");
+    if (arguments.length > 4) {
+      settings.put("group.protocol", arguments[4]);
+    } else {
+      settings.put("consumer.session.timeout.ms", "6000");
+    }
     settings.put("consumer.auto.offset.reset", "earliest");
     settings.put("producer.transaction.timeout.ms", "10000");
     KafkaStreams streams = new KafkaStreams(builder.build(), settings);

@@ -20,6 +20,8 @@ final class CopierProcess extends ClientProcess {
   enum Client {
     JAVA,
     STREAMS,
+    /** Kafka Streams with the streams group protocol (KIP-1071). */
+    STREAMS_GROUP,
     LIBRDKAFKA;
 
     private static final Path SCRIPTS = Path.of("src/multi-jvm/clients");
@@ -33,7 +35,7 @@ final class CopierProcess extends ClientProcess {
     boolean isInstalled() throws IOException, InterruptedException {
       return switch (this) {
         case JAVA -> true;
-        case STREAMS -> Files.isDirectory(STREAMS_LIBRARIES);
+        case STREAMS, STREAMS_GROUP -> Files.isDirectory(STREAMS_LIBRARIES);
         case LIBRDKAFKA ->
             new ProcessBuilder(PYTHON, "-c", "import confluent_kafka").start().waitFor() == 0;
       };
@@ -42,7 +44,7 @@ final class CopierProcess extends ClientProcess {
     private List<String> command(Path directory) {
       return switch (this) {
         case JAVA -> java(directory, System.getProperty("java.class.path"), Copier.class.getName());
-        case STREAMS ->
+        case STREAMS, STREAMS_GROUP ->
             java(
                 directory,
                 STREAMS_LIBRARIES + "/*",
@@ -63,6 +65,9 @@ final class CopierProcess extends ClientProcess {
     Path settings = access.write(output.resolveSibling(name + ".properties"));
     List<String> command = new ArrayList<>(client.command(output.getParent()));
     command.addAll(List.of(settings.toString(), from, to, name));
+    if (client == Client.STREAMS_GROUP) {
+      command.add("streams");
+    }
     super(command, output);
   }
 }

@@ -98,6 +98,11 @@ final class ExactlyOnceCase implements AutoCloseable {
         .coordinatorId();
   }
 
+  /** Waits until all copiers have joined their streams group, and returns its coordinator. */
+  int streamsGroupCoordinator() throws Exception {
+    return cluster.coordinatorOfStableStreamsGroup("streams-of-" + input, copiers.size());
+  }
+
   /** Waits until more transactions are committed and copied in every partition. */
   void awaitProgress() throws Exception {
     feed.awaitAnother(10);

@@ -60,6 +60,24 @@ class ExactlyOnceIT {
 
   @Tag(WHOLE_LIST)
   @Test
+  void coordinatorAndMemberOfAStreamsGroupKilled() throws Exception {
+    assumeTrue(Client.STREAMS_GROUP.isInstalled());
+    run(
+        "kill -9 of a streams group's coordinator, of a member, and of the next coordinator",
+        List.of(Client.STREAMS_GROUP, Client.STREAMS_GROUP),
+        (cluster, chain) -> {
+          kill(cluster, chain, chain.streamsGroupCoordinator());
+          cluster.awaitInternalTopicsHealed();
+          int coordinator = chain.streamsGroupCoordinator();
+          // The next coordinator must expire the dead member, and reassign its tasks.
+          chain.copier(0).killAndStart();
+          kill(cluster, chain, coordinator);
+          var _ = chain.streamsGroupCoordinator();
+        });
+  }
+
+  @Tag(WHOLE_LIST)
+  @Test
   void killedInTurnWithClientsOfTwoLanguagesInOneGroup() throws Exception {
     assumeTrue(Client.LIBRDKAFKA.isInstalled());
     run(

@@ -34,6 +34,7 @@ import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.StreamsGroupDescription;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.GroupState;
@@ -160,6 +161,8 @@ final class FaultCluster implements AutoCloseable {
     settings.add("share.coordinator.state.topic.num.partitions=4");
     settings.add("group.share.min.session.timeout.ms=10000");
     settings.add("group.consumer.min.session.timeout.ms=10000");
+    settings.add("group.streams.min.session.timeout.ms=10000");
+    settings.add("group.streams.session.timeout.ms=10000");
     if (isSecured) {
       settings.add("milena.secure=true");
       settings.add("sasl.enabled.mechanisms=SCRAM-SHA-512,PLAIN"); // The latter for copier.py.
@@ -338,18 +341,24 @@ final class FaultCluster implements AutoCloseable {
 
   /** Changes the settings of a group. */
   void configureGroup(String group, Map<String, String> settings) throws Exception {
+    configure(ConfigResource.Type.GROUP, group, settings);
+  }
+
+  /** Changes the settings of a group or a topic. */
+  void configure(ConfigResource.Type type, String resource, Map<String, String> settings)
+      throws Exception {
     List<AlterConfigOp> changes = new ArrayList<>();
     settings.forEach((name, value) ->
         changes.add(new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET)));
     var request =
         Map.<ConfigResource, Collection<AlterConfigOp>>of(
-            new ConfigResource(ConfigResource.Type.GROUP, group), changes);
+            new ConfigResource(type, resource), changes);
     await(
         () -> {
           admin.incrementalAlterConfigs(request).all().get(20, TimeUnit.SECONDS);
           return true;
         },
-        "the settings of " + group);
+        "the settings of " + resource);
   }
 
   private boolean isCreated(NewTopic topic) throws Exception {
@@ -450,6 +459,41 @@ final class FaultCluster implements AutoCloseable {
         },
         "group " + group + " is stable with " + members + " members");
     return found[0];
+  }
+
+  /** Returns the committed offsets of a group. */
+  Map<TopicPartition, Long> committedOffsets(String group) throws Exception {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    await(
+        () -> {
+          admin
+              .listConsumerGroupOffsets(group)
+              .partitionsToOffsetAndMetadata()
+              .get(20, TimeUnit.SECONDS)
+              .forEach((partition, committed) -> offsets.put(partition, committed.offset()));
+          return true;
+        },
+        "the offsets of " + group);
+    return offsets;
+  }
+
+  /**
+   * Waits until a streams group is stable with a number of members, and returns its coordinator.
+   */
+  int coordinatorOfStableStreamsGroup(String group, int members) throws Exception {
+    StreamsGroupDescription[] found = {null};
+    await(
+        () -> {
+          found[0] =
+              admin
+                  .describeStreamsGroups(List.of(group))
+                  .describedGroups()
+                  .get(group)
+                  .get(20, TimeUnit.SECONDS);
+          return found[0].groupState() == GroupState.STABLE && found[0].members().size() == members;
+        },
+        "streams group " + group + " is stable with " + members + " members");
+    return found[0].coordinator().id();
   }
 
   /** Waits until every node is a member and a voter of the metadata quorum. */
