@@ -73,9 +73,11 @@ final class ConsumerGroupDescribeHandler implements ApiHandler {
         .submit(request)
         .thenApply(group -> {
           if (!mayDescribeTopics(context, group)) {
-            return request.errorResponse(
-                Errors.TOPIC_AUTHORIZATION_FAILED,
-                "The group has described topic(s) that the client is not authorized to describe.");
+            return request
+                .errorResponse(Errors.TOPIC_AUTHORIZATION_FAILED)
+                .setErrorMessage(
+                    "The group has described topic(s) that the client is not authorized to"
+                        + " describe.");
           }
           return includesOperations && group.errorCode() == Errors.NONE.code()
               ? group.setAuthorizedOperations(AuthorizedOperations.onGroup(context, groupId))

@@ -2,30 +2,23 @@ package io.milena.group.consumer;
 
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
-import io.milena.group.CommittedOffset;
 import io.milena.group.GroupContext;
 import io.milena.group.GroupProtocol;
 import io.milena.group.GroupRequest.CommitOffsets;
-import io.milena.group.GroupRequest.FetchOffsets;
-import io.milena.group.GroupState;
-import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;
 import io.milena.group.GroupType;
 import io.milena.group.ProtocolRequest;
-import io.milena.group.RecordKey;
 import io.milena.group.RecordType;
-import io.milena.group.RecordValue;
 import io.milena.group.assignor.PartitionId;
 import io.milena.group.classic.ClassicGroup;
 import io.milena.group.classic.ClassicRequest;
 import io.milena.group.heartbeat.CurrentAssignment;
+import io.milena.group.heartbeat.HeartbeatGroup;
 import io.milena.group.heartbeat.Sessions;
 import io.milena.metadata.image.TopicImage;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
-import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Assignment;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Member;
@@ -33,11 +26,8 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPa
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The membership of a group that uses the consumer protocol (KIP-848). Everything except deadlines
- * is durable, so a move of the coordinator causes no rebalance.
- */
-public final class ConsumerGroup implements GroupProtocol {
+/** The membership of a group that uses the consumer protocol (KIP-848). */
+public final class ConsumerGroup extends HeartbeatGroup {
 
   public static final Factory FACTORY =
       new Factory() {
@@ -53,7 +43,7 @@ public final class ConsumerGroup implements GroupProtocol {
 
         @Override
         public GroupProtocol create(GroupContext context) {
-          return new ConsumerGroup(context);
+          return new ConsumerGroup(context, new StoredState(), new Sessions());
         }
 
         @Override
@@ -69,20 +59,17 @@ public final class ConsumerGroup implements GroupProtocol {
   private static final byte CONSUMER_MEMBER_TYPE = 1;
 
   private final GroupContext context;
-  private final StoredState state = new StoredState();
-  private final Sessions sessions = new Sessions();
+  private final StoredState state;
   private final Rebalancer rebalancer;
   private final HeartbeatRules heartbeats;
   private final ClassicMemberRules classicMembers;
 
-  /** The cached members of the status. Offset commits are frequent and do not change them. */
-  private List<MemberStatus> listedMembers = List.of();
-
-  private long listedVersion = -1;
-
-  private ConsumerGroup(GroupContext context) {
+  private ConsumerGroup(GroupContext context, StoredState state, Sessions sessions) {
+    Rebalancer rebalancer = new Rebalancer(context, state, sessions);
+    super(context, state, rebalancer);
     this.context = context;
-    rebalancer = new Rebalancer(context, state, sessions);
+    this.state = state;
+    this.rebalancer = rebalancer;
     heartbeats = new HeartbeatRules(context, state, sessions, rebalancer);
     classicMembers = new ClassicMemberRules(context, state, sessions, rebalancer);
   }
@@ -92,34 +79,7 @@ public final class ConsumerGroup implements GroupProtocol {
     return GroupType.CONSUMER;
   }
 
-  @Override
-  public GroupState state() {
-    return rebalancer.groupState();
-  }
-
-  @Override
-  public int epoch() {
-    return state.epoch();
-  }
-
-  // ---- lifecycle
-
-  @Override
-  public void replay(RecordKey key, @Nullable RecordValue value) {
-    state.replay(key, value);
-  }
-
-  @Override
-  public void resume(Moment now, Effects out) {
-    rebalancer.resume(now);
-  }
-
-  @Override
-  public boolean isEmpty() {
-    return state.members().isEmpty();
-  }
-
-  // ---- requests and timers
+  // ---- requests
 
   /**
    * A classic member can join a group that has members. An empty group changes its type instead.
@@ -150,23 +110,8 @@ public final class ConsumerGroup implements GroupProtocol {
   }
 
   @Override
-  public long wakeAtMs() {
-    return sessions.wakeAtMs();
-  }
-
-  /** Removes the members whose session or rebalance timeout has expired. */
-  @Override
-  public void onTimer(Moment now, Effects out) {
-    if (rebalancer.removeExpired(now)) {
-      finishStep(now, out);
-    }
-  }
-
-  /** Must be the last action of a step, because a downgrade discards this instance. */
-  private void finishStep(Moment now, Effects out) {
-    if (rebalancer.updateGroupState(now)) {
-      Migration.downgradeIfPossible(state, context, now, out);
-    }
+  protected void onRecordsChanged(Moment now, Effects out) {
+    Migration.downgradeIfPossible(state, context, now, out);
   }
 
   // ---- offsets
@@ -181,18 +126,8 @@ public final class ConsumerGroup implements GroupProtocol {
   }
 
   @Override
-  public Errors validateFetch(FetchOffsets request) {
-    return state.validateFetch(request);
-  }
-
-  @Override
   public boolean isSubscribed(String topic) {
     return state.isSubscribed(topic);
-  }
-
-  @Override
-  public OptionalLong retainedSinceMs(CommittedOffset offset) {
-    return OptionalLong.of(state.retainedSinceMs(offset));
   }
 
   // ---- descriptions
@@ -246,30 +181,7 @@ public final class ConsumerGroup implements GroupProtocol {
   }
 
   @Override
-  public Object statusVersion() {
-    return state.changes();
-  }
-
-  @Override
-  public GroupStatus status() {
-    if (listedVersion != state.changes()) {
-      listedVersion = state.changes();
-      listedMembers = state.members().keySet().stream().map(this::statusOf).toList();
-    }
-    return new GroupStatus(
-        context.groupId(),
-        GroupType.CONSUMER,
-        epoch(),
-        state.targetEpoch().epoch(),
-        ConsumerProtocol.PROTOCOL_TYPE,
-        state(),
-        rebalancer.groupStateSinceMs(),
-        listedMembers,
-        rebalancer.causes(),
-        context.offsets());
-  }
-
-  private MemberStatus statusOf(String memberId) {
+  protected MemberStatus statusOf(String memberId) {
     MemberMetadata member = state.member(memberId);
     CurrentAssignment<PartitionId> current = state.assignment(memberId);
     return new MemberStatus(

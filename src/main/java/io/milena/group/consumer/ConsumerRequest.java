@@ -6,6 +6,7 @@ import io.milena.group.GroupType;
 import io.milena.group.ProtocolRequest;
 import io.milena.group.assignor.PartitionId;
 import io.milena.group.heartbeat.HeartbeatChecks;
+import io.milena.group.heartbeat.HeartbeatRequest;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -28,19 +29,6 @@ public sealed interface ConsumerRequest<R extends Message> extends ProtocolReque
     return GroupType.CONSUMER;
   }
 
-  /** Returns an error response with an explanation for the client. */
-  R errorResponse(Errors error, @Nullable String message);
-
-  @Override
-  default R errorResponse(Errors error) {
-    return errorResponse(error, null);
-  }
-
-  @Override
-  default R notFound(String message) {
-    return errorResponse(Errors.GROUP_ID_NOT_FOUND, message);
-  }
-
   /**
    * A ConsumerGroupHeartbeat request, with which a member joins, stays in or leaves its group.
    *
@@ -53,7 +41,8 @@ public sealed interface ConsumerRequest<R extends Message> extends ProtocolReque
       String clientId,
       String clientHost,
       Predicate<String> mayDescribe)
-      implements ConsumerRequest<ConsumerGroupHeartbeatResponseData> {
+      implements ConsumerRequest<ConsumerGroupHeartbeatResponseData>,
+          HeartbeatRequest<ConsumerGroupHeartbeatResponseData> {
 
     @Override
     public String groupId() {
@@ -71,16 +60,6 @@ public sealed interface ConsumerRequest<R extends Message> extends ProtocolReque
       return new ConsumerGroupHeartbeatResponseData()
           .setErrorCode(error.code())
           .setErrorMessage(message);
-    }
-
-    /**
-     * Clients treat GROUP_ID_NOT_FOUND as fatal. A member whose group has since been deleted or
-     * converted receives UNKNOWN_MEMBER_ID instead, so that it rejoins.
-     */
-    @Override
-    public ConsumerGroupHeartbeatResponseData notFound(String message) {
-      return errorResponse(
-          createsGroup() ? Errors.GROUP_ID_NOT_FOUND : Errors.UNKNOWN_MEMBER_ID, message);
     }
 
     /**
@@ -134,11 +113,13 @@ public sealed interface ConsumerRequest<R extends Message> extends ProtocolReque
   record Describe(String groupId) implements ConsumerRequest<DescribedGroup> {
 
     @Override
-    public DescribedGroup errorResponse(Errors error, @Nullable String message) {
-      return new DescribedGroup()
-          .setGroupId(groupId)
-          .setErrorCode(error.code())
-          .setErrorMessage(message);
+    public DescribedGroup errorResponse(Errors error) {
+      return new DescribedGroup().setGroupId(groupId).setErrorCode(error.code());
+    }
+
+    @Override
+    public DescribedGroup notFound(String message) {
+      return errorResponse(Errors.GROUP_ID_NOT_FOUND).setErrorMessage(message);
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.milena.group.consumer;
 
+import static io.milena.group.consumer.ConsumerRecords.MEMBERS;
+
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
 import io.milena.group.GroupContext;
@@ -12,9 +14,7 @@ import io.milena.group.classic.ClassicGroup;
 import io.milena.group.classic.ClassicMember;
 import io.milena.group.classic.GroupMetadata;
 import io.milena.group.classic.GroupMetadata.StoredMember;
-import io.milena.group.consumer.ConsumerRecords.Current;
 import io.milena.group.consumer.ConsumerRecords.GroupEpoch;
-import io.milena.group.consumer.ConsumerRecords.Target;
 import io.milena.group.heartbeat.CurrentAssignment;
 import io.milena.group.heartbeat.TargetEpoch;
 import io.milena.metadata.config.group.ConsumerGroupConfig;
@@ -90,16 +90,16 @@ final class Migration {
           ClassicFormats.toIds(subscription.ownedPartitions(), context.metadata()));
     }
     records.put(GroupEpoch.TYPE.key(), new GroupEpoch(epoch, 0));
-    assigned.forEach(
-        (memberId, partitions) -> records.put(Target.TYPE.key(memberId), new Target(partitions)));
-    records.put(ConsumerRecords.TARGET_EPOCH.key(), new TargetEpoch(epoch, 0));
+    assigned.forEach((memberId, partitions) ->
+        records.put(MEMBERS.target().key(memberId), MEMBERS.targetValue(partitions)));
+    records.put(MEMBERS.targetEpoch().key(), new TargetEpoch(epoch, 0));
     assigned.forEach((memberId, partitions) -> {
       // During a cooperative rebalance, a member owns partitions that are in no assignment.
       Set<PartitionId> unassigned = new HashSet<>(owned.getOrDefault(memberId, Set.of()));
       unassigned.removeIf(partition -> !claimed.add(partition));
       records.put(
-          Current.TYPE.key(memberId),
-          new Current(
+          MEMBERS.current().key(memberId),
+          MEMBERS.currentValue(
               new CurrentAssignment<>(
                   group.epoch(),
                   group.epoch(),

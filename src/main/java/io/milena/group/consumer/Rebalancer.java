@@ -36,7 +36,7 @@ final class Rebalancer extends AbstractRebalancer<MemberMetadata, PartitionId> {
   private final Map<String, TopicPattern> patterns = new HashMap<>();
 
   Rebalancer(GroupContext context, StoredState state, Sessions sessions) {
-    super(context, state, sessions, ConsumerRecords.MEMBERS);
+    super(context, state, sessions);
     this.context = context;
     this.state = state;
     this.sessions = sessions;

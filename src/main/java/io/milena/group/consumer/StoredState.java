@@ -3,12 +3,9 @@ package io.milena.group.consumer;
 import io.milena.group.RecordType;
 import io.milena.group.RecordValue;
 import io.milena.group.assignor.PartitionId;
-import io.milena.group.consumer.ConsumerRecords.Current;
 import io.milena.group.consumer.ConsumerRecords.GroupEpoch;
 import io.milena.group.consumer.ConsumerRecords.ResolvedRegex;
-import io.milena.group.consumer.ConsumerRecords.Target;
 import io.milena.group.heartbeat.MemberTable;
-import io.milena.group.heartbeat.TargetEpoch;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,10 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The durable state of a consumer group, which only {@link #replay} changes. Each record is applied
- * independently of all others, so their order does not matter and any of them may be missing.
- */
+/** The durable state of a consumer group, which changes only when records are replayed. */
 final class StoredState extends MemberTable<MemberMetadata, PartitionId> {
 
   private static final GroupEpoch NO_GROUP_EPOCH = new GroupEpoch(FIRST_EPOCH, 0);
@@ -33,23 +27,21 @@ final class StoredState extends MemberTable<MemberMetadata, PartitionId> {
   private int classicMembers;
   private long subscriptionChanges;
 
+  StoredState() {
+    super(ConsumerRecords.MEMBERS);
+  }
+
   @Override
   protected void apply(RecordType type, String name, @Nullable RecordValue value) {
-    if (type.equals(Current.TYPE)) {
-      putAssignment(name, value instanceof Current it ? it.assignment() : null);
-    } else if (type.equals(MemberMetadata.TYPE)) {
+    if (type.equals(MemberMetadata.TYPE)) {
       index(putMember(name, (MemberMetadata) value), -1);
       index((MemberMetadata) value, 1);
       subscriptionChanges++;
-    } else if (type.equals(Target.TYPE)) {
-      putTarget(name, value instanceof Target it ? it.partitions() : null);
     } else if (type.equals(ResolvedRegex.TYPE)) {
       resolved.compute(name, (_, _) -> (ResolvedRegex) value);
       subscriptionChanges++;
-    } else if (type.equals(GroupEpoch.TYPE)) {
-      groupEpoch = value == null ? NO_GROUP_EPOCH : (GroupEpoch) value;
     } else {
-      putTargetEpoch((TargetEpoch) value);
+      groupEpoch = value == null ? NO_GROUP_EPOCH : (GroupEpoch) value;
     }
   }
 

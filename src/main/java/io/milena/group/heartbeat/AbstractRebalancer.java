@@ -58,19 +58,18 @@ public abstract class AbstractRebalancer<M extends Member, T> {
   private long groupStateSinceMs = -1;
   private long groupStateVersion = -1;
 
-  protected AbstractRebalancer(
-      GroupContext context, MemberTable<M, T> state, Sessions sessions, MemberRecords<T> records) {
+  protected AbstractRebalancer(GroupContext context, MemberTable<M, T> state, Sessions sessions) {
     this.context = context;
     this.state = state;
     this.sessions = sessions;
-    this.records = records;
+    this.records = state.records();
   }
 
   /** Returns the current settings of this type of group. */
   protected abstract MembershipConfig config();
 
   /** Starts the timeouts of the members after a load. */
-  public final void resume(Moment now) {
+  final void resume(Moment now) {
     for (String memberId : state.members().keySet()) {
       renewSession(memberId, now);
       restartRevocationTimeout(memberId, now);
@@ -92,7 +91,7 @@ public abstract class AbstractRebalancer<M extends Member, T> {
   }
 
   /** Updates the state at the end of a step, and returns whether any record has changed. */
-  public final boolean updateGroupState(Moment now) {
+  final boolean updateGroupState(Moment now) {
     if (groupStateVersion == state.changes()) {
       return false;
     }
@@ -108,7 +107,7 @@ public abstract class AbstractRebalancer<M extends Member, T> {
     return true;
   }
 
-  public final List<GroupStatus.Cause> causes() {
+  final List<GroupStatus.Cause> causes() {
     return history.causes();
   }
 
@@ -171,7 +170,7 @@ public abstract class AbstractRebalancer<M extends Member, T> {
     CurrentAssignment<T> assignment = state.assignment(memberId).handedOver(0);
     deleteRecords(memberId);
     context.write(records.member().key(successorId), member);
-    context.write(records.target().key(successorId), records.targetValue().apply(target));
+    context.write(records.target().key(successorId), records.targetValue(target));
     writeAssignment(successorId, assignment);
   }
 
@@ -211,8 +210,13 @@ public abstract class AbstractRebalancer<M extends Member, T> {
     return response;
   }
 
+  /** Returns the monotonic time at which {@link #removeExpired} may have work to do. */
+  final long wakeAtMs() {
+    return sessions.wakeAtMs();
+  }
+
   /** Removes the members that have missed a deadline, and returns whether there were any. */
-  public final boolean removeExpired(Moment now) {
+  final boolean removeExpired(Moment now) {
     Map<String, String> expired = sessions.expired(now);
     if (expired.isEmpty()) {
       return false;
@@ -329,7 +333,7 @@ public abstract class AbstractRebalancer<M extends Member, T> {
       Map<String, Set<T>> targets, Map<Uuid, Integer> partitionCounts, Moment now) {
     targets.forEach((memberId, target) -> {
       if (!state.hasTarget(memberId) || !target.equals(state.target(memberId))) {
-        context.write(records.target().key(memberId), records.targetValue().apply(target));
+        context.write(records.target().key(memberId), records.targetValue(target));
       }
     });
     context.write(records.targetEpoch().key(), new TargetEpoch(state.epoch(), now.wallClockMs()));
@@ -370,7 +374,7 @@ public abstract class AbstractRebalancer<M extends Member, T> {
   }
 
   private void writeAssignment(String memberId, CurrentAssignment<T> assignment) {
-    context.write(records.current().key(memberId), records.currentValue().apply(assignment));
+    context.write(records.current().key(memberId), records.currentValue(assignment));
   }
 
   /** Gives the member its rebalance timeout to revoke partitions, if it has any to revoke. */

@@ -1,6 +1,5 @@
 package io.milena.group.heartbeat;
 
-import io.milena.group.CommittedOffset;
 import io.milena.group.GroupRequest.CommitOffsets;
 import io.milena.group.GroupRequest.FetchOffsets;
 import io.milena.group.GroupState;
@@ -8,6 +7,8 @@ import io.milena.group.GroupStatus;
 import io.milena.group.RecordKey;
 import io.milena.group.RecordType;
 import io.milena.group.RecordValue;
+import io.milena.group.heartbeat.MemberRecords.Current;
+import io.milena.group.heartbeat.MemberRecords.Target;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -50,17 +51,37 @@ public abstract class MemberTable<M extends Member, T> {
   /** A count, because a partition can have two holders while records are replayed. */
   private final Map<T, Integer> holders = new HashMap<>();
 
+  private final MemberRecords<T> records;
   private long changes;
+
+  protected MemberTable(MemberRecords<T> records) {
+    this.records = records;
+  }
 
   // ---- records
 
-  /** Applies a record. A null value is a tombstone. */
-  public final void replay(RecordKey key, @Nullable RecordValue value) {
-    changes++;
-    apply(key.type(), key.name(), value);
+  final MemberRecords<T> records() {
+    return records;
   }
 
-  /** Applies a record, by calling the {@code put} methods for those that this class holds. */
+  /** Applies a record. A null value is a tombstone. */
+  @SuppressWarnings("unchecked") // The type of a record determines the class of its value.
+  final void replay(RecordKey key, @Nullable RecordValue value) {
+    changes++;
+    if (key.type().equals(records.current())) {
+      CurrentAssignment<T> assignment = value == null ? null : ((Current<T>) value).assignment();
+      countHolders(put(assignments, key.name(), assignment), -1);
+      countHolders(assignment, 1);
+    } else if (key.type().equals(records.target())) {
+      put(targets, key.name(), value == null ? null : ((Target<T>) value).partitions());
+    } else if (key.type().equals(records.targetEpoch())) {
+      targetEpoch = value == null ? NO_TARGET_EPOCH : (TargetEpoch) value;
+    } else {
+      apply(key.type(), key.name(), value);
+    }
+  }
+
+  /** Applies a record that is not an assignment. It passes members on to {@link #putMember}. */
   protected abstract void apply(RecordType type, String name, @Nullable RecordValue value);
 
   /** Adds, replaces or removes a member, and returns its previous record. */
@@ -73,19 +94,6 @@ public abstract class MemberTable<M extends Member, T> {
       memberIdsByInstance.put(member.instanceId(), memberId);
     }
     return previous;
-  }
-
-  protected final void putAssignment(String memberId, @Nullable CurrentAssignment<T> assignment) {
-    countHolders(put(assignments, memberId, assignment), -1);
-    countHolders(assignment, 1);
-  }
-
-  protected final void putTarget(String memberId, @Nullable Set<T> target) {
-    put(targets, memberId, target);
-  }
-
-  protected final void putTargetEpoch(@Nullable TargetEpoch value) {
-    targetEpoch = value == null ? NO_TARGET_EPOCH : value;
   }
 
   private static <V> @Nullable V put(Map<String, V> map, String key, @Nullable V value) {
@@ -302,7 +310,7 @@ public abstract class MemberTable<M extends Member, T> {
    * Unlike Kafka, accepts earlier epochs of a member. Reading offsets is harmless, and some clients
    * react to STALE_MEMBER_EPOCH by resetting their position.
    */
-  public final Errors validateFetch(FetchOffsets request) {
+  final Errors validateFetch(FetchOffsets request) {
     String memberId = Objects.requireNonNullElse(request.data().memberId(), "");
     int epoch = request.data().memberEpoch();
     if (memberId.isEmpty() && epoch < 0) {
@@ -312,10 +320,5 @@ public abstract class MemberTable<M extends Member, T> {
       return Errors.UNKNOWN_MEMBER_ID;
     }
     return epoch <= assignment(memberId).epoch() ? Errors.NONE : Errors.STALE_MEMBER_EPOCH;
-  }
-
-  /** Retention starts at the commit or, if that is later, when the group became empty. */
-  public final long retainedSinceMs(CommittedOffset offset) {
-    return Math.max(offset.commitTimestampMs(), members.isEmpty() ? targetEpoch.timestampMs() : 0);
   }
 }

@@ -31,7 +31,7 @@ public final class Sessions {
     return sessions.computeIfAbsent(memberId, _ -> new Session());
   }
 
-  public long wakeAtMs() {
+  long wakeAtMs() {
     return sessions.isEmpty() ? NEVER : wakeAtMs;
   }
 

@@ -123,12 +123,8 @@ record Descriptions(StoredState state, MemberReports reports, TopicLayout layout
         (id, partitions) -> new TaskIds().setSubtopologyId(id).setPartitions(partitions));
   }
 
-  /** Returns the members for the group's status, with the inputs of their active tasks. */
-  List<MemberStatus> memberStatuses() {
-    return state.members().keySet().stream().map(this::statusOf).toList();
-  }
-
-  private MemberStatus statusOf(String memberId) {
+  /** Describes a member for the group's status, with the inputs of its active tasks. */
+  MemberStatus statusOf(String memberId) {
     MemberMetadata member = state.member(memberId);
     CurrentAssignment<Task> current = state.assignment(memberId);
     var assigned = new ConsumerPartitionAssignor.Assignment(inputs(current.assigned().keySet()));

@@ -34,7 +34,7 @@ final class Rebalancer extends AbstractRebalancer<MemberMetadata, Task> {
   private long initialDelayEndMs = Long.MIN_VALUE;
 
   Rebalancer(GroupContext context, StoredState state, Sessions sessions, MemberReports reports) {
-    super(context, state, sessions, StreamsRecords.MEMBERS);
+    super(context, state, sessions);
     this.context = context;
     this.state = state;
     this.reports = reports;

@@ -5,16 +5,13 @@ import io.milena.group.RecordType;
 import io.milena.group.RecordValue;
 import io.milena.group.heartbeat.CurrentAssignment;
 import io.milena.group.heartbeat.MemberTable;
-import io.milena.group.heartbeat.TargetEpoch;
-import io.milena.group.streams.StreamsRecords.Current;
 import io.milena.group.streams.StreamsRecords.GroupEpoch;
-import io.milena.group.streams.StreamsRecords.Target;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The durable state of a streams group, which only {@link #replay} changes. */
+/** The durable state of a streams group, which changes only when records are replayed. */
 final class StoredState extends MemberTable<MemberMetadata, Task> {
 
   private static final GroupEpoch NO_GROUP_EPOCH = new GroupEpoch(FIRST_EPOCH, 0, -1, Map.of());
@@ -22,20 +19,18 @@ final class StoredState extends MemberTable<MemberMetadata, Task> {
   private GroupEpoch groupEpoch = NO_GROUP_EPOCH;
   private Topology topology = Topology.NONE;
 
+  StoredState() {
+    super(StreamsRecords.MEMBERS);
+  }
+
   @Override
   protected void apply(RecordType type, String name, @Nullable RecordValue value) {
-    if (type.equals(Current.TYPE)) {
-      putAssignment(name, value instanceof Current it ? it.assignment() : null);
-    } else if (type.equals(MemberMetadata.TYPE)) {
+    if (type.equals(MemberMetadata.TYPE)) {
       putMember(name, (MemberMetadata) value);
-    } else if (type.equals(Target.TYPE)) {
-      putTarget(name, value instanceof Target it ? it.tasks() : null);
     } else if (type.equals(Topology.TYPE)) {
       topology = value == null ? Topology.NONE : (Topology) value;
-    } else if (type.equals(GroupEpoch.TYPE)) {
-      groupEpoch = value == null ? NO_GROUP_EPOCH : (GroupEpoch) value;
     } else {
-      putTargetEpoch((TargetEpoch) value);
+      groupEpoch = value == null ? NO_GROUP_EPOCH : (GroupEpoch) value;
     }
   }
 

@@ -2,32 +2,22 @@ package io.milena.group.streams;
 
 import io.milena.coordinator.Effects;
 import io.milena.coordinator.Moment;
-import io.milena.group.CommittedOffset;
 import io.milena.group.GroupContext;
 import io.milena.group.GroupProtocol;
 import io.milena.group.GroupRequest.CommitOffsets;
-import io.milena.group.GroupRequest.FetchOffsets;
-import io.milena.group.GroupState;
-import io.milena.group.GroupStatus;
 import io.milena.group.GroupStatus.MemberStatus;
 import io.milena.group.GroupType;
 import io.milena.group.ProtocolRequest;
-import io.milena.group.RecordKey;
 import io.milena.group.RecordType;
-import io.milena.group.RecordValue;
 import io.milena.group.classic.ClassicRequest;
+import io.milena.group.heartbeat.HeartbeatGroup;
 import io.milena.group.heartbeat.Sessions;
 import java.util.List;
-import java.util.OptionalLong;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.DescribedGroup;
 import org.apache.kafka.common.protocol.Errors;
-import org.jspecify.annotations.Nullable;
 
-/**
- * The membership of a group that uses the streams protocol (KIP-1071). The members, the topology
- * and the assignments are durable, so a move of the coordinator causes no rebalance.
- */
-public final class StreamsGroup implements GroupProtocol {
+/** The membership of a group that uses the streams protocol (KIP-1071). */
+public final class StreamsGroup extends HeartbeatGroup {
 
   public static final Factory FACTORY =
       new Factory() {
@@ -43,7 +33,7 @@ public final class StreamsGroup implements GroupProtocol {
 
         @Override
         public GroupProtocol create(GroupContext context) {
-          return new StreamsGroup(context);
+          return new StreamsGroup(context, new StoredState(), new Sessions(), new MemberReports());
         }
 
         @Override
@@ -56,20 +46,19 @@ public final class StreamsGroup implements GroupProtocol {
       };
 
   private final GroupContext context;
-  private final StoredState state = new StoredState();
-  private final Sessions sessions = new Sessions();
-  private final MemberReports reports = new MemberReports();
+  private final StoredState state;
+  private final MemberReports reports;
   private final Rebalancer rebalancer;
   private final HeartbeatRules heartbeats;
 
-  /** The cached members of the status. Offset commits are frequent and do not change them. */
-  private List<MemberStatus> listedMembers = List.of();
-
-  private long listedVersion = -1;
-
-  private StreamsGroup(GroupContext context) {
+  private StreamsGroup(
+      GroupContext context, StoredState state, Sessions sessions, MemberReports reports) {
+    Rebalancer rebalancer = new Rebalancer(context, state, sessions, reports);
+    super(context, state, rebalancer);
     this.context = context;
-    rebalancer = new Rebalancer(context, state, sessions, reports);
+    this.state = state;
+    this.reports = reports;
+    this.rebalancer = rebalancer;
     heartbeats = new HeartbeatRules(context, state, sessions, reports, rebalancer);
   }
 
@@ -78,34 +67,7 @@ public final class StreamsGroup implements GroupProtocol {
     return GroupType.STREAMS;
   }
 
-  @Override
-  public GroupState state() {
-    return rebalancer.groupState();
-  }
-
-  @Override
-  public int epoch() {
-    return state.epoch();
-  }
-
-  // ---- lifecycle
-
-  @Override
-  public void replay(RecordKey key, @Nullable RecordValue value) {
-    state.replay(key, value);
-  }
-
-  @Override
-  public void resume(Moment now, Effects out) {
-    rebalancer.resume(now);
-  }
-
-  @Override
-  public boolean isEmpty() {
-    return state.members().isEmpty();
-  }
-
-  // ---- requests and timers
+  // ---- requests
 
   /** Kafka Streams and administrators remove static members with LeaveGroup. */
   @Override
@@ -124,26 +86,12 @@ public final class StreamsGroup implements GroupProtocol {
           context.reply(requestId, it, rebalancer.removeAll(it.data(), now));
       default -> throw new IllegalArgumentException("A streams group cannot handle " + request);
     }
-    finishStep(now);
+    finishStep(now, out);
   }
 
   @Override
-  public long wakeAtMs() {
-    return sessions.wakeAtMs();
-  }
-
-  /** Removes the members whose session or rebalance timeout has expired. */
-  @Override
-  public void onTimer(Moment now, Effects out) {
-    if (rebalancer.removeExpired(now)) {
-      finishStep(now);
-    }
-  }
-
-  private void finishStep(Moment now) {
-    if (rebalancer.updateGroupState(now)) {
-      reports.retain(state.members().keySet());
-    }
+  protected void onRecordsChanged(Moment now, Effects out) {
+    reports.retain(state.members().keySet());
   }
 
   // ---- offsets
@@ -155,18 +103,8 @@ public final class StreamsGroup implements GroupProtocol {
   }
 
   @Override
-  public Errors validateFetch(FetchOffsets request) {
-    return state.validateFetch(request);
-  }
-
-  @Override
   public boolean isSubscribed(String topic) {
     return !isEmpty() && rebalancer.layout().isInput(topic);
-  }
-
-  @Override
-  public OptionalLong retainedSinceMs(CommittedOffset offset) {
-    return OptionalLong.of(state.retainedSinceMs(offset));
   }
 
   // ---- descriptions
@@ -184,27 +122,8 @@ public final class StreamsGroup implements GroupProtocol {
   }
 
   @Override
-  public Object statusVersion() {
-    return state.changes();
-  }
-
-  @Override
-  public GroupStatus status() {
-    if (listedVersion != state.changes()) {
-      listedVersion = state.changes();
-      listedMembers = isEmpty() ? List.of() : descriptions().memberStatuses();
-    }
-    return new GroupStatus(
-        context.groupId(),
-        GroupType.STREAMS,
-        epoch(),
-        state.targetEpoch().epoch(),
-        GroupType.STREAMS.protocolName(),
-        state(),
-        rebalancer.groupStateSinceMs(),
-        listedMembers,
-        rebalancer.causes(),
-        context.offsets());
+  protected MemberStatus statusOf(String memberId) {
+    return descriptions().statusOf(memberId);
   }
 
   @Override

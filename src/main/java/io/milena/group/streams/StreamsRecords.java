@@ -5,9 +5,8 @@ import io.milena.coordinator.RecordWriter;
 import io.milena.group.GroupType;
 import io.milena.group.RecordType;
 import io.milena.group.RecordValue;
-import io.milena.group.heartbeat.CurrentAssignment;
+import io.milena.group.heartbeat.AssignmentCodec;
 import io.milena.group.heartbeat.MemberRecords;
-import io.milena.group.heartbeat.TargetEpoch;
 import io.milena.group.streams.Task.Role;
 import java.util.HashMap;
 import java.util.List;
@@ -23,19 +22,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamsRecords {
 
-  /** Kafka's StreamsGroupTargetAssignmentMetadata record. */
-  static final RecordType TARGET_EPOCH = TargetEpoch.type(20, GroupType.STREAMS);
-
   static final MemberRecords<Task> MEMBERS =
-      new MemberRecords<>(
-          MemberMetadata.TYPE, Current.TYPE, Target.TYPE, TARGET_EPOCH, Current::new, Target::new);
+      MemberRecords.of(MemberMetadata.TYPE, 20, 21, 22, new TaskCodec());
 
   /** All record types, in the order in which Kafka writes their tombstones. */
   static final List<RecordType> TYPES =
       List.of(
-          Current.TYPE,
-          Target.TYPE,
-          TARGET_EPOCH,
+          MEMBERS.current(),
+          MEMBERS.target(),
+          MEMBERS.targetEpoch(),
           MemberMetadata.TYPE,
           GroupEpoch.TYPE,
           Topology.TYPE);
@@ -81,93 +76,41 @@ final class StreamsRecords {
     }
   }
 
-  /** Kafka's StreamsGroupTargetAssignmentMember record: the tasks that a member should run. */
-  record Target(Set<Task> tasks) implements RecordValue {
-    static final RecordType TYPE =
-        RecordType.named(21, GroupType.STREAMS, (in, _) -> new Target(readTasks(in, 0).keySet()));
+  /** Stores one array of subtopologies for each role. Only active tasks have assignment epochs. */
+  private static final class TaskCodec implements AssignmentCodec<Task> {
 
-    Target {
-      tasks = Set.copyOf(tasks);
+    @Override
+    public int firstStateCode() {
+      return 1;
     }
 
     @Override
-    public void write(RecordWriter out) {
-      writeTasks(out, tasks, null);
-      out.noTaggedFields();
+    public Map<Task, Integer> read(RecordReader in, int defaultEpoch) {
+      Map<Task, Integer> tasks = new HashMap<>();
+      for (Role role : Role.values()) {
+        in.compactArray(() -> {
+          String id = in.compactString();
+          AssignmentCodec.readIndexes(
+              in, defaultEpoch, (index, epoch) -> tasks.put(new Task(id, index, role), epoch));
+          return id;
+        });
+      }
+      return tasks;
     }
-  }
-
-  /** Kafka's StreamsGroupCurrentMemberAssignment record. */
-  record Current(CurrentAssignment<Task> assignment) implements RecordValue {
-    static final RecordType TYPE = RecordType.named(22, GroupType.STREAMS, (in, _) -> read(in));
-
-    /** Unlike those of consumer groups, the codes of the states do not start at 0. */
-    private static final int FIRST_STATE_CODE = 1;
 
     @Override
-    public void write(RecordWriter out) {
-      out.int32(assignment.epoch())
-          .int32(assignment.previousEpoch())
-          .int8(FIRST_STATE_CODE + assignment.state().position());
-      writeTasks(out, assignment.assigned().keySet(), assignment.assigned());
-      writeTasks(out, assignment.revoking().keySet(), assignment.revoking());
-      out.noTaggedFields();
-    }
-
-    private static Current read(RecordReader in) {
-      int epoch = in.int32();
-      return new Current(
-          new CurrentAssignment<>(
-              epoch,
-              in.int32(),
-              CurrentAssignment.State.at(in.int8() - FIRST_STATE_CODE),
-              readTasks(in, Math.max(0, epoch)),
-              readTasks(in, Math.max(0, epoch))));
-    }
-  }
-
-  /**
-   * Reads one array of tasks for each role, and their assignment epochs.
-   *
-   * @param defaultEpoch the epoch of tasks that were stored without one
-   */
-  private static Map<Task, Integer> readTasks(RecordReader in, int defaultEpoch) {
-    Map<Task, Integer> tasks = new HashMap<>();
-    for (Role role : Role.values()) {
-      in.compactArray(() -> {
-        String id = in.compactString();
-        List<Integer> partitions = in.compactArray(in::int32);
-        RecordReader field = in.taggedFields().get(0);
-        List<Integer> epochs = field == null ? List.of() : field.compactArray(field::int32);
-        for (int i = 0; i < partitions.size(); i++) {
-          tasks.put(
-              new Task(id, partitions.get(i), role),
-              i < epochs.size() ? epochs.get(i) : defaultEpoch);
-        }
-        return id;
-      });
-    }
-    return tasks;
-  }
-
-  /** Writes one array of tasks for each role. Only active tasks have assignment epochs. */
-  private static void writeTasks(
-      RecordWriter out, Set<Task> tasks, @Nullable Map<Task, Integer> epochs) {
-    for (Role role : Role.values()) {
-      out.compactArray(
-          Task.bySubtopology(tasks, role, Map::entry),
-          entry -> {
-            out.compactString(entry.getKey()).compactArray(entry.getValue(), out::int32);
-            if (epochs == null || role != Role.ACTIVE) {
-              out.noTaggedFields();
-            } else {
-              List<Integer> ofEntry =
-                  entry.getValue().stream()
-                      .map(it -> epochs.getOrDefault(Task.active(entry.getKey(), it), 0))
-                      .toList();
-              out.taggedField(0, field -> field.compactArray(ofEntry, field::int32));
-            }
-          });
+    public void write(RecordWriter out, Set<Task> tasks, @Nullable Map<Task, Integer> epochs) {
+      for (Role role : Role.values()) {
+        out.compactArray(
+            Task.bySubtopology(tasks, role, Map::entry),
+            entry ->
+                AssignmentCodec.writeIndexes(
+                    out.compactString(entry.getKey()),
+                    entry.getValue(),
+                    epochs == null || role != Role.ACTIVE
+                        ? null
+                        : index -> epochs.getOrDefault(Task.active(entry.getKey(), index), 0)));
+      }
     }
   }
 

@@ -5,6 +5,7 @@ import static io.milena.group.heartbeat.HeartbeatChecks.require;
 import io.milena.group.GroupType;
 import io.milena.group.ProtocolRequest;
 import io.milena.group.heartbeat.HeartbeatChecks;
+import io.milena.group.heartbeat.HeartbeatRequest;
 import io.milena.group.streams.Task.Role;
 import java.util.HashSet;
 import java.util.List;
@@ -38,7 +39,8 @@ public sealed interface StreamsRequest<R extends Message> extends ProtocolReques
    */
   record Heartbeat(
       StreamsGroupHeartbeatRequestData data, short version, String clientId, String clientHost)
-      implements StreamsRequest<StreamsGroupHeartbeatResponseData> {
+      implements StreamsRequest<StreamsGroupHeartbeatResponseData>,
+          HeartbeatRequest<StreamsGroupHeartbeatResponseData> {
 
     @Override
     public String groupId() {
@@ -51,25 +53,10 @@ public sealed interface StreamsRequest<R extends Message> extends ProtocolReques
     }
 
     @Override
-    public StreamsGroupHeartbeatResponseData errorResponse(Errors error) {
-      return errorResponse(error, null);
-    }
-
-    /** Returns an error response with an explanation for the client. */
     public StreamsGroupHeartbeatResponseData errorResponse(Errors error, @Nullable String message) {
       return new StreamsGroupHeartbeatResponseData()
           .setErrorCode(error.code())
           .setErrorMessage(message);
-    }
-
-    /**
-     * Clients treat GROUP_ID_NOT_FOUND as fatal. A member whose group has since been deleted or
-     * converted receives UNKNOWN_MEMBER_ID instead, so that it rejoins.
-     */
-    @Override
-    public StreamsGroupHeartbeatResponseData notFound(String message) {
-      return errorResponse(
-          createsGroup() ? Errors.GROUP_ID_NOT_FOUND : Errors.UNKNOWN_MEMBER_ID, message);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.milena.group.consumer;
 
+import static io.milena.group.consumer.ConsumerRecords.MEMBERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.group.GroupRecord;
@@ -7,10 +8,8 @@ import io.milena.group.GroupRecordCodec;
 import io.milena.group.RecordKey;
 import io.milena.group.RecordValue;
 import io.milena.group.assignor.PartitionId;
-import io.milena.group.consumer.ConsumerRecords.Current;
 import io.milena.group.consumer.ConsumerRecords.GroupEpoch;
 import io.milena.group.consumer.ConsumerRecords.ResolvedRegex;
-import io.milena.group.consumer.ConsumerRecords.Target;
 import io.milena.group.heartbeat.CurrentAssignment;
 import io.milena.group.heartbeat.TargetEpoch;
 import java.nio.ByteBuffer;
@@ -46,7 +45,7 @@ class ConsumerRecordsTest {
         "0003000167",
         "0000000000070100080000000000000063");
     check(
-        ConsumerRecords.TARGET_EPOCH.key(),
+        MEMBERS.targetEpoch().key(),
         new TargetEpoch(6, 1234),
         "0006000167",
         "00000000000601000800000000000004d2");
@@ -60,13 +59,13 @@ class ConsumerRecordsTest {
   @Test
   void assignments() {
     check(
-        Target.TYPE.key("m"),
-        new Target(Set.of(partition(0), partition(3))),
+        MEMBERS.target().key("m"),
+        MEMBERS.targetValue(Set.of(partition(0), partition(3))),
         "000700016700016d",
         "000002000000000000000100000000000000020300000000000000030000");
     check(
-        Current.TYPE.key("m"),
-        new Current(
+        MEMBERS.current().key("m"),
+        MEMBERS.currentValue(
             new CurrentAssignment<>(
                 5,
                 4,

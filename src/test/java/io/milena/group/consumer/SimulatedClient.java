@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.group.GroupRequest;
 import io.milena.group.assignor.PartitionId;
 import io.milena.group.classic.ClassicRequest;
+import io.milena.group.heartbeat.HeartbeatSimulation;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import java.util.HashSet;
@@ -23,14 +24,12 @@ import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
-/** A consumer in {@link ConsumerGroupSimulationTest}. It has at most one request in flight. */
-abstract class SimulatedClient {
+/** A consumer in {@link ConsumerGroupSimulationTest}. */
+abstract class SimulatedClient extends HeartbeatSimulation.Client {
 
   final String id;
   List<String> topics;
   Set<PartitionId> owned = Set.of();
-  boolean isAwaitingResponse;
-  long nextRequestMs;
 
   SimulatedClient(String id, List<String> topics) {
     this.id = id;

@@ -2,6 +2,7 @@ package io.milena.group.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.group.heartbeat.HeartbeatSimulation;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
@@ -13,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
  * A stream thread that behaves as in the Java client. It applies one assignment at a time, however
  * long that takes, and reports its tasks only after a change or an error.
  */
-final class SimulatedThread {
+final class SimulatedThread extends HeartbeatSimulation.Client {
 
   final String id;
   final String processId;
@@ -25,8 +26,6 @@ final class SimulatedThread {
   Set<Task> received = Set.of();
 
   List<EndpointToPartitions> endpoints = List.of();
-  boolean isAwaitingResponse;
-  long nextRequestMs;
 
   private Set<Task> applying;
   private Set<Task> reported;

@@ -1,5 +1,6 @@
 package io.milena.group.streams;
 
+import static io.milena.group.streams.StreamsRecords.MEMBERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.group.GroupRecord;
@@ -8,9 +9,7 @@ import io.milena.group.RecordKey;
 import io.milena.group.RecordValue;
 import io.milena.group.heartbeat.CurrentAssignment;
 import io.milena.group.heartbeat.TargetEpoch;
-import io.milena.group.streams.StreamsRecords.Current;
 import io.milena.group.streams.StreamsRecords.GroupEpoch;
-import io.milena.group.streams.StreamsRecords.Target;
 import io.milena.group.streams.Topology.InternalTopic;
 import io.milena.group.streams.Topology.Subtopology;
 import java.nio.ByteBuffer;
@@ -43,7 +42,7 @@ class StreamsRecordsTest {
         "0011000167",
         "000000000007000000000000006302000400000002010602026b023100");
     check(
-        StreamsRecords.TARGET_EPOCH.key(),
+        MEMBERS.targetEpoch().key(),
         new TargetEpoch(6, 1234),
         "0014000167",
         "00000000000601000800000000000004d2");
@@ -52,8 +51,8 @@ class StreamsRecordsTest {
   @Test
   void assignments() {
     check(
-        Target.TYPE.key("m"),
-        new Target(Set.of(Task.active("0", 0), Task.active("0", 3), STANDBY)),
+        MEMBERS.target().key("m"),
+        MEMBERS.targetValue(Set.of(Task.active("0", 0), Task.active("0", 3), STANDBY)),
         "001500016700016d",
         "0000020230030000000000000003000202310200000002000100");
     var assignment =
@@ -64,8 +63,8 @@ class StreamsRecordsTest {
             Map.of(Task.active("0", 0), 2, Task.active("0", 3), 5, STANDBY, 5),
             Map.of(Task.active("1", 1), 3));
     check(
-        Current.TYPE.key("m"),
-        new Current(assignment),
+        MEMBERS.current().key("m"),
+        MEMBERS.currentValue(assignment),
         "001600016700016d",
         "00000000000500000004020202300300000000000000030100090300000002000000050202310200"
             + "000002000102023102000000010100050200000003010100");
