@@ -38,6 +38,8 @@ class GroupConfigRulesTest {
     "share.order,                       partition,       'none, key'",
     "share.retry.backoff.ms,            900001,          share.retry.backoff.max.ms",
     "streams.num.standby.replicas,      3,               group.streams.max.standby.replicas",
+    "streams.task.offset.interval.ms,   100,             group.streams.min.task.offset.interval.ms",
+    "streams.rack.aware.assignment.tags, 'zone,,rack',   must not be empty",
     "streams.assignor.name,             range,           sticky",
     "errors.deadletterqueue.topic.name, failed,          must start with",
     "errors.deadletterqueue.topic.name, __failed,        reserved",
@@ -122,6 +124,7 @@ class GroupConfigRulesTest {
             "share.auto.offset.reset=latest",
             "share.delivery.count.limit=5",
             "streams.num.standby.replicas=0",
+            "streams.assignor.name=sticky",
             "errors.deadletterqueue.copy.record.enable=false")
         .noneMatch(entry -> entry.contains("configured.by"));
   }

@@ -55,7 +55,8 @@ final class EndpointTable {
                     .setActivePartitions(inputs(current, it.getValue(), true))
                     .setStandbyPartitions(inputs(current, it.getValue(), false)))
             .toList();
-    epoch = Utils.toPositive(Utils.murmur2(entries.toString().getBytes(StandardCharsets.UTF_8)));
+    int hash = Utils.murmur2(entries.toString().getBytes(StandardCharsets.UTF_8));
+    epoch = entries.isEmpty() ? 0 : Math.max(1, Utils.toPositive(hash));
   }
 
   private static List<TopicPartition> inputs(
@@ -79,7 +80,7 @@ final class EndpointTable {
 
   /**
    * Returns the version of the entries, which clients only send back. It is a hash rather than a
-   * counter, so that it remains valid when the coordinator moves.
+   * counter, so that it remains valid when the coordinator moves. It is 0 if there are no entries.
    */
   int epoch() {
     return epoch;

@@ -208,7 +208,8 @@ final class HeartbeatRules {
     StreamsGroupConfig config = context.config().streams();
     endpoints.update(rebalancer.layout());
     boolean needsEndpoints =
-        request.createsGroup() || request.data().endpointInformationEpoch() != endpoints.epoch();
+        request.data().endpointInformationEpoch() != endpoints.epoch()
+            || (request.createsGroup() && !endpoints.entries().isEmpty());
     return new StreamsGroupHeartbeatResponseData()
         .setMemberId(memberId)
         .setMemberEpoch(state.assignment(memberId).epoch())

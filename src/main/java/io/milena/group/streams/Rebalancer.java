@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the topology and the topics of a streams group, and assigns its tasks. */
@@ -141,19 +142,33 @@ final class Rebalancer extends AbstractRebalancer<MemberMetadata, Task> {
 
   /**
    * Updates the group epoch, and then the target assignment unless it is delayed. While the topics
-   * are not ready, the members keep their targets for later but run no tasks.
+   * are not ready, the members receive the new epoch and keep their targets for later, but run no
+   * tasks.
    */
   void updateTarget(Moment now) {
+    // The assignment interval combines changes of members. A new setting does not wait for it.
+    boolean hasNewSettings = !state.groupEpoch().assignmentConfigs().equals(assignmentConfigs());
     updateGroupEpoch(now);
-    if (state.isTargetStale() && layout().problem() == null && assignmentDelayMs(now) == 0) {
+    if (!state.isTargetStale()
+        || (hasNewSettings ? initialDelayMs(now) : assignmentDelayMs(now)) > 0) {
+      return;
+    }
+    if (layout().problem() == null) {
       assign(now);
+    } else {
+      Map<String, Set<Task>> unchanged = new TreeMap<>();
+      state.members().keySet().forEach(id -> unchanged.put(id, state.target(id)));
+      writeTargets(unchanged, layout().inputCounts(), now);
     }
   }
 
   /** Returns the time until the initial delay and the assignment interval have both passed. */
   long assignmentDelayMs(Moment now) {
-    long nowMs = now.monotonicMs();
-    return Math.max(Math.max(initialDelayEndMs, nowMs) - nowMs, assignmentDueInMs(now));
+    return Math.max(initialDelayMs(now), assignmentDueInMs(now));
+  }
+
+  private long initialDelayMs(Moment now) {
+    return Math.max(initialDelayEndMs, now.monotonicMs()) - now.monotonicMs();
   }
 
   /** Returns how long the group has been waiting for its topics. */

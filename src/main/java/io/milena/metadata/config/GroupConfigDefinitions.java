@@ -175,12 +175,14 @@ public final class GroupConfigDefinitions {
     inherit(
         "streams.rack.aware.assignment.tags",
         "The client tags across whose values standby tasks are spread.");
-    define(
-        "streams.assignor.name",
-        ConfigDef.Type.STRING,
-        null,
-        null,
-        "The task assignor. If unset, it is the first of the node's group.streams.assignors.");
+    inherit(
+        "streams.task.offset.interval.ms",
+        "The interval at which members report the offsets of their tasks.");
+    inherit(
+        "streams.acceptable.recovery.lag",
+        "The lag in offsets up to which a task counts as caught up. It is only passed to the"
+            + " members.");
+    define("streams.assignor.name", ConfigDef.Type.STRING, "sticky", null, "The task assignor.");
   }
 
   private static void define(
@@ -275,7 +277,10 @@ public final class GroupConfigDefinitions {
         && values.get("group.streams.assignors") instanceof List<?> assignors
         && !assignors.contains(assignor)) {
       throw new ConfigException(
-          "streams.assignor.name", assignor, "Value must be one of " + assignors);
+          "streams.assignor.name",
+          assignor,
+          "'%s' is not a registered task assignor. Choose one of %s"
+              .formatted(assignor, assignors));
     }
     if (values.get(DLQ_TOPIC) instanceof String topic && !topic.isEmpty()) {
       checkDeadLetterTopic(topic, String.valueOf(values.get(DLQ_PREFIX)));

@@ -41,6 +41,9 @@ final class NodeConfigDefinitions {
               "bidirectional", "upgrade", "downgrade", "disabled"),
           "group.streams.assignors",
           ValidList.in(false, "sticky"),
+          "group.streams.rack.aware.assignment.tags",
+          ConfigDef.LambdaValidator.with(
+              ValidList.anyNonDuplicateValues(true, false)::ensureValid, () -> "TAG[,TAG...]"),
           "max.connections.per.ip.overrides",
           ConfigDef.LambdaValidator.with(
               NodeConfigDefinitions::checkOverridesPerIp, () -> "HOST:COUNT[,HOST:COUNT...]"));

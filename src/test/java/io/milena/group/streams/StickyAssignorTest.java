@@ -127,8 +127,7 @@ class StickyAssignorTest {
         assignment = assign(members(assignment, ids), tasks, standbys, "zone");
         check(seed, assignment, tasks, standbys);
         var again = assign(members(assignment, ids), tasks, standbys, "zone");
-        assignment.forEach((id, own) ->
-            assertThat(actives(again.get(id))).as("seed %d", seed).isEqualTo(actives(own)));
+        assertThat(again).as("seed %d", seed).isEqualTo(assignment);
       }
     }
   }

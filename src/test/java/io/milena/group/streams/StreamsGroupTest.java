@@ -116,13 +116,14 @@ class StreamsGroupTest {
     var response = call(request);
     assertThat(statuses(response)).containsExactly(Status.MISSING_SOURCE_TOPICS);
     assertThat(response.heartbeatIntervalMs()).isEqualTo(5_000);
+    assertThat(response.memberEpoch()).isEqualTo(driver.group.epoch());
     assertThat(driver.group.state()).isEqualTo(GroupState.NOT_READY);
     assertThat(driver.group.listingEntry().orElseThrow().rebalances().getFirst().what())
         .isEqualTo("source topics are missing");
 
     driver.topic("other", 1);
-    var next = heartbeat("a", response.memberEpoch(), null);
-    assertThat(statuses(call(next))).containsExactly(Status.MISSING_INTERNAL_TOPICS);
+    response = call(heartbeat("a", response.memberEpoch(), null));
+    assertThat(statuses(response)).containsExactly(Status.MISSING_INTERNAL_TOPICS);
     assertThat(driver.call(new StreamsRequest.MissingTopics(GROUP)).topics())
         .singleElement()
         .satisfies(topic -> {
@@ -133,7 +134,7 @@ class StreamsGroupTest {
         });
 
     driver.topic("store", 1);
-    response = call(next);
+    response = call(heartbeat("a", response.memberEpoch(), null));
     assertThat(statuses(response)).isEmpty();
     assertThat(assigned(response)).containsExactlyInAnyOrder(STATELESS, STATEFUL);
   }
@@ -172,6 +173,16 @@ class StreamsGroupTest {
     driver.advance(2_000);
     assertThat(assigned(beat(a))).hasSize(1);
     assertThat(assigned(beat(b))).hasSize(1);
+  }
+
+  @Test
+  void newSettingDoesNotWaitForTheAssignmentInterval() {
+    start("a", null);
+    start("b", null);
+    driver.set("group.streams.assignment.interval.ms", 1_000);
+    driver.set("group.streams.num.standby.replicas", 1);
+    settle();
+    assertThat(threads).anyMatch(thread -> thread.owned.contains(STATEFUL.asStandby()));
   }
 
   // ---- reconciliation
@@ -293,6 +304,22 @@ class StreamsGroupTest {
     assertThat(statuses(call(join("a", "a")))).containsExactly(Status.MISSING_CLIENT_TAGS);
     var old = new StreamsRequest.Heartbeat(join("a", "a"), (short) 0, "a", "/10.0.0.1");
     assertThat(statuses(driver.call(old))).isEmpty();
+  }
+
+  @Test
+  void endpointsAreSentOnlyIfAMemberHasOneOrTheLastHasGone() {
+    var response = call(join("a", "a").setUserEndpoint(null));
+    assertThat(response.partitionsByUserEndpoint()).isNull();
+    assertThat(response.endpointInformationEpoch()).isZero();
+
+    var next = heartbeat("a", response.memberEpoch(), Set.of(STATELESS, STATEFUL));
+    call(join("b", "b"));
+    response = call(next);
+    assertThat(response.partitionsByUserEndpoint()).hasSize(1);
+
+    call(heartbeat("b", -1, null));
+    next.setEndpointInformationEpoch(response.endpointInformationEpoch());
+    assertThat(call(next).partitionsByUserEndpoint()).isEmpty();
   }
 
   @Test

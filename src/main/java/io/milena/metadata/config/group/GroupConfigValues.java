@@ -57,14 +57,12 @@ final class GroupConfigValues {
   StreamsGroupConfig streams() {
     return new StreamsGroupConfig(
         membership("streams"),
-        values.get("streams.assignor.name") instanceof String name
-            ? name
-            : list("group.streams.assignors").getFirst(),
+        string("streams.assignor.name"),
         (int) value("streams.num.standby.replicas"),
         (int) value("streams.initial.rebalance.delay.ms"),
         list("streams.rack.aware.assignment.tags"),
-        (int) value("group.streams.task.offset.interval.ms"),
-        (long) value("group.streams.acceptable.recovery.lag"));
+        (int) value("streams.task.offset.interval.ms"),
+        (long) value("streams.acceptable.recovery.lag"));
   }
 
   private MembershipConfig membership(String kind) {
