@@ -120,7 +120,7 @@ const Jobs = ({ of: jobs }) => html`
     <${Figures} of=${[
       ['Dead-lettered', number(jobs.dead_lettered)],
       ['Filtered', number(jobs.filtered)],
-      ['Lost to retention', number(jobs.lost)],
+      ['Lost to retention or compaction', number(jobs.lost)],
     ]} />
   <//>`;
 

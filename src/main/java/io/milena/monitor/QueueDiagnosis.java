@@ -88,9 +88,10 @@ public final class QueueDiagnosis {
       add(
           Severity.NOTE,
           "has lost jobs of " + names(affected),
-          "Retention or DeleteRecords has removed up to %s since the group's offsets were last reset."
+          ("Retention, compaction or DeleteRecords has removed up to %s since the group's offsets"
+                  + " were last reset.")
               .formatted(Finding.count(queue.skipped().lost(), "unprocessed job")),
-          "Raise the topic's `retention.ms`, or add workers.");
+          "Raise the topic's `retention.ms`, use `cleanup.policy=delete`, or add workers.");
     }
   }
 

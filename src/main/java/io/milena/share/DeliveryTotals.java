@@ -11,7 +11,8 @@ package io.milena.share;
  *     topic; includes {@code expired}
  * @param expired records that passed their expiry time
  * @param filtered records that did not match the filter, or were redriven for another group
- * @param lost offsets that retention or DeleteRecords removed before they were processed
+ * @param lost offsets that retention, compaction or DeleteRecords removed before they were
+ *     processed
  */
 public record DeliveryTotals(
     long delivered,

@@ -7,9 +7,11 @@ import io.milena.api.share.jobs.JobRequest;
 import io.milena.api.share.jobs.QueueId;
 import io.milena.api.share.jobs.TakeResult;
 import io.milena.network.WireClient;
+import io.milena.node.share.TestQueue;
 import io.milena.share.AcquireLimits;
 import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareStateWriter;
+import io.milena.share.state.SkipCounts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -342,7 +344,32 @@ class ShareFetchTest {
       assertThat(acquired(data)).containsExactly("5-5 x1", "6-6 x1");
       assertThat(sentOffsets(data)).containsExactly(5L, 6L);
       assertThat(acquired(late.fetch(5))).containsExactly("5-9 x1");
+      awaitSkipped(key, new SkipCounts(0, 0, 4));
+      awaitSkipped(later, new SkipCounts(0, 0, 5));
     }
+  }
+
+  @Test
+  void newFilterAppliesToRecordsThatWereReadAheadAndKeepsLocks() throws Exception {
+    SharePartitionKey key = queue("refiltered");
+    try (Member member = new Member(key)) {
+      member.fetch(1); // The cursor passes the whole batch.
+      TestQueue.configure(
+          admin, ConfigResource.Type.GROUP, key.groupId(), Map.of("share.filter", "key = k2"));
+      var group = new ConfigResource(ConfigResource.Type.GROUP, key.groupId());
+      Await.until(() -> !node.image().overrides(group).isEmpty(), "the filter");
+
+      assertThat(acquired(member.fetch(1))).containsExactly("2-2 x1");
+      assertThat(member.fetch(0, acknowledge(0, 0, ACCEPT)).acknowledgeErrorCode()).isZero();
+      assertThat(acquired(member.fetch(10))).containsExactly("7-7 x1");
+      awaitSkipped(key, new SkipCounts(0, 7, 0));
+    }
+  }
+
+  private static void awaitSkipped(SharePartitionKey key, SkipCounts expected) {
+    Await.await("the stored counts")
+        .untilAsserted(() ->
+            assertThat(node.node().shareState().summary(key).get().skipped()).isEqualTo(expected));
   }
 
   @Test

@@ -46,7 +46,7 @@ final class QueueDescription {
     if (queue.isKnown()) {
       SkipCounts skipped = queue.skipped();
       lines.add(
-          "since the last reset: %d dead-lettered, %d filtered, %d lost to retention"
+          "since the last reset: %d dead-lettered, %d filtered, %d lost to retention or compaction"
               .formatted(skipped.deadLettered(), skipped.filtered(), skipped.lost()));
     }
     if (queue.unexamined() > 0) {

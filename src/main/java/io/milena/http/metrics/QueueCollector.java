@@ -89,8 +89,8 @@ final class QueueCollector implements MultiCollector {
     final Samples skipped =
         new Samples(
             "milena_share_skipped_jobs",
-            "Jobs that were dead_lettered, filtered, or lost to retention since the last reset of"
-                + " offsets");
+            "Jobs that were dead_lettered, filtered, or lost to retention or compaction since the"
+                + " last reset of offsets");
     final Samples attempts =
         new Samples(
             "milena_share_attempts",

@@ -137,10 +137,13 @@ final class ActivePartition {
     Acquisition acquisition = partition.acquire(request.owner(), limits, now);
     if (!acquisition.ranges().isEmpty()) {
       try {
-        request
-            .result()
-            .complete(new DeliveryReader(acquisition, decoder).read(view, partition::onCompacted));
-        return;
+        Acquisition matching = scanner.applyFilter(acquisition, view, config);
+        if (!matching.ranges().isEmpty()) {
+          request
+              .result()
+              .complete(new DeliveryReader(matching, decoder).read(view, partition::onCompacted));
+          return;
+        }
       } catch (IOException | RuntimeException failure) {
         partition.cancel(acquisition.ranges(), now);
         onReadFailure(acquisition.ranges().getFirst().firstOffset(), failure, now);

@@ -5,13 +5,13 @@ import io.milena.log.batch.BatchLayout;
 import io.milena.log.segment.LogView;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.ReplicaView;
+import io.milena.share.Acquisition;
 import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
 import io.milena.share.Redrive;
 import io.milena.share.partition.SharePartition;
 import java.io.IOException;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.record.internal.Record;
 
@@ -35,12 +35,10 @@ final class LogScanner {
   private final ShareEnvironment environment;
   private final String groupId;
   private final String topic;
+  private final GroupFilter filter;
 
   /** The work of the current pass over the log, including the bytes that it has decompressed. */
   private long scannedBytes;
-
-  private String filterText = "";
-  private Predicate<Record> filter = _ -> true;
 
   LogScanner(
       SharePartition partition,
@@ -53,6 +51,14 @@ final class LogScanner {
     this.environment = environment;
     this.groupId = groupId;
     this.topic = topic;
+    this.filter = new GroupFilter(partition, decoder, environment.filters());
+  }
+
+  /** Returns the acquired records without those that a new filter excludes. */
+  Acquisition applyFilter(Acquisition acquisition, ReplicaView view, ShareGroupConfig config)
+      throws IOException {
+    filter.update(config.filter());
+    return filter.recheck(acquisition, view);
   }
 
   /**
@@ -108,10 +114,7 @@ final class LogScanner {
     if (partition.cursor() >= endOffset || partition.needsRecords(requested) == 0) {
       return false;
     }
-    if (!config.filter().equals(filterText)) {
-      filter = config.filter().isEmpty() ? _ -> true : environment.filters().apply(config.filter());
-      filterText = config.filter();
-    }
+    filter.update(config.filter());
     long retentionMs = retentionMs(config);
     BatchFinder batches = new BatchFinder(view.log(), endOffset, true);
     scannedBytes = 0;
@@ -126,8 +129,11 @@ final class LogScanner {
       scannedBytes += batch.sizeBytes() + RECORD_COST_BYTES * batch.recordCount();
       if (!batch.has(BatchLayout.CONTROL_FLAG) && !(isCommitted && isAborted(view.log(), batch))) {
         add(batch, config, retentionMs, now);
+        partition.onCompactedUpTo(batch.lastOffset() + 1);
+      } else {
+        partition.onCompactedUpTo(batch.baseOffset());
+        partition.skipTo(batch.lastOffset() + 1);
       }
-      partition.skipTo(batch.lastOffset() + 1);
     }
     return false;
   }
@@ -165,7 +171,7 @@ final class LogScanner {
           }
           if (isRedrive
               ? !Redrive.isForOtherGroup(record.headers(), groupId)
-              : filter.test(record)) {
+              : filter.matches(record)) {
             DeliveryTerms terms = termsOf(record, config, retentionMs);
             partition.onRecord(record.offset(), record.sizeInBytes(), startsBatch[0], terms, now);
             startsBatch[0] = false;

@@ -142,7 +142,7 @@ public final class SharePartition {
 
   /**
    * Completes the offsets from the cursor to an exclusive end, because they have no record to
-   * deliver: they are transaction markers, were aborted, or were removed by compaction.
+   * deliver: they are transaction markers, or were aborted.
    */
   public void skipTo(long endOffset) {
     if (endOffset > cursor.offset()) {
@@ -151,9 +151,21 @@ public final class SharePartition {
     }
   }
 
+  /**
+   * Completes the offsets from the cursor to an exclusive end, which compaction has removed. They
+   * count as lost, but get no dead letter, because replacing records is the purpose of such a
+   * topic.
+   */
+  public void onCompactedUpTo(long endOffset) {
+    if (endOffset > cursor.offset()) {
+      totals.lost += cursor.incompleteBefore(endOffset);
+      skipTo(endOffset);
+    }
+  }
+
   /** Completes a record that is not meant for this group. */
   public void onFiltered(long offset) {
-    skipTo(offset);
+    onCompactedUpTo(offset);
     if (offset == cursor.offset()) {
       totals.filtered++;
       skipTo(offset + 1);
@@ -163,7 +175,7 @@ public final class SharePartition {
   /** Adds the next record of the log. A record below the cursor is ignored. */
   public void onRecord(
       long offset, int sizeBytes, boolean startsBatch, DeliveryTerms terms, Moment now) {
-    skipTo(offset);
+    onCompactedUpTo(offset);
     if (offset != cursor.offset()) {
       return;
     }
@@ -250,10 +262,10 @@ public final class SharePartition {
 
   /**
    * Reports that the log has been read again up to an exclusive end. The deferred records that were
-   * not found have been removed by compaction, and are completed.
+   * not found have been removed by compaction, and count as lost.
    */
   public void rereadTo(long endOffset) {
-    completeDeferred(backlog.hotKeys().position(), endOffset);
+    totals.lost += completeDeferred(backlog.hotKeys().position(), endOffset);
     backlog.hotKeys().moveTo(Math.min(endOffset, cursor.offset()));
   }
 
@@ -358,6 +370,17 @@ public final class SharePartition {
 
   /** Completes a record that was just acquired, but that compaction has removed from the log. */
   public void onCompacted(long offset) {
+    totals.lost++;
+    completeUndelivered(offset);
+  }
+
+  /** Completes a record that was just acquired, but that a new filter excludes. */
+  public void onExcluded(long offset) {
+    totals.filtered++;
+    completeUndelivered(offset);
+  }
+
+  private void completeUndelivered(long offset) {
     int index = table.indexOf(offset);
     locks.unlock(index);
     totals.delivered--;

@@ -7,7 +7,8 @@ package io.milena.share.state;
  * @param deadLettered records that failed for good, whether or not the group has a dead-letter
  *     topic
  * @param filtered records that did not match the filter, or were redriven for another group
- * @param lost offsets that retention or DeleteRecords removed before they were processed
+ * @param lost offsets that retention, compaction or DeleteRecords removed before they were
+ *     processed
  */
 public record SkipCounts(long deadLettered, long filtered, long lost) {
 
