@@ -4,7 +4,6 @@ import io.milena.group.GroupStatus.MemberStatus;
 import io.milena.group.heartbeat.CurrentAssignment;
 import io.milena.group.streams.Task.Role;
 import io.milena.group.streams.Topology.InternalTopic;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,9 +29,6 @@ import org.apache.kafka.common.utils.Utils;
 
 /** Describes the current state of a streams group in the formats of its readers. */
 record Descriptions(StoredState state, MemberReports reports, TopicLayout layout) {
-
-  private static final Comparator<Task> TASK_ORDER =
-      Comparator.comparing(Task::subtopologyId).thenComparingInt(Task::partition);
 
   /** Returns the epochs, the topology and the members for StreamsGroupDescribe. */
   DescribedGroup group() {
@@ -100,7 +96,7 @@ record Descriptions(StoredState state, MemberReports reports, TopicLayout layout
 
   private static List<TaskOffset> offsets(Map<Task, Long> offsets) {
     return offsets.entrySet().stream()
-        .sorted(Map.Entry.comparingByKey(TASK_ORDER))
+        .sorted(Map.Entry.comparingByKey(Task.ORDER))
         .map(it ->
             new TaskOffset()
                 .setSubtopologyId(it.getKey().subtopologyId())
@@ -141,7 +137,7 @@ record Descriptions(StoredState state, MemberReports reports, TopicLayout layout
   private List<TopicPartition> inputs(Set<Task> tasks) {
     return tasks.stream()
         .filter(Task::isActive)
-        .sorted(TASK_ORDER)
+        .sorted(Task.ORDER)
         .flatMap(layout::inputsOf)
         .toList();
   }

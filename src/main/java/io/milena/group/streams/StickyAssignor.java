@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,10 @@ final class StickyAssignor {
       return member.previous().contains(task) || member.previous().contains(task.asStandby());
     }
 
+    int load() {
+      return tasks.size();
+    }
+
     long stateOf(Task task) {
       return process.state.getOrDefault(task, -1L);
     }
@@ -63,8 +68,7 @@ final class StickyAssignor {
   }
 
   private static final Comparator<Slot> LEAST_LOADED =
-      Comparator.<Slot>comparingInt(slot -> slot.tasks().size())
-          .thenComparingDouble(Slot::processLoad);
+      Comparator.comparingInt(Slot::load).thenComparingDouble(Slot::processLoad);
 
   private final List<Task> tasks;
   private final List<Slot> slots = new ArrayList<>();
@@ -147,15 +151,15 @@ final class StickyAssignor {
   private boolean hasRoom(Slot slot) {
     int minimum = tasks.size() / slots.size();
     long remainder = tasks.size() % slots.size();
-    return slot.tasks().size() < minimum
-        || (slot.tasks().size() == minimum
+    return slot.load() < minimum
+        || (slot.load() == minimum
             && fullThreads < remainder
             && slot.process().fullThreads
                 < Math.ceilDiv(remainder * slot.process().threads, slots.size()));
   }
 
   private void addActive(Slot slot, Task task) {
-    if (slot.tasks().size() == tasks.size() / slots.size()) {
+    if (slot.load() == tasks.size() / slots.size()) {
       fullThreads++;
       slot.process().fullThreads++;
     }
@@ -171,34 +175,76 @@ final class StickyAssignor {
   private void assignStandbys(List<Task> stateful, int standbys, List<String> tags) {
     long processes = slots.stream().map(Slot::process).distinct().count();
     long perTask = Math.min(standbys, processes - 1);
-    long quota = Math.ceilDiv(tasks.size() + perTask * stateful.size(), slots.size());
-    // All standbys that can stay are placed first, so that others do not take their room.
+    // All standbys that can stay are placed first, so that the others see the final loads.
     for (boolean onlyStaying : List.of(true, false)) {
       for (int round = 0; round < perTask; round++) {
         for (Task task : stateful) {
           if (copies.getOrDefault(task, List.of()).size() <= perTask) {
-            bestStandby(task, tags, quota)
-                .filter(slot -> !onlyStaying || stays(slot, task, quota))
+            standbyCandidates(task)
+                .min(
+                    Comparator.<Slot>comparingLong(slot -> -newTagValues(slot, task, tags))
+                        .thenComparing(slot -> !slot.had(task))
+                        .thenComparing(LEAST_LOADED))
+                .filter(slot -> !onlyStaying || slot.had(task))
                 .ifPresent(slot -> add(slot, task.asStandby()));
           }
         }
       }
     }
+    boolean hasMoved = perTask > 0;
+    while (hasMoved) {
+      hasMoved = balanceStandbys(tags);
+    }
   }
 
-  private Optional<Slot> bestStandby(Task task, List<String> tags, long quota) {
+  /**
+   * Moves standbys to members that have at least two tasks fewer, starting at the busiest members.
+   * A move restores the whole state, so no standby moves unless that improves the balance.
+   *
+   * @return whether any standby has moved
+   */
+  private boolean balanceStandbys(List<String> tags) {
+    IntSummaryStatistics loads = slots.stream().mapToInt(Slot::load).summaryStatistics();
+    boolean hasMoved = false;
+    for (int load = loads.getMax(); load >= loads.getMin() + 2; load--) {
+      for (Slot slot : slots) {
+        hasMoved |= slot.load() == load && moveOneStandby(slot, tags);
+      }
+    }
+    return hasMoved;
+  }
+
+  private boolean moveOneStandby(Slot from, List<String> tags) {
+    int loadMax = from.load() - 2;
+    if (slots.stream().noneMatch(slot -> slot.load() <= loadMax)) {
+      return false;
+    }
+    List<Task> standbys =
+        from.tasks().stream()
+            .filter(task -> !task.isActive())
+            .map(Task::asActive)
+            .sorted(Comparator.comparing(from::had).thenComparing(Task.ORDER))
+            .toList();
+    for (Task task : standbys) {
+      remove(from, task.asStandby());
+      long spread = newTagValues(from, task, tags);
+      Optional<Slot> to =
+          standbyCandidates(task)
+              .filter(slot -> slot.load() <= loadMax && newTagValues(slot, task, tags) >= spread)
+              .min(LEAST_LOADED);
+      add(to.orElse(from), task.asStandby());
+      if (to.isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Stream<Slot> standbyCandidates(Task task) {
     return slots.stream()
         .filter(slot -> !slot.process().tasks.contains(task))
-        .filter(
-            slot -> !slot.member().isStale() || slot.member().previous().contains(task.asStandby()))
-        .min(
-            Comparator.<Slot>comparingLong(slot -> -newTagValues(slot, task, tags))
-                .thenComparing(slot -> !stays(slot, task, quota))
-                .thenComparing(LEAST_LOADED));
-  }
-
-  private static boolean stays(Slot slot, Task task, long quota) {
-    return slot.tasks().size() < quota && slot.had(task);
+        .filter(slot ->
+            !slot.member().isStale() || slot.member().previous().contains(task.asStandby()));
   }
 
   /** Returns the number of tags in which a member differs from all that have the task. */
@@ -230,5 +276,13 @@ final class StickyAssignor {
     slot.tasks().add(task);
     slot.process().tasks.add(task.asActive());
     copies.computeIfAbsent(task.asActive(), _ -> new ArrayList<>()).add(slot);
+  }
+
+  private void remove(Slot slot, Task task) {
+    slot.tasks().remove(task);
+    slot.process().tasks.remove(task.asActive());
+    copies
+        .getOrDefault(task.asActive(), List.of())
+        .removeIf(other -> other.process() == slot.process());
   }
 }

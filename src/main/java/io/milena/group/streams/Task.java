@@ -3,6 +3,7 @@ package io.milena.group.streams;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -10,6 +11,10 @@ import java.util.function.BiFunction;
 
 /** One partition of a subtopology, in the role in which a member runs it. */
 record Task(String subtopologyId, int partition, Role role) {
+
+  /** Orders tasks by subtopology and partition. */
+  static final Comparator<Task> ORDER =
+      Comparator.comparing(Task::subtopologyId).thenComparingInt(Task::partition);
 
   /** The roles, in the order in which Kafka's records list them. */
   enum Role {

@@ -100,6 +100,16 @@ class StickyAssignorTest {
   }
 
   @Test
+  void newMemberTakesItsShareOfTheStandbysAndNoOthersMove() {
+    var before = assign(members(Map.of(), "a1", "b1", "c1"), tasks(1, 12), 1);
+    var after = assign(members(before, "a1", "b1", "c1", "d1"), tasks(1, 12), 1);
+    assertThat(after.values()).allSatisfy(tasks -> assertThat(tasks).hasSize(6));
+    before.forEach((id, tasks) ->
+        assertThat(tasks.stream().map(Task::asActive))
+            .containsAll(after.get(id).stream().map(Task::asActive).toList()));
+  }
+
+  @Test
   void staleMemberKeepsTasksButGetsNoNewOnes() {
     Set<Task> kept = Set.of(Task.active("0", 0));
     List<Candidate> members =
