@@ -94,6 +94,8 @@ final class ResetOffsetsCommand implements Callable<Integer> {
       boolean isShare = ShareGroups.find(admin, group).isPresent();
       Map<TopicPartition, OffsetAndMetadata> committed =
           isShare ? ShareGroups.startOffsets(admin, group) : GroupOffsets.committed(admin, group);
+      // Committed offsets would make a new group a consumer group, which no worker could join.
+      isShare = isShare || (committed.isEmpty() && ShareGroups.hasShareSettings(admin, group));
       List<TopicPartition> partitions =
           isAllTopics ? List.copyOf(committed.keySet()) : partitions(admin);
       if (partitions.isEmpty()) {

@@ -8,11 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ShareGroupDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +50,31 @@ final class ShareGroups {
             new CliException(
                 ExitCode.NOT_FOUND,
                 "there is no share group '" + id + "': see 'bin/milena groups list'"));
+  }
+
+  /**
+   * Returns whether a {@code share.*} setting has been set for a group ID, whose group need not
+   * exist. It returns false if the caller may not describe the settings.
+   */
+  static boolean hasShareSettings(Admin admin, String id) {
+    ConfigResource group = new ConfigResource(ConfigResource.Type.GROUP, id);
+    try {
+      return Failures.await(
+              admin.describeConfigs(List.of(group)).values().get(group),
+              "describe the settings of group '" + id + "'")
+          .entries()
+          .stream()
+          .anyMatch(entry ->
+              entry.source() == ConfigSource.DYNAMIC_GROUP_CONFIG
+                  && entry.name().startsWith("share."));
+    } catch (CliException e) {
+      // A broker before Kafka 4.0 has no settings for groups, and rejects the resource type.
+      if (e.getCause() instanceof AuthorizationException
+          || e.getCause() instanceof InvalidRequestException) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   /** Returns the start offset of each partition for which the group has state. */

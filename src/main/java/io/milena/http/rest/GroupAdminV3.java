@@ -28,6 +28,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
@@ -82,7 +83,7 @@ public final class GroupAdminV3 {
       Map<TopicPartition, Committed> offsets,
       Function<Map<TopicPartition, Committed>, CompletionStage<Void>> replace) {}
 
-  private static CompletionStage<Positions> positions(KafkaApis apis, String group) {
+  private CompletionStage<Positions> positions(KafkaApis apis, String group) {
     ShareGroups shareGroups = new ShareGroups(apis);
     Groups groups = new Groups(apis);
     return shareGroups
@@ -99,8 +100,22 @@ public final class GroupAdminV3 {
               .memberCount(group)
               .thenAccept(members -> requireEmpty(group, members))
               .thenCompose(_ -> groups.committed(group, null))
-              .thenApply(offsets -> new Positions(offsets, after -> groups.commit(group, after)));
+              .thenApply(offsets ->
+                  offsets.isEmpty() && hasShareSettings(group)
+                      ? new Positions(offsets, after -> shareGroups.reset(group, after))
+                      : new Positions(offsets, after -> groups.commit(group, after)));
         });
+  }
+
+  /** Committed offsets would make a new group a consumer group, which no worker could join. */
+  private boolean hasShareSettings(String group) {
+    return node
+        .metadata()
+        .image()
+        .overrides(new ConfigResource(ConfigResource.Type.GROUP, group))
+        .keySet()
+        .stream()
+        .anyMatch(name -> name.startsWith("share."));
   }
 
   private static void requireEmpty(String group, int members) {

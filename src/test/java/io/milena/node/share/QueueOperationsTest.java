@@ -195,6 +195,31 @@ class QueueOperationsTest {
   }
 
   @Test
+  void resetOfANewGroupWithShareSettingsCreatesAShareGroup() throws Exception {
+    TestQueue queue = new TestQueue(first, admin, "prepared", Uuid.ZERO_UUID);
+    createTopic(new NewTopic(queue.name(), 1, (short) 1));
+    queue.produce(queue.jobs(3));
+    for (String group : List.of("by-cli", "by-http")) {
+      groups(0, "config", group, "-c", "share.delivery.count.limit=3");
+      var resource = new ConfigResource(ConfigResource.Type.GROUP, group);
+      Await.until(
+          () ->
+              Stream.of(first, second)
+                  .noneMatch(node -> node.image().overrides(resource).isEmpty()),
+          "the setting");
+    }
+
+    groups(0, "reset-offsets", "by-cli", "--topic", "prepared", "--to", "1", "--execute");
+    String cluster = "/v3/clusters/" + admin.describeCluster().clusterId().get();
+    post(
+        cluster + "/consumer-groups/by-http/offsets:reset",
+        "{\"to\": \"earliest\", \"topics\": [\"prepared\"]}");
+
+    awaitJobs("by-cli", "ready=2");
+    awaitJobs("by-http", "ready=3");
+  }
+
+  @Test
   void missingDeadLetterTopicIsReportedWithoutWorkers() throws Exception {
     TestQueue queue =
         queue("orphaned", Map.of(DLQ_TOPIC, "dlq.orphaned", "share.delay.enable", "true"));
