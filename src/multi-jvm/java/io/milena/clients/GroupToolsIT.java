@@ -2,9 +2,11 @@ package io.milena.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.ClientAccess;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import io.milena.node.share.TestQueue;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -98,6 +100,83 @@ class GroupToolsIT {
     }
     expect(tool, "--delete-offsets --group jobs --topic jobs", "jobs Successful");
     expect(tool, "--delete --group jobs", "'jobs'\\) was successful");
+  }
+
+  @Test
+  void kafkaStreamsGroups(@TempDir Path directory) throws Exception {
+    String tool = "streams.StreamsGroupCommand";
+    TestQueue lines = TestQueue.create(node, admin, "lines-test", Map.of());
+    lines.produce(lines.jobs(5));
+    Process application = startCounter(directory);
+    try {
+      Await.until(() -> committedOffsets("counter") == 2, "offsets of both input topics");
+
+      expect(tool, "--list --state", "counter Stable");
+      expect("GroupsCommand", "--list --streams", "counter Streams streams");
+      expect(tool, "--describe --group counter --verbose", "counter lines-test 0 5 \\S+ 5 0");
+      expect(
+          tool,
+          "--describe --group counter --members --verbose",
+          "one-StreamThread.* ACTIVE: 1:\\[0\\]");
+      expect(tool, "--describe --group counter --state --verbose", "counter .* Stable \\d+ \\d+ 2");
+      expect(tool, "--delete --group counter", "not EMPTY");
+    } finally {
+      application.destroy();
+      application.waitFor();
+    }
+    Await.until(
+        () ->
+            admin
+                .describeStreamsGroups(List.of("counter"))
+                .all()
+                .get()
+                .get("counter")
+                .members()
+                .isEmpty(),
+        "an empty group");
+    expect(
+        tool,
+        "--reset-offsets --group counter --input-topic lines-test --shift-by -2 --execute",
+        "counter lines-test 0 3");
+    expect(
+        tool,
+        "--delete-offsets --group counter --input-topic lines-test",
+        "lines-test 0 Successful");
+    assertThat(committedOffsets("counter")).isOne();
+
+    assertThat(admin.listTopics().names().get())
+        .contains("counter-counts-repartition", "counter-counts-changelog");
+    expect(
+        tool,
+        "--delete --group counter --delete-all-internal-topics",
+        "'counter'\\) was successful");
+    assertThat(admin.listTopics().names().get())
+        .contains("lines-test")
+        .noneMatch(topic -> topic.startsWith("counter-"));
+    assertThat(admin.listGroups().all().get())
+        .noneMatch(group -> group.groupId().equals("counter"));
+  }
+
+  /** Starts a Kafka Streams application with two threads, a repartition topic and a store. */
+  private static Process startCounter(Path directory) throws IOException {
+    String[] command =
+        ForeignClient.java(
+            "kafka-tests",
+            ForeignClient.SCRIPTS.resolve("StandbyCounter.java").toString(),
+            ClientAccess.open(node.bootstrap())
+                .write(directory.resolve("client.properties"))
+                .toString(),
+            directory.resolve("state").toString(),
+            "one",
+            "streams");
+    return new ProcessBuilder(command)
+        .redirectErrorStream(true)
+        .redirectOutput(directory.resolve("output.txt").toFile())
+        .start();
+  }
+
+  private static int committedOffsets(String group) throws Exception {
+    return admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().size();
   }
 
   @Test
