@@ -483,6 +483,40 @@ class ShareFetchTest {
     }
   }
 
+  @Test
+  void oneFetchReturnsAllPartitionsWhoseLeasesHaveExpired() throws Exception {
+    Uuid topicId =
+        admin.createTopics(List.of(new NewTopic("quiet", 3, (short) 1))).topicId("quiet").get();
+    for (int partition = 0; partition < 3; partition++) {
+      node.node()
+          .shareState()
+          .initialize(new SharePartitionKey("quiet", topicId, partition), 1, 0)
+          .get();
+    }
+    try (Member member = new Member(new SharePartitionKey("quiet", topicId, 0));
+        var producer = node.producer(Map.of())) {
+      member.partitions = 3;
+      Await.until(
+          () -> {
+            // A fetch without records waits until the leases have expired.
+            int idleMs = (int) ShareStateWriter.LEASE_MS + 100;
+            Await.until(() -> partitionsWithRecords(member.send(100, idleMs)) == 0, "no records");
+            IntStream.range(0, 3)
+                .forEach(it -> producer.send(new ProducerRecord<>("quiet", it, null, "job")));
+            producer.flush();
+            return partitionsWithRecords(member.send(100, 60_000)) == 3;
+          },
+          "a response with all partitions");
+    }
+  }
+
+  private static long partitionsWithRecords(ShareFetchResponseData response) {
+    return response.responses().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .filter(partition -> !partition.acquiredRecords().isEmpty())
+        .count();
+  }
+
   /** Fetches one record from any partition, and returns the response of the given one. */
   private static PartitionData fetchOne(Member member, int partition) throws Exception {
     return member.send(1, 60_000).responses().iterator().next().partitions().get(partition);

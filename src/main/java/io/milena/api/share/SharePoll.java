@@ -32,8 +32,8 @@ final class SharePoll implements Waiter {
       Map<SharePartitionKey, Delivery> deliveries, Map<SharePartitionKey, ApiError> errors) {}
 
   /**
-   * How long the request waits for a partition that is renewing its lease before it visits the
-   * others. Without this wait, a slow consumer would always find the lease of a rarely used
+   * How long the request waits in total for partitions that have records but must renew their
+   * leases first. Without this wait, a slow consumer would always find the lease of a rarely used
    * partition expired, and would fetch from another one for as long as that has records.
    */
   private static final int LEASE_WAIT_MS = 250;
@@ -52,8 +52,11 @@ final class SharePoll implements Waiter {
   private AcquireLimits limits;
   private ConnectionContext.@Nullable TimerTask timer;
 
-  /** Ends the wait for a lease. No partition is visited while it is set. */
+  /** Ends the waits for leases. It starts with the first of them. */
   private ConnectionContext.@Nullable TimerTask leaseTimer;
+
+  /** The partition that is renewing its lease. No partition is visited while it is set. */
+  private @Nullable SharePartitionKey renewing;
 
   private boolean mayAwaitLease = true;
   private boolean isVisiting;
@@ -103,12 +106,13 @@ final class SharePoll implements Waiter {
         access.partitions().wakeNext(key);
       } else {
         woken.add(key);
-        if (leaseTimer == null) {
-          unvisited.add(key);
-        } else {
+        if (key.equals(renewing)) {
+          renewing = null;
           unvisited.addFirst(key);
+        } else {
+          unvisited.add(key);
         }
-        stopAwaitingLease();
+        proceed();
       }
     });
   }
@@ -121,14 +125,14 @@ final class SharePoll implements Waiter {
 
   private void stopAwaitingLease() {
     mayAwaitLease = false;
-    if (leaseTimer != null) {
-      leaseTimer.cancel();
-      leaseTimer = null;
-    }
+    renewing = null;
     proceed();
   }
 
   private void proceed() {
+    if (renewing != null) {
+      return;
+    }
     unvisited.addAll(minBytes.takeDeclined());
     while (!isVisiting && !done.isDone() && !unvisited.isEmpty() && !limits.isExhausted()) {
       SharePartitionKey key = unvisited.removeFirst();
@@ -141,6 +145,9 @@ final class SharePoll implements Waiter {
     if (!isVisiting && !done.isDone() && (hasResult || !mayWait)) {
       if (timer != null) {
         timer.cancel();
+      }
+      if (leaseTimer != null) {
+        leaseTimer.cancel();
       }
       done.complete(result);
       woken.forEach(access.partitions()::wakeNext);
@@ -165,8 +172,7 @@ final class SharePoll implements Waiter {
                 } else if (!delivered.ranges().isEmpty()) {
                   add(key, replica, delivered);
                 } else if (delivered.renewsLease() && shouldAwaitLease()) {
-                  leaseTimer = context.schedule(LEASE_WAIT_MS, this::stopAwaitingLease);
-                  return;
+                  awaitLease(key);
                 }
                 proceed();
               },
@@ -177,7 +183,16 @@ final class SharePoll implements Waiter {
   }
 
   private boolean shouldAwaitLease() {
-    return mayAwaitLease && mayWait && limits.isFirst() && !unvisited.isEmpty();
+    // Otherwise the request has nothing to return yet, and waits for this partition anyway.
+    boolean hasAlternative = !unvisited.isEmpty() || !result.deliveries().isEmpty();
+    return mayAwaitLease && mayWait && hasAlternative;
+  }
+
+  private void awaitLease(SharePartitionKey key) {
+    renewing = key;
+    if (leaseTimer == null) {
+      leaseTimer = context.schedule(LEASE_WAIT_MS, this::stopAwaitingLease);
+    }
   }
 
   private void add(SharePartitionKey key, Replica replica, Delivery delivery) {

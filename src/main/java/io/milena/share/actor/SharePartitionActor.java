@@ -222,7 +222,7 @@ final class SharePartitionActor {
     boolean isEmpty =
         request.result().state() == Future.State.SUCCESS
             && request.result().resultNow().ranges().isEmpty();
-    if (isEmpty && request.limits().isFirst()) {
+    if (isEmpty && (request.limits().isFirst() || request.result().resultNow().renewsLease())) {
       waiters.put(request.owner().id(), request.waiter());
       return false;
     }
