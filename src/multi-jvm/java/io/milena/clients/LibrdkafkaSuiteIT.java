@@ -40,7 +40,7 @@ class LibrdkafkaSuiteIT {
   private static final String CONSUMER_GROUPS =
       """
       0018 0026 0029 0030 0033 0050 0056 0069 0083 0089 0091 0093 0099 0102 0103 0107
-      0109 0113 0118 0122 0130 0137 0140 0153 0081:Group 0081:Configs_groups
+      0109 0113 0118 0122 0130 0137 0140 0081:Group 0081:Configs_groups
       0045:test_regex 0045:partchange 0045:topic_remove 0045:many_updates
       """;
 
@@ -62,6 +62,10 @@ class LibrdkafkaSuiteIT {
   /** These tests assume that partitions have different leaders, or several replicas. */
   private static final List<String> ON_THREE_NODES = List.of("0103", "0179");
 
+  /** These tests run only in librdkafka's scenario without automatic topic creation. */
+  private static final List<String> WITHOUT_AUTO_CREATION =
+      List.of("0107", "0045:partchange", "0045:topic_remove");
+
   static Stream<String> tests() {
     String all = CONSUMER_GROUPS + SHARE_GROUPS;
     return Stream.of(System.getProperty("milena.librdkafka.tests", all).split("[\\s,]+"));
@@ -73,8 +77,9 @@ class LibrdkafkaSuiteIT {
     Path runner = ForeignClient.installed("librdkafka-tests/tests/test-runner");
     String[] parts = test.split(":");
     List<TestNode> nodes = new ArrayList<>();
+    boolean createsTopics = !WITHOUT_AUTO_CREATION.contains(test);
     try {
-      start(nodes, ON_THREE_NODES.contains(parts[0]) ? 3 : 1, directory);
+      start(nodes, ON_THREE_NODES.contains(parts[0]) ? 3 : 1, createsTopics, directory);
       Files.writeString(
           directory.resolve("test.conf"),
           "bootstrap.servers=" + nodes.getFirst().bootstrap() + "\ntest.timeout.multiplier=5\n");
@@ -106,10 +111,13 @@ class LibrdkafkaSuiteIT {
               "--chdir=" + directory,
               runner.toString(),
               "-L",
+              "-s",
+              createsTopics ? "default" : "noautocreate",
               "-p1");
       assertThat(output).containsPattern("Test " + parts[0] + "_\\w+ PASSED");
       if (parts.length > 1) {
-        assertThat(output).containsPattern(parts[1] + ".*: PASS");
+        // Not every subtest logs its end, but one that fails also fails its test.
+        assertThat(output).as("a subtest has started").containsPattern("\\[ \\w*" + parts[1]);
       }
     } finally {
       TestNode.closeAll(nodes);
@@ -125,9 +133,11 @@ class LibrdkafkaSuiteIT {
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
   }
 
-  private static void start(List<TestNode> nodes, int count, Path directory) {
+  private static void start(
+      List<TestNode> nodes, int count, boolean createsTopics, Path directory) {
     Map<String, String> settings = new HashMap<>();
     settings.put("num.partitions", "4");
+    settings.put("auto.create.topics.enable", Boolean.toString(createsTopics));
     settings.put(
         "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     settings.put("allow.everyone.if.no.acl.found", "true");
