@@ -132,6 +132,10 @@ public final class NodeProcess implements AutoCloseable {
     if (settings.stream().noneMatch(setting -> setting.startsWith("milena.http="))) {
       command.addAll(List.of("--http", "off"));
     }
+    // Replicas stay where a test put them when a node joins or a disk fills up.
+    if (settings.stream().noneMatch(setting -> setting.startsWith("auto.replica.rebalance."))) {
+      command.addAll(List.of("-o", "auto.replica.rebalance.enable=false"));
+    }
     for (String setting : settings) {
       command.add("-o");
       command.add(setting);

@@ -33,7 +33,7 @@ class ArchitectureTest {
 
   /** The metadata packages without their actors. */
   private static final String METADATA_RULES =
-      "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership)";
+      "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership|.balance)";
 
   /** The group packages without their actors. */
   private static final String GROUP_RULES =

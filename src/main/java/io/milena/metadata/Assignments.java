@@ -104,10 +104,16 @@ final class Assignments {
   /**
    * Checks nodes that are to receive a new replica.
    *
-   * @throws Rejection if all log directories of one of them are cordoned
+   * @throws Rejection if one of them is being decommissioned or has only cordoned directories
    */
   static void checkUncordoned(MetadataImage image, List<Integer> nodes) {
     for (int node : nodes) {
+      if (image.balance().isDecommissioning(node)) {
+        throw new Rejection(
+            Errors.INVALID_REPLICA_ASSIGNMENT,
+            "The manual partition assignment includes broker %d, but it is being decommissioned."
+                .formatted(node));
+      }
       if (CordonedDirs.isNodeCordoned(image, node)) {
         throw new Rejection(
             Errors.INVALID_REPLICA_ASSIGNMENT,

@@ -92,6 +92,11 @@ final class ElectionRules {
               + set.isr()
               + (draft.image().canLead(preferred) ? "." : ", and the node is not live."));
     }
+    if (!draft.image().shouldLead(preferred)) {
+      return new Result(
+          Errors.PREFERRED_LEADER_NOT_AVAILABLE,
+          "The preferred leader, node " + preferred + ", is in maintenance.");
+    }
     draft.add(new MetadataRecord.ReplicaSetChanged(Leadership.grantPreferred(set)));
     return Result.ELECTED;
   }

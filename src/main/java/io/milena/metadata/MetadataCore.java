@@ -43,7 +43,11 @@ public final class MetadataCore {
       case MetadataCommand.ReportOffline report -> OfflineRules.report(image, report, context);
       case MetadataCommand.ReportUsable report -> OfflineRules.reportUsable(image, report, context);
       case MetadataCommand.ElectLeaders elect -> ElectionRules.elect(image, elect);
-      case MetadataCommand.AlterReassignments alter -> ReassignmentRules.alter(image, alter);
+      case MetadataCommand.AlterReassignments alter -> BalanceRules.reassignManually(image, alter);
+      case MetadataCommand.MoveReplicas move -> BalanceRules.move(image, move);
+      case MetadataCommand.ChangeNodeMode change -> BalanceRules.changeMode(image, change, context);
+      case MetadataCommand.StartRebalance start -> BalanceRules.startRebalance(image, start);
+      case MetadataCommand.EndRebalance end -> BalanceRules.endRebalance(image, end);
       case MetadataCommand.AllocateProducerIds allocate ->
           NodeRules.allocateProducerIds(image, allocate);
       case MetadataCommand.CreateTopics create -> TopicRules.create(image, create, context);

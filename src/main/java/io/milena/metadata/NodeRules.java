@@ -1,5 +1,6 @@
 package io.milena.metadata;
 
+import io.milena.metadata.balance.RemovalCheck;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.config.RegisteredSettings;
@@ -16,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.Uuid;
@@ -66,6 +68,9 @@ final class NodeRules {
       removeFromElrs(draft, command, known);
     }
     OfflineRules.clearOffline(draft, command.nodeId());
+    if (known == null) {
+      BalanceRules.onNewNode(draft, command.nodeId(), context.nodeConfig());
+    }
     long nodeEpoch = image.next().nodeEpoch();
     draft.add(
         new MetadataRecord.NodeRegistered(
@@ -214,6 +219,12 @@ final class NodeRules {
               + ", but this is cluster "
               + image.clusterId().get());
     }
+    if (!Collections.disjoint(image.balance().retiredDirectories(), command.logDirs())) {
+      throw new Rejection(
+          Errors.INVALID_REGISTRATION,
+          "Node %d has been decommissioned. To add it to the cluster again, start it with empty data and log directories"
+              .formatted(command.nodeId()));
+    }
     NodeImage known = image.nodes().get(command.nodeId());
     if (known != null
         && !known.logDirs().equals(command.logDirs())
@@ -342,6 +353,17 @@ final class NodeRules {
               Errors.INVALID_REQUEST,
               "Node " + node.id() + " is running: stop it before you unregister it"));
     }
+    Optional<String> dataLoss = RemovalCheck.leaderlessPartitions(image, node.id());
+    if (dataLoss.isPresent() && !command.acceptsDataLoss()) {
+      return draft.decided(
+          new MetadataReply.Done(
+              Errors.INVALID_REQUEST,
+              "%s. Start their other replicas first, or accept the loss with 'bin/milena unregister %d --force'"
+                  .formatted(dataLoss.get(), node.id())));
+    }
+    BalanceRules.retire(draft, node);
+    // A later node with the same ID could not lead the new partitions of a retained set.
+    ReplicaSets.removeEmpty(draft, set -> set.replicas().contains(node.id()));
     RegisteredSettings.replace(image, node.id(), Map.of()).ifPresent(draft::add);
     draft.add(new MetadataRecord.NodeUnregistered(node.id()));
     return draft.decided(new MetadataReply.Done(Errors.NONE, ""));

@@ -10,9 +10,9 @@ import java.util.List;
 
 /**
  * Adds the follow-up changes that any decision may enable for the replica sets. It elects unclean
- * leaders where the topic allows it, completes reassignments, merges detached partitions back, and
- * adds missing replicas to internal topics. These changes are committed as part of the same
- * decision.
+ * leaders where the topic allows it, completes reassignments, merges detached partitions back, adds
+ * missing replicas to internal topics, and moves leaders off nodes in maintenance. These changes
+ * are committed as part of the same decision.
  */
 final class ReplicaSetReconciler {
 
@@ -32,6 +32,9 @@ final class ReplicaSetReconciler {
       ReassignmentRules.alter(draft.image(), new AlterReassignments(missing, true))
           .records()
           .forEach(draft::add);
+    }
+    if (BalanceRules.transferLeaders(draft)) {
+      DetachedSets.review(draft, context.nodeConfig()); // Sets with the same leader can merge.
     }
     return draft.decided(decision.reply());
   }

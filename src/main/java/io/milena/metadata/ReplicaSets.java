@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
@@ -150,6 +151,15 @@ public final class ReplicaSets {
     boolean many = empty.size() > EMPTY_SETS_MAX;
     for (ReplicaSetImage set : empty.values()) {
       if (many || set.detached()) {
+        draft.add(new MetadataRecord.ReplicaSetRemoved(set.id()));
+      }
+    }
+  }
+
+  /** Removes the empty sets that match a filter. */
+  static void removeEmpty(Draft draft, Predicate<ReplicaSetImage> filter) {
+    for (ReplicaSetImage set : new TreeMap<>(draft.image().replicaSets()).values()) {
+      if (draft.image().isEmpty(set) && filter.test(set)) {
         draft.add(new MetadataRecord.ReplicaSetRemoved(set.id()));
       }
     }

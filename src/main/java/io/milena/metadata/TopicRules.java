@@ -224,6 +224,7 @@ final class TopicRules {
       boolean internal = topic.internal() || Topic.isInternal(topic.name());
       draft.add(new MetadataRecord.TopicCreated(topic.name(), id, internal, sets));
       similarNames.add(topic.name());
+      BalanceRules.markManual(draft, id, 0, topic.assignments().size());
       if (!topic.configs().isEmpty()) {
         Map<String, Optional<String>> overrides = new HashMap<>();
         topic.configs().forEach((name, value) -> overrides.put(name, Optional.of(value)));
@@ -256,7 +257,7 @@ final class TopicRules {
       int added = more.totalCount() - count;
       ReplicaSetImage first = draft.image().replicaSetOf(topic.partitions().getFirst());
       ReplicaSetImage last = draft.image().replicaSetOf(topic.partitions().getLast());
-      int replicationFactor = first.replicas().size();
+      int replicationFactor = first.targetReplicas().size();
       List<List<Integer>> lists;
       if (more.assignments().isEmpty()) {
         admit(added);
@@ -277,6 +278,7 @@ final class TopicRules {
       }
       Assignments.requireCapacity(capacity, lists);
       draft.add(new MetadataRecord.PartitionsAdded(topic.id(), setsOf(lists)));
+      BalanceRules.markManual(draft, topic.id(), count, more.assignments().size());
     }
 
     private void checkName(String name) {

@@ -92,6 +92,7 @@ public class VirtualGroup {
             image.configs(),
             image.features(),
             image.security(),
+            image.balance(),
             image.next());
   }
 

@@ -2,6 +2,7 @@ package io.milena.metadata;
 
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -172,6 +173,10 @@ public final class MetadataInvariants {
       require(set.isr().contains(set.leader()), "leader is not in the ISR of " + set);
       NodeImage leader = image.nodes().get(set.leader());
       require(leader != null && !leader.fenced(), "leader of " + set + " is fenced");
+      require(
+          image.balance().mode(set.leader()) != NodeMode.MAINTENANCE
+              || set.isr().stream().noneMatch(image::shouldLead),
+          "a node in maintenance leads although another one could lead " + set);
     } else {
       require(
           LeaderPlacement.choose(set, node -> image.canLead(node)).isEmpty(),

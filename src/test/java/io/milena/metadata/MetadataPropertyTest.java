@@ -14,6 +14,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
@@ -93,7 +94,7 @@ class MetadataPropertyTest {
     int node = random.nextInt(NODES);
     NodeImage known = group.image().nodes().get(node);
     String topic = "topic" + random.nextInt(6);
-    return switch (random.nextInt(20)) {
+    return switch (random.nextInt(21)) {
       case 0 ->
           MetadataFixture.registration(
               node,
@@ -127,7 +128,8 @@ class MetadataPropertyTest {
                   ? Optional.empty()
                   : Optional.of(List.of(new TopicPartition(topic, random.nextInt(4)))));
       case 9 -> reportOffline(random, group, node);
-      case 13 -> new MetadataCommand.UnregisterNode(node);
+      case 13 -> new MetadataCommand.UnregisterNode(node, random.nextBoolean());
+      case 19 -> new MetadataCommand.ChangeNodeMode(node, NodeMode.values()[random.nextInt(3)]);
       case 14 ->
           new MetadataCommand.UpdateFeatures(
               List.of(

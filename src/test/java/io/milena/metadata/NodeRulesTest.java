@@ -306,13 +306,14 @@ class NodeRulesTest {
   void onlyANodeThatIsNotRunningIsUnregistered() {
     MetadataFixture group = MetadataFixture.withNodes(2);
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1))));
-    assertThat(group.submit(new MetadataCommand.UnregisterNode(7)).error())
+    assertThat(group.submit(new MetadataCommand.UnregisterNode(7, true)).error())
         .isEqualTo(Errors.BROKER_ID_NOT_REGISTERED);
-    MetadataReply.Done running = group.submit(new MetadataCommand.UnregisterNode(1));
+    MetadataReply.Done running = group.submit(new MetadataCommand.UnregisterNode(1, true));
     assertThat(running.error()).isEqualTo(Errors.INVALID_REQUEST);
     assertThat(running.message()).contains("stop it");
     group.fence(1);
-    assertThat(group.submit(new MetadataCommand.UnregisterNode(1)).error()).isEqualTo(Errors.NONE);
+    assertThat(group.submit(new MetadataCommand.UnregisterNode(1, true)).error())
+        .isEqualTo(Errors.NONE);
     assertThat(group.image().nodes()).containsOnlyKeys(0);
     assertThat(group.setOf("t", 0).replicas()).as("moved off by hand").containsExactly(0, 1);
     group.start(1, Optional.empty());
@@ -490,7 +491,7 @@ class NodeRulesTest {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.fence(0);
     group.fence(1);
-    group.submit(new MetadataCommand.UnregisterNode(1));
+    group.submit(new MetadataCommand.UnregisterNode(1, true));
     group.start(1, Optional.empty());
     ReplicaSetImage set = group.setOf("t", 0);
     assertThat(set.elr()).containsExactly(0);

@@ -48,6 +48,8 @@ public final class TestNode implements AutoCloseable {
     // Move leadership back to a restarted node within 1-2 seconds instead of 10-20.
     overrides.put("leader.imbalance.check.interval.seconds", "1");
     overrides.put("akka.cluster.sharding.rebalance-interval", "1s");
+    // Replicas stay where a test put them when a node joins or a disk fills up.
+    overrides.put("auto.replica.rebalance.enable", "false");
     overrides.putAll(settings);
     return new TestNode(
         Node.start(

@@ -42,7 +42,7 @@ public final class UnregisterBrokerHandler implements ApiHandler {
     context.requireOnCluster(AclOperation.ALTER);
     int nodeId = ((UnregisterBrokerRequestData) message).brokerId();
     return metadata
-        .submit(new MetadataCommand.UnregisterNode(nodeId))
+        .submit(new MetadataCommand.UnregisterNode(nodeId, false))
         .handle((reply, failure) ->
             failure == null
                 ? response(reply.error(), reply.message())

@@ -112,12 +112,15 @@ final class MetadataMaintenance {
       return Optional.empty();
     }
     return MembershipPlan.next(
-        image, raft.membership(), raft.nodeId(), caughtUp(raft), settings.votersTarget());
+        image, raft.membership(), raft.nodeId(), caughtUp(image, raft), settings.votersTarget());
   }
 
-  private Set<Integer> caughtUp(RaftCore raft) {
-    if (raft.membership().learners().isEmpty()
-        || raft.membership().voters().size() >= settings.votersTarget()) {
+  private Set<Integer> caughtUp(MetadataImage image, RaftCore raft) {
+    long staying =
+        raft.membership().voters().stream()
+            .filter(node -> !image.balance().isDecommissioning(node))
+            .count();
+    if (raft.membership().learners().isEmpty() || staying >= settings.votersTarget()) {
       return Set.of();
     }
     RaftStatus status = raft.status();

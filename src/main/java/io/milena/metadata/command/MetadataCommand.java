@@ -3,6 +3,7 @@ package io.milena.metadata.command;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.security.Acl;
 import io.milena.metadata.image.security.DelegationToken;
@@ -45,6 +46,8 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
           CreateDelegationToken _,
           ChangeDelegationToken _ ->
           MetadataRecordCodec.WITH_SECURITY;
+      case ChangeNodeMode _, StartRebalance _, EndRebalance _, MoveReplicas _ ->
+          MetadataRecordCodec.RELEASE_0_2;
       default -> MetadataRecordCodec.OLDEST_WRITTEN;
     };
   }
@@ -157,8 +160,44 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   /**
    * Unregisters a node that has been removed permanently. The node stays in its replica lists until
    * its partitions are reassigned, which can happen before or after this command.
+   *
+   * @param acceptsDataLoss false to reject the command if the node has a replica of a leaderless
+   *     partition, because it may have the only copy of the records
    */
-  record UnregisterNode(int nodeId) implements MetadataCommand<MetadataReply.Done> {}
+  record UnregisterNode(int nodeId, boolean acceptsDataLoss)
+      implements MetadataCommand<MetadataReply.Done> {}
+
+  /**
+   * Sets the mode of a registered node. Decommissioning is rejected if the remaining nodes are too
+   * few for a partition of the node, or if one of its partitions has no leader to copy from.
+   */
+  record ChangeNodeMode(int nodeId, NodeMode mode) implements MetadataCommand<MetadataReply.Done> {}
+
+  /**
+   * Requests a rebalance, which continues until {@link EndRebalance}.
+   *
+   * @param includesManual true to give up all manual placements, except for those of partitions
+   *     that are being reassigned
+   */
+  record StartRebalance(boolean includesManual) implements MetadataCommand<MetadataReply.Done> {}
+
+  /**
+   * Ends the rebalance. Moves in progress continue.
+   *
+   * @param requests the number of rebalance requests that the sender has seen. Nothing changes if
+   *     there has been another one since.
+   */
+  record EndRebalance(int requests) implements MetadataCommand<MetadataReply.Done> {
+    /** The number of requests that ends any rebalance. */
+    public static final int ANY = -1;
+  }
+
+  /**
+   * Starts or cancels reassignments that Milena planned. Unlike {@link AlterReassignments}, it
+   * never replaces a manual reassignment, and the new placement does not count as manual.
+   */
+  record MoveReplicas(List<ReplicaMove> moves)
+      implements MetadataCommand<MetadataReply.ItemResults<TopicPartition>> {}
 
   /** Atomically changes the finalized levels of features (KIP-584). */
   record UpdateFeatures(List<FeatureUpdate> updates, boolean validateOnly)
@@ -387,6 +426,14 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
    *     progress
    */
   record Reassignment(TopicPartition partition, Optional<List<Integer>> target) {}
+
+  /**
+   * A planned reassignment of one partition.
+   *
+   * @param from the replicas that the plan assumed; the move is rejected if they have changed
+   * @param to the target replicas, preferred leader first; empty to cancel the move in progress
+   */
+  record ReplicaMove(TopicPartition partition, List<Integer> from, List<Integer> to) {}
 
   /**
    * The update of one feature.

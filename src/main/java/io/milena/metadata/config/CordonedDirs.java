@@ -34,8 +34,11 @@ public record CordonedDirs(List<String> entries) {
     return new CordonedDirs(split(value));
   }
 
-  /** Returns whether all log directories of a node are cordoned. */
+  /** Returns whether a node is being decommissioned, or all its log directories are cordoned. */
   public static boolean isNodeCordoned(MetadataImage image, int nodeId) {
+    if (image.balance().isDecommissioning(nodeId)) {
+      return true;
+    }
     Map<String, String> settings = new HashMap<>(RegisteredSettings.of(image, nodeId));
     settings.put("node.id", Integer.toString(nodeId));
     CordonedDirs cordoned = parse(EffectiveConfigs.effectiveNodeValue(image, settings, CONFIG));

@@ -126,6 +126,11 @@ public final class ClusterFeatures {
     return level == null ? MetadataRecordCodec.OLDEST_WRITTEN : level;
   }
 
+  /** Returns whether the cluster's formats include the {@link BalanceImage}. */
+  public static boolean supportsBalancing(MetadataImage image) {
+    return formats(image) >= MetadataRecordCodec.RELEASE_0_2;
+  }
+
   /** Returns all features that this release supports. */
   public static List<Feature> supported() {
     return SUPPORTED;

@@ -21,6 +21,7 @@ import org.pcollections.PMap;
  * @param features the finalized level of each feature; a missing feature has its initial level (see
  *     {@link ClusterFeatures})
  * @param security the credentials, ACLs, quotas and delegation tokens
+ * @param balance the modes of nodes, and the other goals of replica balancing
  * @param next the next unallocated IDs and epoch
  */
 public record MetadataImage(
@@ -32,6 +33,7 @@ public record MetadataImage(
     PMap<ConfigResource, PMap<String, String>> configs,
     PMap<String, Short> features,
     SecurityImage security,
+    BalanceImage balance,
     Next next) {
 
   /** The image before the first record. */
@@ -45,6 +47,7 @@ public record MetadataImage(
           HashTreePMap.empty(),
           HashTreePMap.empty(),
           SecurityImage.EMPTY,
+          BalanceImage.EMPTY,
           new Next(0, 0, 0));
 
   /**
@@ -96,6 +99,22 @@ public record MetadataImage(
     return node != null && !node.fenced() && !node.controlledShutdown();
   }
 
+  /** Returns whether a node can lead and is not in maintenance. */
+  public boolean shouldLead(int nodeId) {
+    return canLead(nodeId) && balance.mode(nodeId) != NodeMode.MAINTENANCE;
+  }
+
+  /** Returns whether any partition has a replica on a node. */
+  public boolean hasReplicasOn(int nodeId) {
+    return replicaSets.values().stream()
+        .anyMatch(set -> set.replicas().contains(nodeId) && !isEmpty(set));
+  }
+
+  /** Returns whether a replica set has no partitions. */
+  public boolean isEmpty(ReplicaSetImage set) {
+    return !topics.partitionsBySet().containsKey(set.id());
+  }
+
   /** Returns whether a detached set is waiting to merge into the given set. */
   public boolean isAwaited(ReplicaSetImage home) {
     return replicaSets.values().stream()
@@ -104,47 +123,142 @@ public record MetadataImage(
 
   MetadataImage withIndex(long appliedIndex) {
     return new MetadataImage(
-        appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
   }
 
   MetadataImage withCluster(Optional<Uuid> clusterId) {
     return new MetadataImage(
-        appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
   }
 
   MetadataImage withNodes(PMap<Integer, NodeImage> nodes) {
     return new MetadataImage(
-        appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
   }
 
   MetadataImage withTopics(TopicsImage topics) {
     return new MetadataImage(
-        appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
   }
 
   MetadataImage withReplicaSets(PMap<Integer, ReplicaSetImage> replicaSets) {
     return new MetadataImage(
-        appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
   }
 
   /** Returns a copy with the given configuration overrides. */
   public MetadataImage withConfigs(PMap<ConfigResource, PMap<String, String>> configs) {
     return new MetadataImage(
-        appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
   }
 
   MetadataImage withFeatures(PMap<String, Short> features) {
     return new MetadataImage(
-        appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
   }
 
   MetadataImage withSecurity(SecurityImage security) {
     return new MetadataImage(
-        appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
+  }
+
+  MetadataImage withBalance(BalanceImage balance) {
+    return new MetadataImage(
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
   }
 
   MetadataImage withNext(Next next) {
     return new MetadataImage(
-        appliedIndex, clusterId, nodes, topics, replicaSets, configs, features, security, next);
+        appliedIndex,
+        clusterId,
+        nodes,
+        topics,
+        replicaSets,
+        configs,
+        features,
+        security,
+        balance,
+        next);
   }
 }

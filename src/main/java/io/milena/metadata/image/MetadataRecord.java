@@ -94,4 +94,7 @@ public sealed interface MetadataRecord {
 
   /** Changes an ACL, credential, quota or delegation token. */
   record SecurityChanged(SecurityRecord change) implements MetadataRecord {}
+
+  /** Changes the mode of a node, or another goal of replica balancing. */
+  record BalanceChanged(BalanceRecord change) implements MetadataRecord {}
 }

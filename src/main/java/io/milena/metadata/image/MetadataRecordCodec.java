@@ -35,7 +35,7 @@ import org.apache.kafka.common.config.ConfigResource;
  * <p>Version 1 supported a single node. Version 2 added reassignments, version 3 offline replicas,
  * version 4 leaders placed by load, version 5 the features and default durability of nodes, and
  * version 6 security metadata and heap sizes. Version 7 added {@link RemovedReplicas} to snapshots.
- * Version 8 covers all formats that release 0.2.0 added.
+ * Version 8 covers all formats that release 0.2.0 added, such as {@link BalanceRecord}.
  */
 public final class MetadataRecordCodec {
 
@@ -71,6 +71,7 @@ public final class MetadataRecordCodec {
   private static final int NODE_UNREGISTERED = 12;
   private static final int FEATURE_CHANGED = 13;
   private static final int SECURITY_CHANGED = 14;
+  private static final int BALANCE_CHANGED = 15;
 
   private MetadataRecordCodec() {}
 
@@ -167,6 +168,9 @@ public final class MetadataRecordCodec {
         .security()
         .toRecords()
         .forEach(change -> records.add(new MetadataRecord.SecurityChanged(change)));
+    image.balance().toRecords().stream()
+        .map(MetadataRecord.BalanceChanged::new)
+        .forEach(records::add);
     return records;
   }
 
@@ -278,6 +282,10 @@ public final class MetadataRecordCodec {
         out.u8(SECURITY_CHANGED);
         SecurityRecordCodec.write(out, change);
       }
+      case MetadataRecord.BalanceChanged(BalanceRecord change) -> {
+        out.u8(BALANCE_CHANGED);
+        BalanceRecordCodec.write(out, change);
+      }
     }
   }
 
@@ -299,6 +307,7 @@ public final class MetadataRecordCodec {
       case CONFIGS_CHANGED -> readConfigs(in);
       case PRODUCER_IDS_ALLOCATED -> new MetadataRecord.ProducerIdsAllocated(in.number());
       case SECURITY_CHANGED -> new MetadataRecord.SecurityChanged(SecurityRecordCodec.read(in));
+      case BALANCE_CHANGED -> new MetadataRecord.BalanceChanged(BalanceRecordCodec.read(in));
       default -> throw new UnreadableBytesException("unknown metadata record type " + type);
     };
   }

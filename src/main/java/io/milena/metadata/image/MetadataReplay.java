@@ -2,6 +2,7 @@ package io.milena.metadata.image;
 
 import io.milena.metadata.image.MetadataImage.Next;
 import io.milena.metadata.image.security.SecurityRecord;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,8 @@ public final class MetadataReplay {
         case MetadataRecord.ClusterCreated _,
             MetadataRecord.ProducerIdsAllocated _,
             MetadataRecord.FeatureChanged _,
-            MetadataRecord.SecurityChanged _ -> {}
+            MetadataRecord.SecurityChanged _,
+            MetadataRecord.BalanceChanged _ -> {}
         case MetadataRecord.NodeUnregistered(int nodeId) -> nodes.add(nodeId);
         case MetadataRecord.NodeRegistered registered -> nodes.add(registered.node().id());
         case MetadataRecord.NodeChanged changed -> nodes.add(changed.nodeId());
@@ -105,7 +107,9 @@ public final class MetadataReplay {
       }
       case MetadataRecord.NodeChanged changed -> changeNode(image, changed);
       case MetadataRecord.NodeUnregistered(int nodeId) ->
-          image.withNodes(image.nodes().minus(nodeId));
+          image
+              .withNodes(image.nodes().minus(nodeId))
+              .withBalance(image.balance().withoutNode(nodeId));
       case MetadataRecord.FeatureChanged(String name, short level) ->
           image.withFeatures(image.features().plus(name, level));
       case MetadataRecord.ReplicaSetChanged(ReplicaSetImage set) -> {
@@ -130,6 +134,7 @@ public final class MetadataReplay {
         TopicImage topic = existing(image, topicId);
         yield image
             .withTopics(image.topics().minus(topic))
+            .withBalance(image.balance().withoutTopic(topicId))
             .withConfigs(image.configs().minus(topicResource(topic.name())));
       }
       case MetadataRecord.ConfigsChanged changed -> changeConfigs(image, changed);
@@ -139,6 +144,8 @@ public final class MetadataReplay {
       }
       case MetadataRecord.SecurityChanged(SecurityRecord change) ->
           image.withSecurity(image.security().with(change));
+      case MetadataRecord.BalanceChanged(BalanceRecord change) ->
+          image.withBalance(image.balance().with(change));
     };
   }
 
@@ -201,6 +208,7 @@ public final class MetadataReplay {
     TopicImage topic = existing(image, moved.topicId());
     PVector<PartitionImage> partitions = topic.partitions();
     RemovedReplicas removed = image.topics().removed();
+    Map<Integer, Integer> changes = new HashMap<>();
     for (Map.Entry<Integer, Integer> move : new TreeMap<>(moved.replicaSetIds()).entrySet()) {
       int partition = move.getKey();
       if (partition < 0 || partition >= partitions.size()) {
@@ -212,11 +220,12 @@ public final class MetadataReplay {
       if (before != null && after != null) {
         removed = removed.withMoves(topic.id(), partition, before, after);
       }
+      changes.merge(partitions.get(partition).replicaSetId(), -1, Integer::sum);
+      changes.merge(move.getValue(), 1, Integer::sum);
       partitions = partitions.with(partition, new PartitionImage(partition, move.getValue()));
     }
-    return withTopic(
-        image.withTopics(image.topics().withRemoved(removed)),
-        new TopicImage(topic.name(), topic.id(), partitions, topic.internal()));
+    TopicImage after = new TopicImage(topic.name(), topic.id(), partitions, topic.internal());
+    return image.withTopics(image.topics().withMoved(after, changes, removed));
   }
 
   /** Records the replicas that are removed when a reassignment of a set ends or is cancelled. */

@@ -36,6 +36,20 @@ public record TopicsImage(
         removed);
   }
 
+  /**
+   * Replaces a topic of which some partitions have moved, without visiting its other partitions.
+   *
+   * @param changes the change in the number of partitions, by replica set ID
+   */
+  TopicsImage withMoved(
+      TopicImage topic, Map<Integer, Integer> changes, RemovedReplicas newRemoved) {
+    return new TopicsImage(
+        byName.plus(topic.name(), topic),
+        byId.plus(topic.id(), topic),
+        counted(changes),
+        newRemoved);
+  }
+
   /** Removes a topic and records its deletion. */
   public TopicsImage minus(TopicImage topic) {
     return new TopicsImage(
@@ -57,6 +71,10 @@ public record TopicsImage(
     if (after != null) {
       after.partitions().forEach(it -> changes.merge(it.replicaSetId(), 1, Integer::sum));
     }
+    return counted(changes);
+  }
+
+  private PMap<Integer, Integer> counted(Map<Integer, Integer> changes) {
     PMap<Integer, Integer> counts = partitionsBySet;
     for (Map.Entry<Integer, Integer> change : changes.entrySet()) {
       int setId = change.getKey();

@@ -24,8 +24,8 @@ public final class MembershipPlan {
 
   /**
    * Returns the next membership change, if any. In order of priority, a registered node is added as
-   * a learner, an unregistered member is removed, and a live learner that has caught up is promoted
-   * to voter.
+   * a learner, an unregistered member is removed, a live learner that has caught up is promoted to
+   * voter, and a node that is being decommissioned loses its vote.
    *
    * @param self the quorum leader, which never removes itself
    * @param caughtUp the members whose logs are at or near the end of the leader's log
@@ -43,7 +43,47 @@ public final class MembershipPlan {
         return Optional.of(new MembershipChange.Remove(member));
       }
     }
-    return promotion(image, now, caughtUp, votersTarget);
+    return promotion(image, now, caughtUp, votersTarget)
+        .or(() -> replacement(image, now, caughtUp, votersTarget));
+  }
+
+  /**
+   * Returns the next step that takes the vote from a node that is being decommissioned. A successor
+   * is promoted first, so that the quorum tolerates as many failures as before. If there can be no
+   * successor, the node votes until its replicas have moved.
+   */
+  private static Optional<MembershipChange> replacement(
+      MetadataImage image, Membership now, Set<Integer> caughtUp, int votersTarget) {
+    List<Integer> leaving =
+        sorted(now.voters()).stream().filter(image.balance()::isDecommissioning).toList();
+    if (leaving.isEmpty()) {
+      return Optional.empty();
+    }
+    boolean isReplaced = now.voters().size() - leaving.size() >= votersTarget;
+    List<Integer> successors = candidates(image, now);
+    if (!isReplaced && !successors.isEmpty()) {
+      return successors.stream()
+          .filter(caughtUp::contains)
+          .findFirst()
+          .map(MembershipChange.AddVoter::new);
+    }
+    return leaving.stream()
+        .filter(node -> isReplaced || !image.hasReplicasOn(node))
+        .<MembershipChange>map(MembershipChange.AddLearner::new)
+        .filter(_ -> now.voters().size() > 1)
+        .filter(change -> hasLiveMajority(image, now.with(change)))
+        .findFirst();
+  }
+
+  private static boolean hasLiveMajority(MetadataImage image, Membership membership) {
+    return membership.isQuorum(membership.voters().stream().filter(image::canLead).toList());
+  }
+
+  /** Returns the learners that may become voters once they have caught up. */
+  private static List<Integer> candidates(MetadataImage image, Membership now) {
+    return sorted(now.learners()).stream()
+        .filter(node -> image.canLead(node) && !image.balance().isDecommissioning(node))
+        .toList();
   }
 
   /** The outcome of validating a {@link MetadataCommand.ChangeVoter}. */
@@ -101,11 +141,7 @@ public final class MembershipPlan {
     if (missing <= 0) {
       return Optional.empty();
     }
-    List<Integer> candidates =
-        sorted(now.learners()).stream()
-            .filter(caughtUp::contains)
-            .filter(node -> image.canLead(node))
-            .toList();
+    List<Integer> candidates = candidates(image, now).stream().filter(caughtUp::contains).toList();
     boolean isOdd = now.voters().size() % 2 == 1;
     int needed = isOdd ? Math.min(2, missing) : 1;
     return candidates.size() < needed

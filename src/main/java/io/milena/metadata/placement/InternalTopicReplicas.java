@@ -62,6 +62,11 @@ public final class InternalTopicReplicas {
     return missing;
   }
 
+  /** Returns the setting that determines the replication factor of a topic, if it has one. */
+  public static Optional<String> replicationFactorSetting(String topic) {
+    return Optional.ofNullable(REPLICATION_FACTORS.get(topic));
+  }
+
   private static List<Reassignment> missing(
       MetadataImage image, TopicImage topic, int replicationFactor) {
     Set<Integer> live = new HashSet<>(image.nodes().keySet());

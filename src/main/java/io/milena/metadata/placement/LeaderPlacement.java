@@ -53,11 +53,15 @@ public final class LeaderPlacement {
 
   /**
    * Chooses the leader of the set with this ID, or returns empty if there is no candidate or no
-   * such set.
+   * such set. A node in maintenance is chosen only if no other in-sync replica can lead.
    */
   public static OptionalInt choose(MetadataImage image, int setId) {
     ReplicaSetImage set = image.replicaSets().get(setId);
-    return set == null ? OptionalInt.empty() : choose(set, node -> image.canLead(node));
+    if (set == null) {
+      return OptionalInt.empty();
+    }
+    OptionalInt inService = successor(set, ReplicaSetImage.NO_LEADER, image::shouldLead);
+    return inService.isPresent() ? inService : choose(set, image::canLead);
   }
 
   /**

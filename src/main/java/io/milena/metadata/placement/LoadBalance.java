@@ -291,7 +291,7 @@ public final class LoadBalance {
   }
 
   private static boolean couldLead(MetadataImage image, ReplicaSetImage set, int node) {
-    return set.isr().contains(node) && !set.offline().contains(node) && image.canLead(node);
+    return set.isr().contains(node) && !set.offline().contains(node) && image.shouldLead(node);
   }
 
   private static List<ReplicaSetImage> sets(MetadataImage image) {

@@ -113,7 +113,7 @@ public final class Placement {
    * @param leader a live node
    * @param partition the partition index; consecutive partitions get different followers
    */
-  List<Integer> withMoreLive(
+  public List<Integer> withMoreLive(
       List<Integer> replicas, int leader, int partition, int replicationFactor) {
     return extended(replicas, followers(after(leader) - 1, partition), replicationFactor);
   }

@@ -3,6 +3,7 @@ package io.milena.coordinator.actor;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.command.MetadataService.MetadataListener;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -61,6 +62,7 @@ public final class FakeMetadata implements MetadataService {
             empty.configs(),
             empty.features(),
             empty.security(),
+            empty.balance(),
             new MetadataImage.Next(0, 1, 2));
   }
 
@@ -97,6 +99,7 @@ public final class FakeMetadata implements MetadataService {
             it.configs(),
             it.features(),
             it.security(),
+            it.balance(),
             it.next()));
     return topic;
   }
@@ -115,6 +118,7 @@ public final class FakeMetadata implements MetadataService {
             it.configs(),
             it.features(),
             it.security(),
+            it.balance(),
             it.next()));
   }
 

@@ -155,6 +155,7 @@ final class SimulatedCoordinator {
             image.configs(),
             image.features(),
             image.security(),
+            image.balance(),
             image.next());
   }
 

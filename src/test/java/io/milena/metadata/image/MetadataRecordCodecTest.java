@@ -209,12 +209,22 @@ class MetadataRecordCodecTest {
           .<MetadataRecord>map(MetadataRecord.SecurityChanged::new)
           .toList();
 
+  private static final List<BalanceRecord> BALANCE =
+      List.of(
+          new BalanceRecord.ModeChanged(3, NodeMode.MAINTENANCE),
+          new BalanceRecord.ModeChanged(300, NodeMode.DECOMMISSIONING),
+          new BalanceRecord.PlacementMarked(new Uuid(7, 8), List.of(0, 200), true),
+          new BalanceRecord.PlacementMarked(new Uuid(7, 8), List.of(0), false),
+          new BalanceRecord.DirectoryRetired(new Uuid(5, 6)),
+          new BalanceRecord.RebalanceChanged(2));
+
   private static final List<MetadataRecord> ONE_OF_EACH =
       Stream.of(
               VERSION_1,
               SINCE_VERSION_2,
               List.of(SINCE_VERSION_3, SINCE_VERSION_4, SINCE_VERSION_5, HEAP),
-              SINCE_VERSION_6)
+              SINCE_VERSION_6,
+              BALANCE.stream().<MetadataRecord>map(MetadataRecord.BalanceChanged::new).toList())
           .flatMap(List::stream)
           .toList();
 
@@ -284,6 +294,19 @@ class MetadataRecordCodecTest {
             .withSecurity(image);
     assertThat(MetadataRecordCodec.decodeImage(MetadataRecordCodec.encodeImage(whole)))
         .isEqualTo(whole);
+  }
+
+  @Test
+  void balanceImageIsRebuiltFromItsRecords() {
+    MetadataImage image =
+        MetadataImage.EMPTY.withFeatures(
+            HashTreePMap.singleton(ClusterFeatures.FORMATS, MetadataRecordCodec.NEWEST));
+    for (BalanceRecord record : BALANCE) {
+      image = image.withBalance(image.balance().with(record));
+    }
+    assertThat(image.balance().manualPartitions(new Uuid(7, 8))).containsExactly(200);
+    assertThat(MetadataRecordCodec.decodeImage(MetadataRecordCodec.encodeImage(image)))
+        .isEqualTo(image);
   }
 
   @Test

@@ -145,7 +145,7 @@ class InternalTopicReplicasTest {
     group.fence(2);
     join(group, 3);
     assertThat(group.replicasOf(OFFSETS)).containsExactly(List.of(0, 1, 2));
-    group.submit(new MetadataCommand.UnregisterNode(2));
+    group.submit(new MetadataCommand.UnregisterNode(2, true));
     ReplicaSetImage set = group.setOf(OFFSETS, 0);
     assertThat(set.targetReplicas()).containsExactly(0, 1, 3);
     group.catchUp(set, 3);

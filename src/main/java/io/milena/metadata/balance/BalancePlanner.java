@@ -1,0 +1,263 @@
+package io.milena.metadata.balance;
+
+import io.milena.metadata.balance.NodeModel.Role;
+import io.milena.metadata.command.MetadataCommand.ReplicaMove;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeMode;
+import io.milena.metadata.image.ReplicaSetImage;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Plans replica moves. Each round derives the next batches from the metadata image and the disk
+ * usage, and counts the moves in progress as completed. The planner keeps no state between rounds.
+ */
+public final class BalancePlanner {
+
+  /**
+   * A move to a node that has been down for this long is cancelled, so that it can be replanned.
+   */
+  static final long RECEIVER_DOWN_MS_MAX = 60_000;
+
+  /**
+   * The purposes for which replicas move.
+   *
+   * @param leaving the nodes that must lose all their replicas
+   * @param rebalance whether to even out the other nodes
+   */
+  public record Goals(Set<Integer> leaving, boolean rebalance) {
+
+    /**
+     * Returns the current goals. The replicas of an unregistered node wait for a replacement with
+     * the same ID, unless a rebalance runs or the node has been down for too long.
+     *
+     * @param downMs how long each node that is not live has been down
+     */
+    public static Goals of(
+        MetadataImage image, BalancePolicy policy, Map<Integer, Long> downMs, boolean rebalance) {
+      Set<Integer> leaving = new TreeSet<>(image.balance().modes().keySet());
+      leaving.removeIf(node -> !image.balance().isDecommissioning(node));
+      downMs.forEach((node, ms) -> {
+        boolean isLost = policy.isGivenUp(ms) || (rebalance && !image.nodes().containsKey(node));
+        if (isLost && image.balance().mode(node) != NodeMode.MAINTENANCE) {
+          leaving.add(node);
+        }
+      });
+      return new Goals(leaving, rebalance);
+    }
+  }
+
+  private final ClusterModel model;
+  private final Goals goals;
+  private final Batches batches;
+  private final Evacuation evacuation;
+
+  private BalancePlanner(
+      ClusterUsage usage, BalancePolicy policy, Goals goals, boolean isForecast) {
+    this.model = new ClusterModel(usage, policy, goals.leaving());
+    this.goals = goals;
+    this.batches = new Batches(model, isForecast);
+    this.evacuation = new Evacuation(model, batches);
+    automatic()
+        .filter(this::isAdvancing)
+        .forEach(move -> batches.addRunning(move.set.addingReplicas()));
+    evacuation.plan();
+    if (!evacuation.isPostponed() && model.isComplete()) {
+      Rebalancing rebalancing = new Rebalancing(model, batches);
+      if (policy.isAutomatic() || goals.rebalance()) {
+        rebalancing.relieveDisks();
+      }
+      if (goals.rebalance()) {
+        rebalancing.spread();
+      }
+    }
+  }
+
+  /**
+   * The result of one round.
+   *
+   * @param moves the moves to start or cancel now
+   * @param bytesLeftBySet the bytes that remain to be copied in each set that Milena is moving
+   * @param isBalanced whether a rebalance has nothing left to do or to wait for
+   * @param blockers the reasons why replicas do not move
+   */
+  public record Round(
+      List<ReplicaMove> moves,
+      Map<Integer, Long> bytesLeftBySet,
+      boolean isBalanced,
+      List<String> blockers) {}
+
+  /**
+   * Plans the next batches.
+   *
+   * @param downMs how long each node that is not live has been down
+   */
+  public static Round next(
+      ClusterUsage usage, BalancePolicy policy, Goals goals, Map<Integer, Long> downMs) {
+    BalancePlanner planner = new BalancePlanner(usage, policy, goals, false);
+    List<ReplicaMove> moves = new ArrayList<>(planner.batches.moves());
+    moves.addAll(planner.cancellations(downMs));
+    boolean isBalanced =
+        moves.isEmpty() && planner.automatic().findAny().isEmpty() && planner.awaited().isEmpty();
+    return new Round(moves, planner.bytesLeftBySet(), isBalanced, planner.blockers());
+  }
+
+  /**
+   * The result of planning to the end.
+   *
+   * @param bytesLeftBySet the bytes that remain to be copied in each set that Milena is moving
+   * @param lackOfRoom an explanation for each leaving node whose replicas do not fit elsewhere
+   */
+  public record Forecast(
+      BalanceStatus status, Map<Integer, Long> bytesLeftBySet, Map<Integer, String> lackOfRoom) {}
+
+  /**
+   * Estimates all remaining moves.
+   *
+   * @param voters the voters of the metadata quorum
+   */
+  public static Forecast forecast(
+      ClusterUsage usage, BalancePolicy policy, Goals goals, Set<Integer> voters) {
+    BalancePlanner planner = new BalancePlanner(usage, policy, goals, true);
+    Map<Integer, String> lackOfRoom =
+        goals.leaving().stream()
+            .filter(planner.evacuation::lacksRoomFor)
+            .collect(Collectors.toMap(node -> node, node -> Evacuation.noRoom(node, policy)));
+    return new Forecast(planner.status(voters), planner.bytesLeftBySet(), lackOfRoom);
+  }
+
+  /** Returns the reassignments in progress that no client requested. */
+  private Stream<ClusterModel.Reassigning> automatic() {
+    return model.reassigning().stream().filter(move -> !move.isManual);
+  }
+
+  private boolean isAdvancing(ClusterModel.Reassigning move) {
+    return move.set.leader() != ReplicaSetImage.NO_LEADER
+        && move.set.addingReplicas().stream().allMatch(model.image::canLead);
+  }
+
+  private Map<Integer, Long> bytesLeftBySet() {
+    return automatic().collect(Collectors.toMap(move -> move.set.id(), move -> move.bytesLeft));
+  }
+
+  /**
+   * Cancels the replacements whose receiver has failed or is leaving. A change of the replication
+   * factor is never cancelled, because nothing would start it again.
+   */
+  private List<ReplicaMove> cancellations(Map<Integer, Long> downMs) {
+    return automatic()
+        .filter(move -> move.set.addingReplicas().size() == move.set.removingReplicas().size())
+        .filter(move -> move.set.leader() != ReplicaSetImage.NO_LEADER)
+        .filter(move ->
+            move.set.addingReplicas().stream()
+                .anyMatch(node ->
+                    goals.leaving().contains(node)
+                        || move.set.offline().contains(node)
+                        || downMs.getOrDefault(node, 0L) >= RECEIVER_DOWN_MS_MAX))
+        .flatMap(move ->
+            move.partitions.stream()
+                .map(each -> new ReplicaMove(each, move.set.replicas(), List.of())))
+        .toList();
+  }
+
+  /** Describes the temporary conditions that keep a rebalance from finishing. */
+  private List<String> awaited() {
+    List<String> reasons = new ArrayList<>();
+    for (NodeModel node : model.nodes(Role.UNAVAILABLE)) {
+      reasons.add(
+          "The rebalance is waiting for node %d, which is down, in maintenance or not responding"
+              .formatted(node.id));
+    }
+    boolean isCatchingUp =
+        model.image.replicaSets().values().stream()
+            .filter(set -> !set.isReassigning() && !model.image.isEmpty(set))
+            .filter(set -> set.leader() != ReplicaSetImage.NO_LEADER)
+            .anyMatch(set -> set.replicas().stream().anyMatch(node -> isCatchingUp(set, node)));
+    if (isCatchingUp || !model.isComplete()) {
+      reasons.add("The rebalance is waiting for replicas to be in sync and to report their sizes");
+    }
+    return reasons;
+  }
+
+  private boolean isCatchingUp(ReplicaSetImage set, int node) {
+    return !set.isr().contains(node) && !set.offline().contains(node) && model.image.canLead(node);
+  }
+
+  private List<String> blockers() {
+    Set<String> blockers = new LinkedHashSet<>(evacuation.blockers());
+    for (ClusterModel.Reassigning move : model.reassigning()) {
+      if (move.isManual && !Collections.disjoint(move.set.replicas(), goals.leaving())) {
+        blockers.add(
+            "A node that is leaving is part of the manual reassignment of "
+                + move.partitions.getFirst());
+      } else if (!move.isManual && !isAdvancing(move)) {
+        blockers.add(
+            "The move of %s is waiting for a node that is down: start the node, or cancel the reassignment"
+                .formatted(move.partitions.getFirst()));
+      }
+    }
+    if (goals.rebalance()) {
+      blockers.addAll(awaited());
+    }
+    int percent = model.policy.diskMaxPercent() - Rebalancing.DISK_HEADROOM_PERCENT;
+    List<NodeModel> available = model.nodes(Role.AVAILABLE);
+    for (NodeModel node : available) {
+      boolean isFull =
+          node.fullest * 100 >= percent && node.room(percent) < Math.max(1, node.bytes.missing());
+      if (available.size() > 1 && isFull) {
+        blockers.add(
+            "A rebalance moves no more data to node %d, because a disk is at least %d%% full: free up space, or raise %s"
+                .formatted(node.id, percent, BalancePolicy.DISK_MAX));
+      }
+    }
+    return List.copyOf(blockers);
+  }
+
+  private BalanceStatus status(Set<Integer> voters) {
+    List<NodeModel> nodes = model.nodes(Role.values());
+    int moving = automatic().mapToInt(move -> move.partitions.size()).sum();
+    long busiest =
+        nodes.stream()
+            .mapToLong(node -> Math.max(node.incomingBytes, node.outgoingBytes))
+            .max()
+            .orElse(0);
+    return new BalanceStatus(
+        model.image.balance().isRebalancing(),
+        moving,
+        moving + batches.plannedMoves(),
+        nodes.stream().mapToLong(node -> node.incomingBytes).sum(),
+        Math.ceilDiv(busiest, model.policy.bytesPerSecond()),
+        model.policy.bytesPerSecond(),
+        nodes.stream()
+            .filter(node -> model.image.nodes().containsKey(node.id))
+            .map(node -> status(node, voters.contains(node.id)))
+            .toList(),
+        blockers());
+  }
+
+  private BalanceStatus.NodeStatus status(NodeModel node, boolean isVoter) {
+    MetadataImage image = model.image;
+    int leads =
+        image.replicaSets().values().stream()
+            .filter(set -> set.leader() == node.id)
+            .mapToInt(set -> image.topics().partitionsBySet().getOrDefault(set.id(), 0))
+            .sum();
+    return new BalanceStatus.NodeStatus(
+        node.id,
+        image.balance().mode(node.id).toString(),
+        image.canLead(node.id),
+        isVoter,
+        leads,
+        node.heldReplicas,
+        node.heldBytes,
+        node.replicas.amount,
+        node.bytes.amount);
+  }
+}

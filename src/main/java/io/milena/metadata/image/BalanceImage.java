@@ -1,0 +1,105 @@
+package io.milena.metadata.image;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import org.apache.kafka.common.Uuid;
+import org.pcollections.HashTreePMap;
+import org.pcollections.HashTreePSet;
+import org.pcollections.PMap;
+import org.pcollections.PSet;
+
+/**
+ * The goals and restrictions of replica balancing. The metadata stores no plan, so any node can
+ * continue the work after a failover.
+ *
+ * @param modes the mode of each node that is not {@link NodeMode#ACTIVE}
+ * @param manual the partitions whose replicas a client chose explicitly, by topic ID. They move
+ *     automatically only to leave a node that is being removed.
+ * @param retiredDirectories the log directories of decommissioned nodes, which cannot register
+ *     again
+ * @param rebalanceRequests the number of requests that the current rebalance serves, or 0 if there
+ *     is no rebalance
+ */
+public record BalanceImage(
+    PMap<Integer, NodeMode> modes,
+    PMap<Uuid, PSet<Integer>> manual,
+    PSet<Uuid> retiredDirectories,
+    int rebalanceRequests) {
+
+  /** The image before the first record. */
+  public static final BalanceImage EMPTY =
+      new BalanceImage(HashTreePMap.empty(), HashTreePMap.empty(), HashTreePSet.empty(), 0);
+
+  public NodeMode mode(int nodeId) {
+    return modes.getOrDefault(nodeId, NodeMode.ACTIVE);
+  }
+
+  public boolean isDecommissioning(int nodeId) {
+    return mode(nodeId) == NodeMode.DECOMMISSIONING;
+  }
+
+  public boolean isRebalancing() {
+    return rebalanceRequests > 0;
+  }
+
+  /** Returns the manually placed partitions of a topic. */
+  public PSet<Integer> manualPartitions(Uuid topicId) {
+    return manual.getOrDefault(topicId, HashTreePSet.empty());
+  }
+
+  BalanceImage with(BalanceRecord record) {
+    return switch (record) {
+      case BalanceRecord.ModeChanged(int nodeId, NodeMode mode) ->
+          new BalanceImage(
+              mode == NodeMode.ACTIVE ? modes.minus(nodeId) : modes.plus(nodeId, mode),
+              manual,
+              retiredDirectories,
+              rebalanceRequests);
+      case BalanceRecord.PlacementMarked(Uuid topicId, List<Integer> changed, boolean isManual) -> {
+        PSet<Integer> before = manualPartitions(topicId);
+        yield withManual(topicId, isManual ? before.plusAll(changed) : before.minusAll(changed));
+      }
+      case BalanceRecord.DirectoryRetired(Uuid directoryId) ->
+          new BalanceImage(modes, manual, retiredDirectories.plus(directoryId), rebalanceRequests);
+      case BalanceRecord.RebalanceChanged(int requests) ->
+          new BalanceImage(modes, manual, retiredDirectories, requests);
+    };
+  }
+
+  BalanceImage withoutNode(int nodeId) {
+    return with(new BalanceRecord.ModeChanged(nodeId, NodeMode.ACTIVE));
+  }
+
+  BalanceImage withoutTopic(Uuid topicId) {
+    return withManual(topicId, HashTreePSet.empty());
+  }
+
+  private BalanceImage withManual(Uuid topicId, PSet<Integer> partitions) {
+    return new BalanceImage(
+        modes,
+        partitions.isEmpty() ? manual.minus(topicId) : manual.plus(topicId, partitions),
+        retiredDirectories,
+        rebalanceRequests);
+  }
+
+  /** Returns the records that rebuild this image from an empty one, in a deterministic order. */
+  List<BalanceRecord> toRecords() {
+    List<BalanceRecord> records = new ArrayList<>();
+    new TreeMap<>(modes)
+        .forEach((node, mode) -> records.add(new BalanceRecord.ModeChanged(node, mode)));
+    new TreeMap<>(manual)
+        .forEach((topicId, partitions) ->
+            records.add(
+                new BalanceRecord.PlacementMarked(
+                    topicId, partitions.stream().sorted().toList(), true)));
+    retiredDirectories.stream()
+        .sorted()
+        .map(BalanceRecord.DirectoryRetired::new)
+        .forEach(records::add);
+    if (isRebalancing()) {
+      records.add(new BalanceRecord.RebalanceChanged(rebalanceRequests));
+    }
+    return records;
+  }
+}

@@ -1,0 +1,25 @@
+package io.milena.metadata.image;
+
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+
+/** A change to the {@link BalanceImage}. */
+public sealed interface BalanceRecord {
+
+  /** Sets the mode of a registered node. */
+  record ModeChanged(int nodeId, NodeMode mode) implements BalanceRecord {}
+
+  /** Marks partitions of a topic as manually placed, or removes that mark. */
+  record PlacementMarked(Uuid topicId, List<Integer> partitions, boolean isManual)
+      implements BalanceRecord {
+    public PlacementMarked {
+      partitions = List.copyOf(partitions);
+    }
+  }
+
+  /** Records that a log directory belonged to a node that has been decommissioned. */
+  record DirectoryRetired(Uuid directoryId) implements BalanceRecord {}
+
+  /** Sets {@link BalanceImage#rebalanceRequests}. */
+  record RebalanceChanged(int requests) implements BalanceRecord {}
+}

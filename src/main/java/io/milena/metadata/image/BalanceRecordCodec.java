@@ -1,0 +1,65 @@
+package io.milena.metadata.image;
+
+import io.milena.common.BytesReader;
+import io.milena.common.BytesWriter;
+import io.milena.common.UnreadableBytesException;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+
+/** Serializes a {@link BalanceRecord} as its type (u8), followed by its fields in their order. */
+final class BalanceRecordCodec {
+
+  private static final int MODE_CHANGED = 1;
+  private static final int PLACEMENT_MARKED = 2;
+  private static final int DIRECTORY_RETIRED = 3;
+  private static final int REBALANCE_CHANGED = 4;
+
+  /** A mode is stored as its index in this list. */
+  private static final List<NodeMode> MODES =
+      List.of(NodeMode.ACTIVE, NodeMode.MAINTENANCE, NodeMode.DECOMMISSIONING);
+
+  private BalanceRecordCodec() {}
+
+  static void write(BytesWriter out, BalanceRecord record) {
+    switch (record) {
+      case BalanceRecord.ModeChanged(int nodeId, NodeMode mode) -> {
+        out.u8(MODE_CHANGED);
+        out.number(nodeId);
+        out.u8(MODES.indexOf(mode));
+      }
+      case BalanceRecord.PlacementMarked marked -> {
+        out.u8(PLACEMENT_MARKED);
+        out.uuid(marked.topicId());
+        out.ints(marked.partitions());
+        out.bool(marked.isManual());
+      }
+      case BalanceRecord.DirectoryRetired(Uuid directoryId) -> {
+        out.u8(DIRECTORY_RETIRED);
+        out.uuid(directoryId);
+      }
+      case BalanceRecord.RebalanceChanged(int requests) -> {
+        out.u8(REBALANCE_CHANGED);
+        out.number(requests);
+      }
+    }
+  }
+
+  static BalanceRecord read(BytesReader in) {
+    int type = in.u8();
+    return switch (type) {
+      case MODE_CHANGED -> new BalanceRecord.ModeChanged(in.int32(), readMode(in));
+      case PLACEMENT_MARKED -> new BalanceRecord.PlacementMarked(in.uuid(), in.ints(), in.bool());
+      case DIRECTORY_RETIRED -> new BalanceRecord.DirectoryRetired(in.uuid());
+      case REBALANCE_CHANGED -> new BalanceRecord.RebalanceChanged(in.int32());
+      default -> throw new UnreadableBytesException("unknown balance record type " + type);
+    };
+  }
+
+  private static NodeMode readMode(BytesReader in) {
+    int index = in.u8();
+    if (index >= MODES.size()) {
+      throw new UnreadableBytesException("unknown node mode " + index);
+    }
+    return MODES.get(index);
+  }
+}

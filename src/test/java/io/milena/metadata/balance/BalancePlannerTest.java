@@ -1,0 +1,239 @@
+package io.milena.metadata.balance;
+
+import static io.milena.metadata.balance.SimulatedBalancing.GIB;
+import static io.milena.metadata.balance.SimulatedBalancing.MIB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.metadata.MetadataFixture;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataCommand.ReplicaMove;
+import io.milena.metadata.image.NodeMode;
+import io.milena.metadata.placement.ReplicaCapacity;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests single situations with the planner and the metadata rules together. */
+class BalancePlannerTest {
+
+  private static final long DISK = 100 * GIB;
+
+  private static SimulatedBalancing withOrders(int nodes, int racks) {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(nodes, racks, DISK);
+    cluster.create("orders", 24, 3, () -> GIB);
+    return cluster;
+  }
+
+  @Test
+  void aNewNodeReceivesItsShareOfReplicasAndLeaders() {
+    SimulatedBalancing cluster = withOrders(3, 1);
+    cluster.join(3, "rack0", DISK, 0);
+    BalanceStatus before = cluster.forecast().status();
+    assertThat(before.bytesLeft()).isBetween(18 * GIB, 20 * GIB);
+    assertThat(before.secondsLeft()).as("18 GiB at 50 MiB/s").isEqualTo(369);
+
+    assertThat(cluster.round().moves()).as("one batch of 1 GiB").hasSize(1);
+    cluster.settle();
+
+    assertThat(cluster.forecast().status().nodes())
+        .allSatisfy(node -> {
+          assertThat(node.replicas()).isEqualTo(18);
+          assertThat(node.leads()).isBetween(5, 7);
+        });
+    assertThat(cluster.image().balance().isRebalancing()).isFalse();
+  }
+
+  @Test
+  void nothingMovesToANewNodeIfAutomaticBalancingIsDisabled() {
+    SimulatedBalancing cluster = withOrders(3, 1);
+    cluster.configure(BalancePolicy.AUTOMATIC, "false");
+    cluster.join(3, "rack0", DISK, 0);
+    cluster.fill(0, 70 * GIB);
+    assertThat(cluster.round().moves()).isEmpty();
+  }
+
+  @Test
+  void aNewNodeRelievesOnlyItsOwnRackIfEachRackHasOneReplica() {
+    SimulatedBalancing cluster = withOrders(3, 3);
+    cluster.join(3, "rack0", DISK, 0);
+    cluster.settle();
+    assertThat(cluster.forecast().status().nodes())
+        .map(BalanceStatus.NodeStatus::replicas)
+        .containsExactly(12, 24, 24, 12);
+  }
+
+  @Test
+  void bytesAreSharedInProportionToDiskSize() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(1, 1, DISK);
+    cluster.create("orders", 40, 1, () -> GIB);
+    cluster.join(1, "rack0", 3 * DISK, 0);
+    cluster.settle();
+    assertThat(cluster.node(0).bytes()).isBetween(9 * GIB, 11 * GIB);
+  }
+
+  @Test
+  void aNodeReceivesNoMoreReplicasThanItsHeapHolds() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(1, 1, DISK);
+    cluster.create("orders", 1_000, 1, () -> 0);
+    long heap = 25 * MIB;
+    cluster.join(1, "rack0", DISK, heap);
+    cluster.settle();
+    assertThat((long) cluster.node(1).replicas())
+        .isEqualTo(ReplicaCapacity.capacityOf(heap))
+        .isLessThan(400);
+  }
+
+  @Test
+  void replicasLeaveAFillingDiskAndDoNotReturn() {
+    SimulatedBalancing cluster = withOrders(4, 1);
+    cluster.fill(0, 67 * GIB);
+    cluster.settle();
+    assertThat(cluster.node(0).bytes()).isEqualTo(13 * GIB);
+
+    cluster.submit(new MetadataCommand.StartRebalance(false));
+    assertThat(cluster.settle().blockers())
+        .singleElement()
+        .asString()
+        .contains("no more data to node 0", "75% full");
+    assertThat(cluster.node(0).bytes()).isEqualTo(13 * GIB);
+  }
+
+  @Test
+  void aLittleDataMovesEvenIfOtherProgramsFillAllDisks() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(1, 1, DISK);
+    cluster.create("orders", 10, 1, () -> 10 * MIB);
+    cluster.join(1, "rack0", DISK, 0);
+    cluster.fill(0, 90 * GIB);
+    cluster.fill(1, 90 * GIB);
+    assertThat(cluster.settle().blockers()).isEmpty();
+    assertThat(cluster.node(1).replicas()).isEqualTo(5);
+  }
+
+  @Test
+  void manualPlacementsAndLongJobsStayUntilTheirNodeLeaves() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(1, 1, DISK);
+    cluster.create(
+        MetadataFixture.topic("explicit", Map.of(0, List.of(0), 1, List.of(0))), () -> GIB);
+    cluster.create("jobs", 1, 1, () -> GIB);
+    cluster.runLongJobs("jobs", 0);
+    cluster.join(1, "rack0", DISK, 0);
+    cluster.settle();
+    assertThat(cluster.started).isEmpty();
+
+    cluster.submit(new MetadataCommand.StartRebalance(true));
+    cluster.settle();
+    assertThat(cluster.started).map(move -> move.partition().topic()).containsExactly("explicit");
+
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    cluster.settle();
+    assertThat(cluster.node(1).replicas()).isEqualTo(3);
+  }
+
+  @Test
+  void aDeadNodeKeepsItsReplicasUntilTheConfiguredTimeUnlessItIsInMaintenance() {
+    SimulatedBalancing cluster = withOrders(5, 1);
+    cluster.mode(1, NodeMode.MAINTENANCE);
+    cluster.kill(0);
+    cluster.kill(1);
+    cluster.round();
+    cluster.advance(3_600_000);
+    assertThat(cluster.round().moves()).as("disabled by default").isEmpty();
+    cluster.configure(BalancePolicy.NODE_DOWN, "3600001");
+    assertThat(cluster.round().moves()).isEmpty();
+
+    cluster.advance(1);
+    cluster.settle();
+
+    assertThat(cluster.image().hasReplicasOn(0)).isFalse();
+    assertThat(cluster.started).allMatch(move -> move.from().contains(1) == move.to().contains(1));
+  }
+
+  @Test
+  void theOnlyReplicaOnADeadNodeIsReportedAndKept() {
+    SimulatedBalancing cluster = withOrders(4, 1);
+    cluster.create(MetadataFixture.topic("single", Map.of(0, List.of(0))), () -> GIB);
+    cluster.configure(BalancePolicy.NODE_DOWN, "0");
+    cluster.kill(0);
+    assertThat(cluster.settle().blockers())
+        .singleElement()
+        .asString()
+        .contains("only copy", "single");
+    assertThat(cluster.node(0).replicas()).isEqualTo(1);
+  }
+
+  @Test
+  void aMoveToADeadNodeIsCancelledAndReplanned() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(3, 1, DISK);
+    cluster.create(MetadataFixture.topic("single", Map.of(0, List.of(0))), () -> GIB);
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    int receiver = cluster.round().moves().getFirst().to().getFirst();
+    cluster.kill(receiver);
+    assertThat(cluster.round().blockers()).first().asString().contains("single-0", "down");
+
+    cluster.advance(BalancePlanner.RECEIVER_DOWN_MS_MAX);
+    cluster.settle();
+
+    assertThat(cluster.setOf("single", 0).replicas()).containsExactly(3 - receiver);
+  }
+
+  @Test
+  void decommissioningReportsThatTheOtherDisksAreTooFull() {
+    SimulatedBalancing cluster = withOrders(4, 1);
+    cluster.fill(1, 60 * GIB);
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    assertThat(cluster.forecast().lackOfRoom().get(0)).contains("lack the disk space");
+  }
+
+  @Test
+  void theReplicationFactorGrowsAcrossRacksAndShrinksToReplicasInSync() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(6, 3, DISK);
+    cluster.create("orders", 12, 1, () -> GIB);
+    changeFactor(cluster, 3);
+    cluster.replicate(1);
+    for (int partition = 0; partition < 12; partition++) {
+      assertThat(cluster.racks(cluster.setOf("orders", partition).isr())).isEqualTo(3);
+    }
+
+    cluster.kill(0);
+    changeFactor(cluster, 2);
+    for (int partition = 0; partition < 12; partition++) {
+      assertThat(cluster.setOf("orders", partition).replicas()).hasSize(2).doesNotContain(0);
+    }
+    assertThat(cluster.image().balance().manual()).isEmpty();
+  }
+
+  @Test
+  void anImpossibleOrUnsafeReplicationFactorIsRejected() {
+    SimulatedBalancing cluster = withOrders(3, 1);
+    cluster.configure("min.insync.replicas", "2");
+    assertThatThrownBy(() -> changeFactor(cluster, 4)).hasMessageContaining("Only 3 node(s)");
+    assertThatThrownBy(() -> changeFactor(cluster, 1))
+        .hasMessageContaining("min.insync.replicas=2");
+    assertThatThrownBy(() -> changeFactor(cluster, 0)).hasMessageContaining("at least 1");
+    cluster.create("__consumer_offsets", 1, 3, () -> 0);
+    assertThatThrownBy(
+            () -> ReplicationFactorChange.plan(cluster.usage(), Map.of(), "__consumer_offsets", 2))
+        .hasMessageContaining("offsets.topic.replication.factor");
+  }
+
+  private static void changeFactor(SimulatedBalancing cluster, int factor) {
+    List<ReplicaMove> moves =
+        ReplicationFactorChange.plan(cluster.usage(), Map.of(), "orders", factor);
+    assertThat(cluster.submit(new MetadataCommand.MoveReplicas(moves)).results())
+        .allMatch(each -> each.isDone());
+  }
+
+  @Test
+  void aMoveWhoseRemainingBytesDoNotDecreaseIsReportedAsStalled() {
+    BalanceObserver observer = new BalanceObserver();
+    long stalled = BalanceObserver.STALLED_MS;
+    assertThat(observer.stall(Map.of(7, 100L), 0)).isEmpty();
+    assertThat(observer.stall(Map.of(7, 90L), stalled)).isEmpty();
+    assertThat(observer.stall(Map.of(7, 95L), 2 * stalled))
+        .get()
+        .asString()
+        .contains(BalancePolicy.THROTTLE);
+    assertThat(observer.stall(Map.of(), 3 * stalled)).isEmpty();
+  }
+}
