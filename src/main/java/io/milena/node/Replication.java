@@ -73,6 +73,7 @@ final class Replication {
   /** Sets the rate limits for throttled replicas. */
   void limit(NodeSettings.Rates rates) {
     throttle.limit(rates.leading(), rates.following(), clock.monotonicNanos());
+    throttle.limitRebalancing(rates.rebalancing(), clock.monotonicNanos());
   }
 
   /** Returns the inter-node APIs that the leader side serves. */

@@ -28,8 +28,12 @@ public final class ServedLoad {
   /** The cost of a fetched byte: 0.8 to 1 s/GB. */
   static final long READ_BYTE_NANOS = 1;
 
+  /** The number of load checks for which a long job counts as recent: a minute by default. */
+  private static final int LONG_JOB_CHECKS = 6;
+
   private final LongAdder nanos = new LongAdder();
   private final AtomicBoolean hasLongJob = new AtomicBoolean();
+  private volatile int longJobChecksLeft;
   private long taken;
 
   /** Records an append by a client. */
@@ -63,6 +67,14 @@ public final class ServedLoad {
 
   /** Returns whether a long job was recorded since the previous call. */
   public boolean takeLongJob() {
-    return hasLongJob.getAndSet(false);
+    boolean hadLongJob = hasLongJob.getAndSet(false);
+    int left = longJobChecksLeft;
+    longJobChecksLeft = hadLongJob ? LONG_JOB_CHECKS : Math.max(0, left - 1);
+    return hadLongJob;
+  }
+
+  /** Returns whether a long job was recorded during the last few calls of {@link #takeLongJob}. */
+  public boolean hasRecentLongJob() {
+    return hasLongJob.get() || longJobChecksLeft > 0;
   }
 }

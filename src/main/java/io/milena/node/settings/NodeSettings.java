@@ -1,5 +1,6 @@
 package io.milena.node.settings;
 
+import io.milena.metadata.balance.BalancePolicy;
 import io.milena.network.ConnectionLimits;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaWindow;
@@ -71,14 +72,16 @@ public final class NodeSettings {
    * @param leading {@code leader.replication.throttled.rate}
    * @param following {@code follower.replication.throttled.rate}
    * @param moving {@code replica.alter.log.dirs.io.max.bytes.per.second}
+   * @param rebalancing {@code replica.rebalance.throttled.rate}
    */
-  public record Rates(long leading, long following, long moving) {}
+  public record Rates(long leading, long following, long moving, long rebalancing) {}
 
   public static Rates rates(Map<String, String> values) {
     return new Rates(
         Long.parseLong(value(values, "leader.replication.throttled.rate")),
         Long.parseLong(value(values, "follower.replication.throttled.rate")),
-        Long.parseLong(value(values, "replica.alter.log.dirs.io.max.bytes.per.second")));
+        Long.parseLong(value(values, "replica.alter.log.dirs.io.max.bytes.per.second")),
+        Long.parseLong(value(values, BalancePolicy.THROTTLE)));
   }
 
   public static int recoveryThreads(Map<String, String> values) {

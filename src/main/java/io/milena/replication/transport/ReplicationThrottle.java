@@ -1,6 +1,7 @@
 package io.milena.replication.transport;
 
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Applies the replication throttles of KIP-73. The replicas listed in a topic's {@code
  * leader.replication.throttled.replicas} and {@code follower.replication.throttled.replicas} are
  * limited to the node's {@code leader.replication.throttled.rate} and {@code
- * follower.replication.throttled.rate}. Followers in the ISR are never throttled, so that a
+ * follower.replication.throttled.rate}. Other replicas that Milena itself is adding are limited to
+ * {@code replica.rebalance.throttled.rate}. Followers in the ISR are never throttled, so that a
  * reassignment does not delay acknowledgements. It must be subscribed to metadata images. This
  * class is thread-safe.
  */
@@ -34,12 +36,21 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
   private final Side following = new Side();
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
+  /** Whether any reassignment adds a replica. If none does, a fetch needs no lookup. */
+  private volatile boolean isAnyReplicaAdded;
+
   /** The throttle state of either the leader side or the follower side. */
   private static final class Side {
     final ReplicationQuota quota = new ReplicationQuota();
+    final ReplicationQuota rebalanceQuota = new ReplicationQuota();
 
     /** The throttled partitions, by topic. */
     final Map<String, Throttled> topics = new ConcurrentHashMap<>();
+
+    boolean isListed(TopicPartition partition) {
+      Throttled throttled = quota.isLimited() ? topics.get(partition.topic()) : null;
+      return throttled != null && throttled.contains(partition.partition());
+    }
   }
 
   /** The throttled partitions of a topic. A null set means all of them. */
@@ -64,9 +75,20 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
     following.quota.limit(followingRate, nowNanos);
   }
 
+  /** Sets {@code replica.rebalance.throttled.rate}, in bytes per second. */
+  public void limitRebalancing(long rate, long nowNanos) {
+    leading.rebalanceQuota.limit(rate, nowNanos);
+    following.rebalanceQuota.limit(rate, nowNanos);
+  }
+
   @Override
   public void onImage(MetadataDelta delta, MetadataImage newest) {
     image = newest;
+    // Older formats do not record which reassignments are manual.
+    isAnyReplicaAdded =
+        ClusterFeatures.supportsBalancing(newest)
+            && newest.replicaSets().values().stream()
+                .anyMatch(set -> !set.addingReplicas().isEmpty());
     for (ConfigResource resource : delta.configs()) {
       if (resource.type() == ConfigResource.Type.TOPIC) {
         Map<String, String> overrides = newest.overrides(resource);
@@ -105,47 +127,54 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
 
   /** Returns how long a local leader must wait before sending records to a follower, or 0. */
   long leadingDelayMs(Replica leader, int follower, long nowNanos) {
-    return isThrottled(leading, leader, follower) ? leading.quota.delayMs(nowNanos) : 0;
+    ReplicationQuota quota = quota(leading, leader, follower);
+    return quota == null ? 0 : quota.delayMs(nowNanos);
   }
 
   /** Records bytes that a local leader has sent to a follower. */
   void sent(Replica leader, int follower, long bytes, long nowNanos) {
-    if (isThrottled(leading, leader, follower)) {
-      leading.quota.record(bytes, nowNanos);
+    ReplicationQuota quota = quota(leading, leader, follower);
+    if (quota != null) {
+      quota.record(bytes, nowNanos);
     }
   }
 
   /** Returns how long a local follower must wait before fetching, or 0. */
   long followingDelayMs(Replica follower, long nowNanos) {
-    return isThrottled(following, follower, nodeId) ? following.quota.delayMs(nowNanos) : 0;
+    ReplicationQuota quota = quota(following, follower, nodeId);
+    return quota == null ? 0 : quota.delayMs(nowNanos);
   }
 
   /** Records bytes that a local follower has received. */
   void received(Replica follower, long bytes, long nowNanos) {
-    if (isThrottled(following, follower, nodeId)) {
-      following.quota.record(bytes, nowNanos);
+    ReplicationQuota quota = quota(following, follower, nodeId);
+    if (quota != null) {
+      quota.record(bytes, nowNanos);
     }
   }
 
-  private boolean isThrottled(Side side, Replica replica, int follower) {
-    if (!side.quota.isLimited()) {
-      return false;
+  /** Returns the quota that limits a follower's replica, or null if it is not throttled. */
+  private @Nullable ReplicationQuota quota(Side side, Replica replica, int follower) {
+    boolean isListed = side.isListed(replica.partition());
+    if (!isListed && !isAnyReplicaAdded) {
+      return null;
     }
-    TopicPartition partition = replica.partition();
-    Throttled throttled = side.topics.get(partition.topic());
-    return throttled != null
-        && throttled.contains(partition.partition())
-        && !isInSync(replica, follower);
-  }
-
-  private boolean isInSync(Replica replica, int node) {
     MetadataImage now = image;
     TopicImage topic = now.topic(replica.topicId());
     int partition = replica.partition().partition();
-    if (topic == null || partition >= topic.partitions().size()) {
-      return false;
+    if (topic == null || !topic.has(partition)) {
+      return isListed ? side.quota : null;
     }
     ReplicaSetImage set = now.replicaSetOf(topic.partitions().get(partition));
-    return set.isr().contains(node);
+    if (set.isr().contains(follower)) {
+      return null;
+    }
+    if (isListed) {
+      return side.quota;
+    }
+    boolean isAutomatic =
+        set.addingReplicas().contains(follower)
+            && !now.balance().manualPartitions(topic.id()).contains(partition);
+    return isAutomatic ? side.rebalanceQuota : null;
   }
 }
