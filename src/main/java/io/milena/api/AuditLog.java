@@ -1,7 +1,7 @@
 package io.milena.api;
 
+import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.RequestContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +20,7 @@ public final class AuditLog {
    *
    * @param change a description of the change, such as "added ACL ..."
    */
-  public static void changed(RequestContext context, String change) {
+  public static void changed(Caller context, String change) {
     LOG.info(
         "{} at {} {}",
         context.principal(),

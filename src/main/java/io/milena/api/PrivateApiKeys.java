@@ -86,5 +86,11 @@ public final class PrivateApiKeys {
   /** Returns the progress of scrubbing on the node, and optionally starts a pass. */
   public static final short SCRUB = 0x4D41;
 
+  /** Returns the usage of the node's disks and the sizes of its replicas. */
+  public static final short REPLICA_USAGE = 0x4D50;
+
+  /** Controls replica balancing and reports its progress, for the CLI. */
+  public static final short BALANCE = 0x4D51;
+
   private PrivateApiKeys() {}
 }

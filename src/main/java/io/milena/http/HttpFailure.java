@@ -87,6 +87,7 @@ public final class HttpFailure extends RuntimeException {
           UNKNOWN_TOPIC_ID,
           GROUP_ID_NOT_FOUND,
           UNKNOWN_MEMBER_ID,
+          BROKER_ID_NOT_REGISTERED,
           RESOURCE_NOT_FOUND ->
           404;
       case TOPIC_AUTHORIZATION_FAILED,

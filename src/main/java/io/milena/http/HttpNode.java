@@ -1,6 +1,7 @@
 package io.milena.http;
 
 import io.milena.api.NodeIdentity;
+import io.milena.api.balance.BalanceOperations;
 import io.milena.api.share.jobs.JobApi;
 import io.milena.api.telemetry.ClientMetrics;
 import io.milena.cluster.LoadInfo;
@@ -52,6 +53,7 @@ import org.jspecify.annotations.Nullable;
  * @param jobs takes and acknowledges the jobs of share groups at their leaders
  * @param sqlRelay the SQL servers that are connected to this node
  * @param scrub the progress of scrubbing
+ * @param balance moves replicas between nodes
  */
 public record HttpNode(
     String clusterId,
@@ -78,6 +80,7 @@ public record HttpNode(
     JobApi jobs,
     SqlRelayApi sqlRelay,
     Supplier<ScrubStatus> scrub,
+    BalanceOperations balance,
     Clock clock) {
 
   /**

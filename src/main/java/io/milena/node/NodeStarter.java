@@ -3,6 +3,7 @@ package io.milena.node;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.typed.Cluster;
@@ -11,6 +12,10 @@ import akka.remote.RemoteTransportException;
 import io.milena.api.LeaderLookup;
 import io.milena.api.NodeIdentity;
 import io.milena.api.Policies;
+import io.milena.api.balance.BalanceApi;
+import io.milena.api.balance.BalanceContext;
+import io.milena.api.balance.BalanceOperations;
+import io.milena.api.balance.ReplicaUsageApi;
 import io.milena.api.nodes.QuarantinedLogsApi;
 import io.milena.api.nodes.QuotaUtilizationApi;
 import io.milena.api.peer.PeerCalls;
@@ -47,6 +52,7 @@ import io.milena.http.HttpNode;
 import io.milena.http.sql.SqlRelayApi;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.actor.MetadataQuorumSettings;
+import io.milena.metadata.balance.BalanceObserver;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
@@ -321,6 +327,9 @@ final class NodeStarter {
     apisOfNodes.add(jobs);
     SqlRelayApi sqlRelay = new SqlRelayApi();
     apisOfNodes.add(sqlRelay);
+    BalanceContext balance = balance(system, services);
+    BalanceOperations balanceOperations = new BalanceOperations(balance);
+    apisOfNodes.addAll(List.of(balance.usage(), new BalanceApi(balanceOperations)));
     apisOfNodes.addAll(access.joinApis(config, metadata, clock, threads.io()));
     KafkaListeners kafka =
         KafkaListeners.bind(
@@ -362,7 +371,8 @@ final class NodeStarter {
       if (config.http().port() >= 0) {
         http.bind(
             system,
-            httpNode(services, jobs, sqlRelay, queues, access, users, apis, metrics),
+            httpNode(
+                services, jobs, sqlRelay, balanceOperations, queues, access, users, apis, metrics),
             kafka.settings().clientListener().connectAddress().host());
       }
       jmx.start(metrics, users, authorizer, clock);
@@ -370,6 +380,7 @@ final class NodeStarter {
       metrics.start();
       CompletableFuture<String> givenUp = watchSelf(system, services);
       ReplicaSetLeaders leaders = joinSharding(system, services, kafka);
+      balance.startBalancer(system, config.cluster().balance().interval());
       return new Node.Parts(
           self,
           services.registration().nodeEpoch(),
@@ -483,6 +494,20 @@ final class NodeStarter {
             ShareStateKind.settingsOf(name -> identity.config(metadata.image(), name)),
             metadata::image);
     return new Coordinator(nodeId, kind, replicas, metadata, clock);
+  }
+
+  private BalanceContext balance(ActorSystem<Void> system, Services services) {
+    return new BalanceContext(
+        identity,
+        services.metadata(),
+        new ReplicaUsageApi(
+            services.replicas(),
+            services.directories(),
+            services.transactions().peers(),
+            system.dispatchers().lookup(DispatcherSelector.blocking())),
+        () -> services.member().status().thenApply(status -> status.membership().voters()),
+        new BalanceObserver(),
+        clock);
   }
 
   private PeerDiscovery peerDiscovery(ActorSystem<Void> system, Services services) {
@@ -610,6 +635,7 @@ final class NodeStarter {
       Services services,
       JobApi jobs,
       SqlRelayApi sqlRelay,
+      BalanceOperations balance,
       QueueReader queues,
       NodeAccess access,
       @Nullable RequestAuthenticator users,
@@ -645,6 +671,7 @@ final class NodeStarter {
         jobs,
         sqlRelay,
         services.replicas().scrubber()::status,
+        balance,
         clock);
   }
 

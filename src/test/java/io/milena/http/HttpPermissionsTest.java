@@ -78,6 +78,12 @@ class HttpPermissionsTest {
       POST /v3/clusters/{cluster_id}/topics/{topic_name}/partitions/{partition_id}/leader:elect | | | ALTER CLUSTER
       GET /metrics                                            | | | DESCRIBE CLUSTER
       GET /cluster                                            | | | DESCRIBE CLUSTER
+      GET /cluster/balance                                    | | | DESCRIBE CLUSTER
+      POST /cluster/rebalance                                 | dry_run=true | | DESCRIBE CLUSTER
+      POST /cluster/rebalance                                 | | | ALTER CLUSTER
+      DELETE /cluster/rebalance                               | | | ALTER CLUSTER
+      PUT /cluster/nodes/{broker_id}/mode                     | | {"mode": "active"} | ALTER CLUSTER
+      PUT /cluster/topics/{topic}/replication-factor          | | {"replication_factor": 1} | ALTER CLUSTER
       GET /acls/explain                                       | user=ana&operation=Read&resource=topic&name=x | | DESCRIBE CLUSTER
       GET /users                                              | | | DESCRIBE CLUSTER
       PUT /users/{name}                                       | | {"password": "secret"} | ALTER CLUSTER

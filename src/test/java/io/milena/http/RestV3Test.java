@@ -86,6 +86,32 @@ class RestV3Test {
   }
 
   @Test
+  void balancingShowsModesAndRejectsImpossibleChanges() throws Exception {
+    create("balanced", 1);
+    String mode = "/cluster/nodes/" + node.node().nodeId() + "/mode";
+    assertThat(http.send("PUT", mode, JSON, "{\"mode\":\"maintenance\"}").statusCode())
+        .isEqualTo(202);
+    assertThat(json(http.get("/cluster/balance")).at("/nodes/0/mode").asText())
+        .isEqualTo("maintenance");
+    assertThat(http.send("PUT", mode, JSON, "{\"mode\":\"active\"}").statusCode()).isEqualTo(202);
+
+    assertThat(http.send("PUT", mode, JSON, "{\"mode\":\"decommissioning\"}").body())
+        .contains("add a node first");
+    assertThat(http.send("PUT", mode, JSON, "{\"mode\":\"off\"}").statusCode()).isEqualTo(400);
+    assertThat(
+            http.send("PUT", "/cluster/nodes/99/mode", JSON, "{\"mode\":\"active\"}").statusCode())
+        .isEqualTo(404);
+    assertThat(
+            http.send(
+                    "PUT",
+                    "/cluster/topics/balanced/replication-factor",
+                    JSON,
+                    "{\"replication_factor\":2}")
+                .body())
+        .contains("Only 1 node(s) can hold a replica");
+  }
+
+  @Test
   void createsDescribesExpandsAndDeletesTopics() throws Exception {
     HttpResponse<String> created = create("life", 2);
     assertThat(created.statusCode()).isEqualTo(201);

@@ -157,6 +157,7 @@ public final class HttpPort {
     whenReady.addAll(
         new RequestEndpoint(node, bodies, producer, feeds, decoder, executor).endpoints());
     whenReady.addAll(new AclEndpoint(node).endpoints());
+    whenReady.addAll(new BalanceEndpoints(node.balance(), bodies).endpoints());
     whenReady.addAll(new UserEndpoints(node, bodies).endpoints());
     // Checked, unlike in the REST Proxy: a misspelled filter could delete everyone's ACLs.
     whenReady.addAll(new AclsV3(node, bodies).endpoints());

@@ -1,0 +1,94 @@
+package io.milena.api.balance;
+
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.DispatcherSelector;
+import io.milena.api.NodeIdentity;
+import io.milena.common.Clock;
+import io.milena.metadata.balance.BalanceObserver;
+import io.milena.metadata.balance.BalancePlanner;
+import io.milena.metadata.balance.BalancePolicy;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataImage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The services of a node that replica balancing uses.
+ *
+ * @param voters returns the voters of the metadata quorum
+ */
+public record BalanceContext(
+    NodeIdentity identity,
+    MetadataService metadata,
+    ReplicaUsageApi usage,
+    Supplier<CompletionStage<Set<Integer>>> voters,
+    BalanceObserver observer,
+    Clock clock) {
+
+  /** The maximum number of moves in a command, which must fit into one message between nodes. */
+  private static final int COMMAND_MOVES_MAX = 5_000;
+
+  /**
+   * Starts the actor that moves replicas.
+   *
+   * @param interval the time between two checks while nothing is moving
+   */
+  public void startBalancer(ActorSystem<?> system, Duration interval) {
+    // Planning for a million partitions occupies a thread for about a second.
+    var _ =
+        system.systemActorOf(
+            ReplicaBalancer.create(this, interval),
+            "replica-balancer",
+            DispatcherSelector.blocking());
+  }
+
+  /**
+   * Submits moves in as many commands as necessary, and returns the results of those that failed.
+   */
+  CompletionStage<List<MetadataReply.ItemResult<TopicPartition>>> move(
+      List<MetadataCommand.ReplicaMove> moves) {
+    if (moves.isEmpty()) {
+      return CompletableFuture.completedStage(List.of());
+    }
+    int end = Math.min(moves.size(), COMMAND_MOVES_MAX);
+    return metadata
+        .submit(new MetadataCommand.MoveReplicas(List.copyOf(moves.subList(0, end))))
+        .thenCompose(reply ->
+            move(moves.subList(end, moves.size()))
+                .thenApply(later ->
+                    Stream.concat(
+                            reply.results().stream().filter(result -> !result.isDone()),
+                            later.stream())
+                        .toList()));
+  }
+
+  int nodeId() {
+    return identity.nodeId();
+  }
+
+  long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos());
+  }
+
+  BalancePolicy policy(MetadataImage image) {
+    return BalancePolicy.of(image, identity.staticConfig());
+  }
+
+  Map<Integer, Long> downMs(MetadataImage image) {
+    return observer.downMs(image, nowMs());
+  }
+
+  BalancePlanner.Goals goals(MetadataImage image, boolean rebalance) {
+    return BalancePlanner.Goals.of(image, policy(image), downMs(image), rebalance);
+  }
+}
