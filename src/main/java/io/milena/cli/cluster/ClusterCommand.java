@@ -8,6 +8,7 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
 import io.milena.cluster.LoadInfo;
+import io.milena.metadata.image.NodeMode;
 import io.milena.monitor.health.NodeState;
 import io.milena.monitor.health.PartitionHealthIssue;
 import io.milena.monitor.health.PartitionState;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
@@ -34,6 +36,7 @@ import picocli.CommandLine.Mixin;
     name = "cluster",
     mixinStandardHelpOptions = true,
     sortOptions = false,
+    subcommands = {RebalanceCommand.class, DecommissionCommand.class, MaintenanceCommand.class},
     description = {
       "Show nodes, the metadata quorum, leaders, and unhealthy partitions.",
       "METADATA is the node's role in the metadata quorum, and LAG is its lag in metadata log"
@@ -76,10 +79,18 @@ public final class ClusterCommand implements Callable<Integer> {
               : DeadDirectories.of(admin, view.running().stream().map(Node::id).toList());
       Optional<LoadInfo> load = ClusterLoads.fetch(connection.privateClient(), view.running());
       QuarantineReport quarantine = QuarantineReport.request(connection, view.running());
+      Map<Integer, NodeMode> modes =
+          new TreeMap<>(BalanceClient.modes(connection.privateClient(), view.running()));
       if (output.isJson()) {
-        output.json(quarantine.addTo(json(view, issues, diagnostics.transactions(), dead, load)));
+        ObjectNode report = json(view, issues, diagnostics.transactions(), dead, load);
+        ObjectNode byNode = report.putObject("modes");
+        modes.forEach((node, mode) -> byNode.put(node.toString(), mode.toString()));
+        output.json(quarantine.addTo(report));
       } else {
         print(view, issues, diagnostics.transactions(), dead, load);
+        modes.forEach((node, mode) ->
+            output.line(
+                "%s: node %d (see 'bin/milena cluster rebalance --status')".formatted(mode, node)));
         quarantine.lines().forEach(output::line);
       }
       return view.leaderless().isPresent() ? ExitCode.UNREACHABLE : ExitCode.OK;

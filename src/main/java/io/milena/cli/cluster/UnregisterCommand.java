@@ -1,5 +1,6 @@
 package io.milena.cli.cluster;
 
+import io.milena.api.balance.BalanceApi;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
@@ -57,7 +58,13 @@ public final class UnregisterCommand implements Callable<Integer> {
       if (!isForced) {
         requireOtherLeaders(view);
       }
-      Failures.await(admin.unregisterBroker(nodeId).all(), "unregister node " + nodeId);
+      if (leaderless(view).isEmpty()) {
+        Failures.await(admin.unregisterBroker(nodeId).all(), "unregister node " + nodeId);
+      } else {
+        // Kafka's request cannot express that the loss of records is accepted.
+        new BalanceClient(connection, output)
+            .send(new BalanceApi.ForceUnregister(nodeId), "unregister node " + nodeId);
+      }
     }
     if (output.isJson()) {
       output.json(Output.object().put("node", nodeId).put("result", "unregistered"));
@@ -84,14 +91,17 @@ public final class UnregisterCommand implements Callable<Integer> {
     }
   }
 
+  private List<String> leaderless(ClusterView view) {
+    return view.partitions().stream()
+        .filter(partition -> partition.leader() < 0 && partition.replicas().contains(nodeId))
+        .map(partition -> partition.topic() + "-" + partition.partition())
+        .sorted()
+        .toList();
+  }
+
   /** Rejects the command if the node's disk may hold the only copy of acknowledged records. */
   private void requireOtherLeaders(ClusterView view) {
-    List<String> leaderless =
-        view.partitions().stream()
-            .filter(partition -> partition.leader() < 0 && partition.replicas().contains(nodeId))
-            .map(partition -> partition.topic() + "-" + partition.partition())
-            .sorted()
-            .toList();
+    List<String> leaderless = leaderless(view);
     if (!leaderless.isEmpty()) {
       throw rejected(
           ExitCode.CONFLICT,

@@ -1,11 +1,13 @@
 package io.milena.cli.topics;
 
+import io.milena.api.balance.BalanceApi;
 import io.milena.cli.CliException;
 import io.milena.cli.ConfigOperations;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
+import io.milena.cli.cluster.BalanceClient;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,17 +23,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Changes configurations of a topic and adds partitions to it. */
+/** Changes the configuration or the replication factor of a topic, and adds partitions to it. */
 @Command(
     name = "alter",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Change a topic's configuration, or add partitions to it.",
+    description = "Change a topic's configuration or replication factor, or add partitions to it.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena topics alter orders --config retention.ms=3d",
       "  bin/milena topics alter orders --delete-config retention.ms",
       "  bin/milena topics alter orders --partitions 12",
+      "  bin/milena topics alter orders --replication-factor 3",
       "",
       "Adding partitions remaps keys. Records are ordered only within a partition."
     })
@@ -58,15 +61,24 @@ final class AlterCommand implements Callable<Integer> {
       description = "Increase the partition count to N.")
   private @Nullable Integer partitions;
 
+  @Option(
+      names = {"-r", "--replication-factor"},
+      paramLabel = "N",
+      description =
+          "Add or remove replicas until each partition has N. New replicas copy their records in"
+              + " the background: see 'bin/milena cluster rebalance --status'.")
+  private @Nullable Integer replicationFactor;
+
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
   @Override
   public Integer call() {
     List<AlterConfigOp> operations = ConfigOperations.of(configs, deletedConfigs);
-    if (operations.isEmpty() && partitions == null) {
+    if (operations.isEmpty() && partitions == null && replicationFactor == null) {
       throw CliException.usage(
-          "nothing to change: specify --config KEY=VALUE, --delete-config KEY or --partitions N");
+          "nothing to change: specify --config KEY=VALUE, --delete-config KEY, --partitions N or"
+              + " --replication-factor N");
     }
     try (Admin admin = connection.admin()) {
       if (!operations.isEmpty()) {
@@ -80,6 +92,12 @@ final class AlterCommand implements Callable<Integer> {
             admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions))).all(),
             "grow topic '%s' to %d partitions".formatted(topic, partitions));
       }
+    }
+    if (replicationFactor != null) {
+      new BalanceClient(connection, output)
+          .send(
+              new BalanceApi.ChangeReplicationFactor(topic, replicationFactor),
+              "change the replication factor of topic '" + topic + "'");
     }
     if (output.isJson()) {
       output.json(Output.object().put("topic", topic).put("result", "altered"));

@@ -1,0 +1,222 @@
+package io.milena.cli.cluster;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.api.balance.BalanceApi;
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Failures;
+import io.milena.cli.Output;
+import io.milena.cli.Table;
+import io.milena.metadata.balance.BalanceStatus;
+import io.milena.metadata.image.NodeMode;
+import io.milena.network.peer.PrivateClient;
+import io.milena.notation.DurationText;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Sends balancing requests to a live node, and follows their progress. */
+public final class BalanceClient {
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+  /** The progress is printed once in this many polls, if it has changed. */
+  private static final int POLLS_PER_LINE = 10;
+
+  private static final int MODES_TIMEOUT_MS = 2_000;
+  private static final ObjectMapper MAPPER = new ObjectMapper();
+
+  private final Connection connection;
+  private final PrivateClient client;
+  private final Output output;
+
+  /**
+   * The nodes to try. The one that responded last comes first, because it knows the last change.
+   */
+  private final List<InetSocketAddress> nodes = new ArrayList<>();
+
+  public BalanceClient(Connection connection, Output output) {
+    this.connection = connection;
+    this.client = connection.privateClient();
+    this.output = output;
+    try (Admin admin = connection.admin()) {
+      Failures.await(admin.describeCluster().nodes(), "list the nodes")
+          .forEach(node -> nodes.add(new InetSocketAddress(node.host(), node.port())));
+    }
+  }
+
+  /**
+   * Sends a request to the first node that responds. All requests can be repeated safely.
+   *
+   * @param description the operation, phrased to follow "cannot"
+   * @return the status, or empty for a request that changes something
+   */
+  public Optional<BalanceStatus> send(BalanceApi.Request request, String description) {
+    String reason = "no node is live";
+    for (int tried = 0; tried < nodes.size(); tried++) {
+      try {
+        return BalanceApi.call(
+            client, nodes.getFirst(), request, (int) connection.timeout().toMillis());
+      } catch (IOException unreachable) {
+        reason = String.valueOf(unreachable.getMessage());
+        Collections.rotate(nodes, -1);
+      } catch (ApiException rejected) {
+        throw new CliException(
+            exitCode(rejected), "cannot " + description + ": " + rejected.getMessage(), rejected);
+      }
+    }
+    throw new CliException(ExitCode.UNREACHABLE, "cannot " + description + ": " + reason);
+  }
+
+  private static int exitCode(ApiException rejected) {
+    return switch (Errors.forException(rejected)) {
+      case BROKER_ID_NOT_REGISTERED, UNKNOWN_TOPIC_OR_PARTITION -> ExitCode.NOT_FOUND;
+      case REQUEST_TIMED_OUT -> ExitCode.UNREACHABLE;
+      case REASSIGNMENT_IN_PROGRESS -> ExitCode.CONFLICT;
+      default -> ExitCode.FAILURE;
+    };
+  }
+
+  /** Returns the modes of the nodes that are not active, or none if no node reports them. */
+  static Map<Integer, NodeMode> modes(PrivateClient client, List<Node> nodes) {
+    for (Node node : nodes) {
+      try {
+        return BalanceApi.modes(
+            client, new InetSocketAddress(node.host(), node.port()), MODES_TIMEOUT_MS);
+      } catch (IOException | ApiException other) {
+        // Kafka and older releases have no modes, so try the next node.
+      }
+    }
+    return Map.of();
+  }
+
+  BalanceStatus status() {
+    return send(new BalanceApi.GetStatus(), "read the progress").orElseThrow();
+  }
+
+  /** Prints the progress and each blocker to standard error until a condition holds. */
+  BalanceStatus await(Predicate<BalanceStatus> isDone) {
+    Set<String> reported = new HashSet<>();
+    String printed = "";
+    for (int poll = 0; ; poll++) {
+      BalanceStatus status = status();
+      status.blockers().stream().filter(reported::add).forEach(output::warning);
+      if (isDone.test(status)) {
+        return status;
+      }
+      if (poll % POLLS_PER_LINE == 0
+          && status.movesLeft() > 0
+          && !progress(status).equals(printed)) {
+        printed = progress(status);
+        output.note(printed);
+      }
+      pause();
+    }
+  }
+
+  /**
+   * Waits until a node meets a condition or is no longer registered.
+   *
+   * @throws CliException if the node leaves the given mode
+   */
+  BalanceStatus awaitNode(int nodeId, NodeMode mode, Predicate<BalanceStatus.NodeStatus> isDone) {
+    return await(status -> {
+      Optional<BalanceStatus.NodeStatus> node = status.node(nodeId);
+      if (node.isPresent() && !node.get().mode().equals(mode.toString())) {
+        throw new CliException(
+            ExitCode.FAILURE,
+            "another client changed the mode of node %d to %s"
+                .formatted(nodeId, node.get().mode()));
+      }
+      return node.map(isDone::test).orElse(true);
+    });
+  }
+
+  /** Makes a node active again, unless it is in a different mode than the given one. */
+  void endMode(int nodeId, NodeMode mode) {
+    String current =
+        status().node(nodeId).map(BalanceStatus.NodeStatus::mode).orElse(mode.toString());
+    if (!current.equals(mode.toString()) && !current.equals(NodeMode.ACTIVE.toString())) {
+      throw new CliException(
+          ExitCode.CONFLICT, "the mode of node %d is %s, not %s".formatted(nodeId, current, mode));
+    }
+    send(new BalanceApi.ChangeMode(nodeId, NodeMode.ACTIVE), "activate node " + nodeId);
+    printResult("active: node " + nodeId, status());
+  }
+
+  private static void pause() {
+    try {
+      Thread.sleep(POLL_INTERVAL);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new CliException(
+          ExitCode.FAILURE, "interrupted; the cluster continues the operation", interrupted);
+    }
+  }
+
+  /** Describes the remaining work in one line. */
+  static String progress(BalanceStatus status) {
+    return status.movesLeft() == 0
+        ? "nothing to move"
+        : "%d partition move(s) and %s left: about %s at %s/s"
+            .formatted(
+                status.movesLeft(),
+                size(status.bytesLeft()),
+                DurationText.format(Math.max(1, status.secondsLeft()) * 1_000),
+                size(status.bytesPerSecond()));
+  }
+
+  /** Prints a result in one line, or as JSON together with the status. */
+  void printResult(String result, BalanceStatus status) {
+    if (output.isJson()) {
+      output.json(
+          Output.object().put("result", result).setAll(MAPPER.<ObjectNode>valueToTree(status)));
+    } else {
+      output.line(result);
+    }
+  }
+
+  /** Prints a result like {@link #printResult}, followed by the current and planned shares. */
+  void printWithNodes(String result, BalanceStatus status) {
+    printResult(result, status);
+    if (!output.isJson()) {
+      Table table =
+          new Table(
+              "NODE", "MODE", "LEADS", "REPLICAS", "SIZE", "PLANNED REPLICAS", "PLANNED SIZE");
+      for (BalanceStatus.NodeStatus node : status.nodes()) {
+        table.row(
+            node.node(),
+            node.live() ? node.mode() : node.mode() + ", down",
+            node.leads(),
+            node.replicas(),
+            size(node.bytes()),
+            node.plannedReplicas(),
+            size(node.plannedBytes()));
+      }
+      table.lines().forEach(output::line);
+    }
+  }
+
+  private static String size(long bytes) {
+    List<String> units = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
+    int power = (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10;
+    return power == 0
+        ? bytes + " B"
+        : String.format(Locale.ROOT, "%.1f %s", bytes / Math.pow(1024, power), units.get(power));
+  }
+}

@@ -1,0 +1,69 @@
+package io.milena.cli.cluster;
+
+import io.milena.api.balance.BalanceApi;
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import io.milena.metadata.balance.BalanceStatus;
+import io.milena.metadata.image.NodeMode;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Moves the leaderships of a node to other nodes, and keeps them there across restarts. */
+@Command(
+    name = "maintenance",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = {
+      "Move all partition leaders off a node until you end its maintenance.",
+      "The node keeps its replicas, even if it restarts or stays down. See"
+          + " docs/operations/scale.md."
+    },
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena cluster maintenance 2",
+      "  bin/milena cluster maintenance 2 --end",
+      "",
+      "Exit codes: 0 success, 3 no such node, 5 the node is in maintenance, but still leads",
+      "partitions that have no other in-sync replica."
+    })
+final class MaintenanceCommand implements Callable<Integer> {
+
+  @Parameters(paramLabel = "ID", description = "The node ID, as 'bin/milena cluster' shows it.")
+  private int nodeId;
+
+  @Option(
+      names = "--end",
+      description = "End the maintenance, so that leadership returns to the node.")
+  private boolean isEnd;
+
+  @Mixin private Connection connection = new Connection();
+  @Mixin private Output output = new Output();
+
+  @Override
+  public Integer call() {
+    BalanceClient client = new BalanceClient(connection, output);
+    if (isEnd) {
+      client.endMode(nodeId, NodeMode.MAINTENANCE);
+      return ExitCode.OK;
+    }
+    // The metadata quorum moves the leaders in the same commit.
+    client.send(
+        new BalanceApi.ChangeMode(nodeId, NodeMode.MAINTENANCE),
+        "start the maintenance of node " + nodeId);
+    BalanceStatus status = client.status();
+    int leads = status.node(nodeId).map(BalanceStatus.NodeStatus::leads).orElse(0);
+    if (leads > 0) {
+      throw new CliException(
+          ExitCode.CONFLICT,
+          "node %d is in maintenance, but still leads %d partition(s) that have no other in-sync replica on an active node. Check them with 'bin/milena cluster' before you stop the node"
+              .formatted(nodeId, leads));
+    }
+    client.printResult("in maintenance: node %d leads no partitions".formatted(nodeId), status);
+    return ExitCode.OK;
+  }
+}
