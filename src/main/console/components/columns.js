@@ -14,7 +14,7 @@ export const NODE = [
 ];
 
 function Replica({ node, of: { in_sync, adding, removing } }) {
-  const note = adding.includes(node) ? 'joining' : removing.includes(node) ? 'abortController' : !in_sync.includes(node) && 'not in sync';
+  const note = adding.includes(node) ? 'joining' : removing.includes(node) ? 'leaving' : !in_sync.includes(node) && 'not in sync';
   return html`<${Badge} tone=${note ? 'warning' : ''}>${node}${note && ` ${note}`}<//> `;
 }
 

@@ -1,5 +1,6 @@
-// Shows the nodes, their partition leadership and the reassignments in progress.
+// Shows the nodes, their partition leadership, their balance and the reassignments in progress.
 
+import { Balance } from '../components/balance.js';
 import { NODE, REPLICAS, topicLink } from '../components/columns.js';
 import { Action } from '../components/form.js';
 import { Header, Section, Status } from '../components/layout.js';
@@ -7,7 +8,7 @@ import { actions, figure, Table } from '../components/table.js';
 import { get, requestJson, session, v3 } from '../lib/api.js';
 import { bytes, count, duration, number } from '../lib/format.js';
 import { html } from '../lib/html.js';
-import { useAsync, useLive } from '../lib/live.js';
+import { useAsync, useLive, usePolled } from '../lib/live.js';
 import { path } from '../lib/route.js';
 
 function role({ node }, metadata) {
@@ -32,7 +33,7 @@ const REASSIGNMENT_COLUMNS = [
   actions(
     ({ topic, partition }) => html`
     <${Action} label="Stop" variant="plain" title="Stop moving ${topic}-${partition}" onSubmit=${() => requestJson('DELETE', v3(path`/topics/${topic}/partitions/${partition}/reassignment`))}>
-      <p>This cancels the reassignment. The partition keeps its original replicas.</p>
+      <p>This cancels the reassignment. The partition keeps its original replicas, and counts as manually placed.</p>
     <//>`,
   ),
 ];
@@ -45,6 +46,7 @@ async function elect() {
 export default function Cluster() {
   const live = useLive('/live/cluster');
   const { view } = live;
+  const balance = usePolled('/cluster/balance');
   const { result: cluster } = useAsync(async () => view && get('/cluster'), [view?.nodes.map(node => node.state).join()]);
   return html`
     <${Header} title="Cluster" note=${session.cluster_id}>
@@ -61,6 +63,7 @@ export default function Cluster() {
       view &&
       html`
       <${Table} label="Nodes" columns=${nodeColumns(cluster?.metadata, view.at_ms)} rows=${view.nodes} id=${row => row.node} />
+      <${Balance} of=${balance} />
       <${Section} title="Reassignments in progress">
         <${Table} label="Reassignments" columns=${REASSIGNMENT_COLUMNS} rows=${view.reassignments} id=${row => `${row.topic} ${row.partition}`}>
           None. To move a partition or its leader, choose Move on the page of its <a href="#/topics">topic</a>.

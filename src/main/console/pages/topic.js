@@ -25,6 +25,18 @@ function Move({ topic, of: { partition, replicas, removing } }) {
     <//>`;
 }
 
+function ChangeReplicationFactor({ of: { name, replication_factor } }) {
+  const submit = async ({ factor }) => {
+    await requestJson('PUT', path`/cluster/topics/${name}/replication-factor`, { body: { replication_factor: Number(factor) } });
+    return `Changing the replication factor to ${factor}`;
+  };
+  return html`
+    <${Action} label="Change replication" onSubmit=${submit}>
+      <${Field} label="Replication factor" name="factor" type="number" min="1" value=${replication_factor} required
+        hint="New replicas copy their records in the background. The Cluster page shows the progress." />
+    <//>`;
+}
+
 const partitionColumns = topic => [
   { label: 'Partition', cell: ({ partition }) => html`<a href=${path`#/topics/${topic}/records?partition=${partition}`}>${partition}</a>` },
   { label: 'Leader', cell: ({ leader }) => (leader < 0 ? html`<${Badge} tone="critical">none<//>` : `Node ${leader}`) },
@@ -79,6 +91,7 @@ export default function Topic({ name, query }) {
         <${Field} label="Total number of partitions" name="all" type="number" min=${more} value=${more} required
           hint="This cannot be undone, and it changes which partition each key maps to." />
       <//>
+      ${live.view && session.may_describe_cluster && html`<${ChangeReplicationFactor} of=${live.view.topic} />`}
       <${Delete} kind="topic" name=${name} onDelete=${() => requestJson('DELETE', resource).then(() => navigate('#/topics'))}>All records in this topic will be permanently deleted.<//>
     <//>
     ${live.view && html`<${Details} view=${live.view} />`}`;

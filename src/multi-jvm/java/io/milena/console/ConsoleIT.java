@@ -621,7 +621,11 @@ class ConsoleIT {
     visitor.inspect("cluster");
     visitor.press("Elect preferred leaders");
     visitor.press("Elect");
-    visitor.sees("Moved ");
+    visitor.sees("Moved ", "Planned replicas");
+    visitor.openDialog("Rebalance");
+    visitor.press("Preview");
+    visitor.sees("Cancel Rebalance");
+    visitor.press("Cancel");
     visitor.open("/cluster/2?filter=log.retention.");
     visitor.press("Change log.retention.bytes");
     visitor.type("New value", "5000000000");
