@@ -10,6 +10,7 @@ import java.time.LocalDate;
 import java.time.LocalTime;
 import java.time.temporal.ChronoField;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +38,11 @@ public final class FlinkValues {
       case Primitive primitive -> primitiveToFlink(primitive, value);
       case SqlType.Decimal d ->
           DecimalData.fromBigDecimal((BigDecimal) value, d.precision(), d.scale());
-      case SqlType.ArrayOf array ->
-          new GenericArrayData(
-              ((List<?>) value).stream().map(e -> toFlink(array.element(), e)).toArray());
+      case SqlType.ArrayOf array -> {
+        @Nullable Object[] elements = ((List<?>) value).toArray(new Object[0]);
+        Arrays.setAll(elements, i -> toFlink(array.element(), elements[i]));
+        yield new GenericArrayData(elements);
+      }
       case SqlType.MapOf map -> {
         Map<@Nullable Object, @Nullable Object> entries = new LinkedHashMap<>();
         ((Map<?, ?>) value)

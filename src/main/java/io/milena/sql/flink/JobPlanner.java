@@ -75,7 +75,8 @@ public final class JobPlanner {
     settings.put("restart-strategy.type", "none");
     settings.put("jobmanager.scheduler", "Default");
     settings.put("pipeline.object-reuse", "true");
-    settings.put("execution.buffer-timeout.interval", "2 ms");
+    // A thread wakes at this interval for each exchange, even while the query is idle.
+    settings.put("execution.buffer-timeout.interval", "10 ms");
     settings.put("table.local-time-zone", "UTC");
     settings.put("table.dynamic-table-options.enabled", "false");
     if (isBatch) {

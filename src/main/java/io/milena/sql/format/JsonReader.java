@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads JSON as values of one type. Field names are matched exactly if possible, and otherwise
  * regardless of case. Unknown fields are ignored, and missing fields are null. A STRING accepts any
- * JSON, and yields the text of an object or array.
+ * JSON, and yields the text of an object or array. This class is not thread-safe.
  */
 final class JsonReader {
 
@@ -73,7 +73,7 @@ final class JsonReader {
 
   private ValueReader reader(SqlType type) {
     return switch (type) {
-      case SqlType.Struct struct -> struct(struct);
+      case SqlType.Struct struct -> new StructReader(struct);
       case SqlType.ArrayOf array -> array(array);
       case SqlType.MapOf map -> map(map);
       case Primitive.STRING -> JsonReader::string;
@@ -118,32 +118,66 @@ final class JsonReader {
     return text.toString();
   }
 
-  private ValueReader struct(SqlType.Struct type) {
-    List<ValueReader> readers = type.components().stream().map(this::reader).toList();
-    Map<String, Integer> exact = new HashMap<>();
-    Map<String, Integer> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    for (int i = 0; i < readers.size(); i++) {
-      exact.put(type.fields().get(i).name(), i);
-      ignoringCase.putIfAbsent(type.fields().get(i).name(), i);
+  /**
+   * Reads an object. The records of a topic usually have their fields in the same order, so it
+   * first compares each name with the one that the previous object had in that position.
+   */
+  private final class StructReader implements ValueReader {
+
+    private static final int REMEMBERED_POSITIONS_MAX = 256;
+
+    /** A name in the JSON, and the index of its field in the struct, or -1 if it has none. */
+    private record Match(String name, int index, boolean isExact) {}
+
+    private final SqlType.Struct type;
+    private final List<ValueReader> readers;
+    private final Map<String, Integer> exact = new HashMap<>();
+    private final Map<String, Integer> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private final @Nullable Match[] previous = new Match[REMEMBERED_POSITIONS_MAX];
+
+    StructReader(SqlType.Struct type) {
+      this.type = type;
+      this.readers = type.components().stream().map(JsonReader.this::reader).toList();
+      for (int i = 0; i < readers.size(); i++) {
+        exact.put(type.fields().get(i).name(), i);
+        ignoringCase.putIfAbsent(type.fields().get(i).name(), i);
+      }
     }
-    return in -> {
+
+    @Override
+    public Object read(JsonParser in) throws IOException {
       require(in, JsonToken.START_OBJECT, type);
       @Nullable Object[] values = new Object[readers.size()];
-      for (String name; (name = in.nextFieldName()) != null; ) {
+      int position = 0;
+      for (Match match; (match = nextField(in, position++ % previous.length)) != null; ) {
         in.nextToken();
-        Integer index = exact.get(name);
-        if (index == null) {
-          Integer similar = ignoringCase.get(name);
-          index = similar != null && values[similar] == null ? similar : null;
-        }
-        if (index == null) {
-          in.skipChildren();
+        int index = match.index();
+        if (index >= 0 && (match.isExact() || values[index] == null)) {
+          values[index] = field(match.name(), readers.get(index), in);
         } else {
-          values[index] = field(name, readers.get(index), in);
+          in.skipChildren();
         }
       }
       return Arrays.asList(values);
-    };
+    }
+
+    /** Advances to the next name. Returns null at the end of the object. */
+    private @Nullable Match nextField(JsonParser in, int position) throws IOException {
+      String name = in.nextFieldName();
+      if (name == null) {
+        return null;
+      }
+      Match match = previous[position];
+      if (match == null || !match.name().equals(name)) {
+        Integer index = exact.get(name);
+        match =
+            index == null
+                ? new Match(name, ignoringCase.getOrDefault(name, -1), false)
+                : new Match(name, index, true);
+        previous[position] = match;
+      }
+      return match;
+    }
   }
 
   private static @Nullable Object field(String name, ValueReader reader, JsonParser in)

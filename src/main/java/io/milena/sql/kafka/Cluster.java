@@ -104,6 +104,8 @@ public final class Cluster implements AutoCloseable {
     // Closing a consumer waits for its pending fetch.
     consumer.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "250");
     consumer.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, Integer.toString(4 << 20));
+    // Flink hands each poll to another thread. The bytes of a fetch already limit the memory.
+    consumer.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, "2000");
     return consumer;
   }
 

@@ -171,6 +171,16 @@ class RowCodecTest {
   }
 
   @Test
+  void matchesFieldsWhoseOrderChangesBetweenRecords() {
+    RowCodec codec = new RowCodec(json("a INT, b INT"), schemas);
+
+    assertThat(List.of("{'a':1,'b':2}", "{'b':3,'a':4}", "{'x':5,'B':6,'b':7}", "{'a':8}"))
+        .map(json -> codec.decode(record(null, json.replace('\'', '"'))).row().subList(0, 2))
+        .map(String::valueOf)
+        .containsExactly("[1, 2]", "[4, 3]", "[null, 6]", "[8, null]");
+  }
+
+  @Test
   void convertsJsonValuesIfNothingIsLost() {
     Definition definition = json("i INT, j INT, s STRING, o STRING, t TIMESTAMP");
 
