@@ -8,6 +8,7 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.engine.Engine;
 import io.milena.sql.engine.Hosting;
+import io.milena.sql.engine.WarmUp;
 import io.milena.sql.flink.EmbeddedFlink;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.remote.RemoteFlink;
@@ -83,6 +84,7 @@ public final class ServerMain {
     var _ = metastore.read(); // Fail now if the credentials or the permissions are wrong.
     EmbeddedFlink flink =
         EmbeddedFlink.start(directory.path().resolve("flink.jks"), directory.temporary());
+    WarmUp.run(flink, users.operator().cluster());
     Engine engine =
         new Engine(
             flink,

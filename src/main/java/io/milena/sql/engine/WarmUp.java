@@ -1,0 +1,47 @@
+package io.milena.sql.engine;
+
+import io.milena.sql.bridge.FlinkDialect;
+import io.milena.sql.catalog.TopicCatalog;
+import io.milena.sql.flink.EmbeddedFlink;
+import io.milena.sql.flink.JobContext;
+import io.milena.sql.flink.JobPlanner;
+import io.milena.sql.flink.Offsets;
+import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.SkippedRecords;
+import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.TableCache;
+import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.Translation;
+import io.milena.sql.syntax.Script;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Runs a trivial query while the server starts. The first query loads ten thousand classes, which
+ * takes seconds. They are also missing from the startup cache unless the first server process has
+ * run a query.
+ */
+public final class WarmUp {
+
+  private WarmUp() {}
+
+  /**
+   * Plans and submits the query, but does not wait for its result. It sends no request to the
+   * cluster.
+   *
+   * @throws StatementException if Flink rejects the query, for example because a library is damaged
+   */
+  public static void run(EmbeddedFlink flink, Cluster cluster) {
+    JobContext context =
+        new JobContext(
+            cluster, new TableCache(0), new SkippedRecords(cluster.deadLetters(), false));
+    Translation translation =
+        FlinkDialect.translate(
+            Script.Entry.of("SELECT 1 AS n"),
+            Mode.ONE_SHOT,
+            TopicCatalog.of(List.of()),
+            draft -> JobPlanner.schema(draft, context));
+    var _ =
+        flink.submit(JobPlanner.forClient(translation, context, new Offsets(Map.of(), Map.of())));
+  }
+}
