@@ -32,7 +32,9 @@ final class TrainCommand implements Callable<Integer> {
           List.of("perf", "produce", TOPIC, "--records", "100", "--output", "json"),
           List.of("consume", TOPIC, "--count", "1", "--group", TOPIC, "--format", ""),
           List.of("groups", "list"),
-          List.of("groups", "describe", TOPIC));
+          List.of("groups", "describe", TOPIC),
+          // Nothing listens on this port, so the command does not start a SQL server.
+          List.of("sql", "--server", "http://127.0.0.1:1", "--execute", "SELECT 1"));
 
   @Mixin private Connection connection = new Connection();
 

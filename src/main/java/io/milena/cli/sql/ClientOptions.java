@@ -55,6 +55,11 @@ final class ClientOptions {
     return client;
   }
 
+  /** Returns whether {@link #connect} selects the server in the caller's own directory. */
+  boolean usesLocalServer() throws IOException {
+    return url == null && service == null && server.hasRunFor(connection);
+  }
+
   /** Returns the file for the shell's history, if the user has a directory for it. */
   Optional<Path> history() {
     return Files.exists(server.directory().settings())

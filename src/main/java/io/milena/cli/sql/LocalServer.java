@@ -159,7 +159,7 @@ final class LocalServer {
   /**
    * Lists that have a node in common, such as localhost:9092 and 127.0.0.1:9092, are equivalent.
    */
-  private boolean hasRunFor(Connection connection) throws IOException {
+  boolean hasRunFor(Connection connection) throws IOException {
     return Files.exists(directory().settings())
         && !Collections.disjoint(Connection.parseAll(storedBootstrap()), connection.addresses());
   }

@@ -136,7 +136,9 @@ final class Prompt {
 
   private void runStatements(String input) {
     try {
-      runner.replaceClient(options.connect(output));
+      if (options.usesLocalServer()) { // A node's HTTP port keeps its address.
+        runner.replaceClient(options.connect(output));
+      }
       runner.run(input);
     } catch (CliException | IOException failure) {
       output.note(

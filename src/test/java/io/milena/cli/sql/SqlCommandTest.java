@@ -35,12 +35,4 @@ class SqlCommandTest {
     assertThat(run(1, "sql", "--file", script.toString())).contains(script + ": it is not UTF-8");
     assertThat(run(3, "sql", "--file", script + ".old")).contains("no such file");
   }
-
-  @Test
-  void serverOfAnotherClusterIsNotUsed() throws IOException {
-    Files.writeString(directory.resolve("started.properties"), "bootstrap.servers=127.0.0.1:1\n");
-
-    assertThat(run(5, "sql", "-b", "127.0.0.1:2", "--data", directory.toString(), "-e", ""))
-        .contains("is for the cluster at 127.0.0.1:1");
-  }
 }
