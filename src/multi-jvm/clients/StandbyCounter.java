@@ -12,7 +12,7 @@ import org.apache.kafka.streams.kstream.Materialized;
 
 /**
  * A Kafka Streams application that counts words exactly once, with a repartition topic and a store.
- * It prints which instances can answer a query. Arguments: client properties file, state directory,
+ * It prints which instances can serve a query. Arguments: client properties file, state directory,
  * instance name, group protocol. Not part of the build's class path: StreamsIT runs it with the
  * class path of a released Kafka Streams.
  */

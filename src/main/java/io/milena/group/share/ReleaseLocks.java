@@ -4,7 +4,7 @@ import io.milena.coordinator.CoordinatorTask;
 import java.util.List;
 
 /**
- * Asks the leaders of all partitions to release the locks of members whose sessions have expired.
- * It is attempted once. A leader that misses it keeps the locks until they expire.
+ * Requests that all partition leaders release the locks of members whose sessions have expired. It
+ * is attempted once. A leader that misses it keeps the locks until they expire.
  */
 public record ReleaseLocks(String groupId, List<String> memberIds) implements CoordinatorTask {}

@@ -52,7 +52,7 @@ public final class GroupConfigDefinitions {
       inherit(
           kind + ".heartbeat.interval.ms",
           "The interval between the heartbeats of a member. Unless it is set for the group or the"
-              + " node, the coordinator asks for shorter intervals, which speeds up rebalances.");
+              + " node, the coordinator requests shorter intervals, which speeds up rebalances.");
       inherit(kind + ".assignment.interval.ms", "The minimum time between two assignments.");
     }
     defineShare();

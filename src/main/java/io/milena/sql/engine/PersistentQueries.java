@@ -227,7 +227,8 @@ final class PersistentQueries implements AutoCloseable {
       // The checkpoints remain, because the topic may be missing only temporarily.
       if (!own.containsKey(run.query().uuid())) {
         LOG.warn(
-            "Stopping query {}, whose stored definition is gone or unreadable", run.query().id());
+            "Stopping query {}, whose stored definition was deleted or is unreadable",
+            run.query().id());
         run.stop();
         runs.remove(run.query().uuid());
       }

@@ -84,7 +84,7 @@ public enum Setting {
     return lowerCase;
   }
 
-  /** Adds a record cache to a query if the settings ask for one. */
+  /** Adds a record cache to a query if the settings enable one. */
   static Translation applyCache(Translation query, Map<String, String> settings) {
     return Stream.of(CACHE_BYTES, STATE_CACHE_BYTES)
             .anyMatch(size -> Long.parseLong(size.in(settings)) > 0)

@@ -29,7 +29,7 @@ public final class WarmUp {
    * Plans and submits the query, but does not wait for its result. It sends no request to the
    * cluster.
    *
-   * @throws StatementException if Flink rejects the query, for example because a library is damaged
+   * @throws StatementException if Flink rejects the query, for example because a library is corrupt
    */
   public static void run(EmbeddedFlink flink, Cluster cluster) {
     JobContext context =

@@ -21,7 +21,7 @@ import java.util.Map;
 
 /**
  * The envelope of Connect's JsonConverter, which has a {@code schema} next to the {@code payload}.
- * Only the schema says that a string is a decimal in Base64, or that a number counts microseconds.
+ * Only the schema shows that a string is a decimal in Base64, or that a number counts microseconds.
  */
 final class ConnectJson {
   private static final String CONNECT = "org.apache.kafka.connect.data.";

@@ -28,8 +28,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives a definition for a topic that nobody has declared, from its registered schemas and a
- * sample of its records.
+ * Derives a definition for an undeclared topic, from its registered schemas and a sample of its
+ * records.
  */
 public final class TopicInference {
 
@@ -202,7 +202,7 @@ public final class TopicInference {
         .toList();
   }
 
-  /** A Protobuf schema can have several messages, and only the records say which one they use. */
+  /** A Protobuf schema can have several messages, and only the records show which one they use. */
   private @Nullable String messageName(List<Envelope> envelopes) {
     try {
       return envelopes.isEmpty()

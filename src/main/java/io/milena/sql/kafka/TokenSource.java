@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Keeps a valid delegation token for one user (KIP-373). This class is thread-safe. */
 public final class TokenSource {
 
-  /** The nodes are asked at most this often whether they still accept the token. */
+  /** The minimum interval between checks that the nodes still accept the token. */
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
   private final Admin admin;

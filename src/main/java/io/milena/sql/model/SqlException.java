@@ -7,8 +7,8 @@ public final class SqlException extends RuntimeException {
   /**
    * Creates the exception.
    *
-   * @param problem a complete sentence that says what is wrong
-   * @param suggestion a complete sentence that says what the user can do
+   * @param problem a complete sentence that describes what is wrong
+   * @param suggestion a complete sentence that describes what the user can do
    */
   public SqlException(Position position, String problem, String suggestion) {
     super(position + ": " + problem + " " + suggestion);

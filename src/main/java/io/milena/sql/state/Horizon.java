@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * The event time up to which a query deletes its state. Each partition has its own stream time, and
  * a replay reads some partitions far ahead of others. The horizon therefore advances once an hour,
- * to the lowest stream time of the rows in that hour. It stands still while no rows arrive, so
+ * to the lowest stream time of the rows in that hour. It does not advance while no rows arrive, so
  * neither a pause nor an idle topic expires any state.
  */
 public final class Horizon {
