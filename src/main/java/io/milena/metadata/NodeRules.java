@@ -106,7 +106,9 @@ final class NodeRules {
 
   /**
    * Removes a node that may have lost records from each ELR. Sets that contain only {@code fsync}
-   * topics are exempt, because their records were flushed, unless a log directory was lost.
+   * topics are exempt, because their records were flushed, unless a log directory was lost. In that
+   * case the node does not become the last known ELR of a set with other replicas either, because
+   * they would truncate their logs to match its empty one.
    *
    * @param before the node's previous registration; null if it starts empty or has been
    *     unregistered
@@ -127,7 +129,9 @@ final class NodeRules {
             : ReplicaSets.durableSets(draft.image(), before);
     for (ReplicaSetImage set : sets) {
       if (!durable.contains(set.id())) {
-        change(draft, set, Leadership.withoutRecords(set, nodeId, before != null));
+        boolean remainsKnown =
+            before != null && (!command.hasLostDirectory() || set.replicas().size() == 1);
+        change(draft, set, Leadership.withoutRecords(set, nodeId, remainsKnown));
       }
     }
   }

@@ -443,6 +443,20 @@ class NodeRulesTest {
   }
 
   @Test
+  void nodeWithReplacedDiskLeadsOnlyPartitionsWithoutOtherReplicas() {
+    MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "1"));
+    group.create(MetadataFixture.topic("single", Map.of(0, List.of(0))));
+    group.fence(1);
+    group.fence(0);
+    group.unfence(1);
+    assertThat(group.setOf("t", 0).elr()).containsExactly(0);
+    group.registerWithEmptyDisk(0);
+    group.unfence(0);
+    assertThat(group.setOf("t", 0).leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
+    assertThat(group.setOf("single", 0).leader()).isEqualTo(0);
+  }
+
+  @Test
   void fsyncDurabilitySurvivesMachineCrash() {
     MetadataFixture group =
         twoReplicas(Map.of("min.insync.replicas", "2", "log.durability", "fsync"));
