@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.LoggingEvent;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.milena.node.monitoring.JsonLogLayout;
+import io.milena.node.monitoring.LogbackLevels;
 import io.milena.security.ClusterSecret;
 import java.time.Instant;
 import org.apache.kafka.common.Uuid;
@@ -72,6 +73,18 @@ class LogLayoutTest {
     assertThat(json.get("stack_trace").asText()).startsWith("java.lang.Exception: milena");
     assertThat(Instant.parse(json.get("@timestamp").asText()).toEpochMilli())
         .isEqualTo(event.getTimeStamp());
+  }
+
+  @Test
+  void aLoggerThatIsNamedAfterTheActorSystemDoesNotRevealIt() {
+    String name = new ClusterSecret("of the test", Uuid.ONE_UUID).systemName();
+    LoggerContext context = new LoggerContext();
+    LoggingEvent event =
+        new LoggingEvent(
+            "", context.getLogger("source(akka://" + name + ")"), Level.WARN, "", null, null);
+
+    assertThat(new JsonLogLayout().doLayout(event)).doesNotContain(name);
+    assertThat(new LogbackLevels(context).levels().keySet()).noneMatch(key -> key.contains(name));
   }
 
   @Test

@@ -34,7 +34,7 @@ public final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
       out.writeStartObject();
       out.writeStringField("@timestamp", TIME.format(event.getInstant()));
       out.writeStringField("level", event.getLevel().toString());
-      out.writeStringField("logger_name", event.getLoggerName());
+      out.writeStringField("logger_name", ClusterSecret.maskSystemName(event.getLoggerName()));
       out.writeStringField("thread_name", ClusterSecret.maskSystemName(event.getThreadName()));
       out.writeStringField(
           "message", ClusterSecret.maskSystemName(String.valueOf(event.getFormattedMessage())));

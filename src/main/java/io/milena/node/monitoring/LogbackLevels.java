@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import io.milena.api.configs.LogLevels;
+import io.milena.security.ClusterSecret;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -38,7 +39,10 @@ public final class LogbackLevels implements LogLevels {
     Map<String, String> levels = new TreeMap<>();
     for (Logger logger : context.getLoggerList()) {
       boolean isRoot = logger.getName().equals(Logger.ROOT_LOGGER_NAME);
-      levels.put(isRoot ? ROOT : logger.getName(), logger.getEffectiveLevel().toString());
+      // Akka names some loggers after the actor system, whose name is a secret.
+      if (ClusterSecret.maskSystemName(logger.getName()).equals(logger.getName())) {
+        levels.put(isRoot ? ROOT : logger.getName(), logger.getEffectiveLevel().toString());
+      }
     }
     return levels;
   }
