@@ -4,6 +4,7 @@ import io.milena.metadata.command.MetadataCommand.ElectLeaders;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataReply.ItemResults;
 import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -164,10 +165,27 @@ final class ElectionRules {
                 || !accepted.computeIfAbsent(
                     topic.name(), name -> isUncleanElectionEnabled(image, nodeConfig, name));
           });
-      if (!members.isEmpty()) {
+      if (!members.isEmpty() && !awaitsSourceOfAutomaticMove(image, set, members)) {
         electUnclean(draft, set, members);
       }
     }
+  }
+
+  /**
+   * Returns whether only the incomplete copies of an automatic move are live, while an original
+   * replica may still return. Electing such a copy would complete the move and delete the original,
+   * so a restart of its node would lose the records that had not been copied yet.
+   */
+  private static boolean awaitsSourceOfAutomaticMove(
+      MetadataImage image, ReplicaSetImage set, Map<Uuid, List<Integer>> members) {
+    List<Integer> original =
+        set.replicas().stream().filter(node -> !set.addingReplicas().contains(node)).toList();
+    return ClusterFeatures.supportsBalancing(image)
+        && original.stream().noneMatch(canLead(image, set)::test)
+        && original.stream().anyMatch(image.nodes()::containsKey)
+        && members.entrySet().stream()
+            .anyMatch(topic ->
+                !image.balance().manualPartitions(topic.getKey()).containsAll(topic.getValue()));
   }
 
   private static boolean isUncleanElectionEnabled(

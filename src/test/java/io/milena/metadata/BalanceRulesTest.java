@@ -148,6 +148,22 @@ class BalanceRulesTest {
   }
 
   @Test
+  void anUncleanElectionWaitsForTheSourceOfAPlannedMoveUntilItIsUnregistered() {
+    group.create(
+        new MetadataCommand.NewTopic(
+            "orders", 1, 1, Map.of(), Map.of("unclean.leader.election.enable", "true"), false));
+    assertThat(move(List.of(0), List.of(2))).isEqualTo(Errors.NONE);
+    group.fence(0);
+    assertThat(group.setOf("orders", 0).isr()).isEmpty();
+    group.unfence(0);
+    assertThat(group.setOf("orders", 0).leader()).isEqualTo(0);
+
+    group.fence(0);
+    group.submit(new MetadataCommand.UnregisterNode(0, true));
+    assertThat(group.setOf("orders", 0).leader()).isEqualTo(2);
+  }
+
+  @Test
   void cancellingAPlannedMoveKeepsThePartitionInPlace() {
     group.create(topic("orders", 1, 1));
     assertThat(move(List.of(0), List.of(2))).isEqualTo(Errors.NONE);
