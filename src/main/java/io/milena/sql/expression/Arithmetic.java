@@ -17,6 +17,11 @@ public final class Arithmetic {
   private Arithmetic() {}
 
   static Term negate(Term operand) {
+    if (operand.type() instanceof Decimal) {
+      // A subtraction needs one more digit, which it would take from the fraction.
+      return Term.strict(
+          "NEGATE", operand.type(), List.of(operand), a -> Casts.toDecimal(a.get(0)).negate());
+    }
     Term zero = Term.literal(0, Primitive.INTEGER);
     return Casts.cast(binary(Operator.SUBTRACT, zero, operand), operand.type());
   }

@@ -270,13 +270,20 @@ final class ExpressionParser {
 
   /** A number with an exponent is a DOUBLE, and any other number with a point is a DECIMAL. */
   private static Literal number(Position position, String text) {
-    boolean hasExponent = text.contains("e") || text.contains("E");
-    if (hasExponent || text.length() > Decimal.MAX_PRECISION) {
+    if (text.contains("e") || text.contains("E")) {
       double value = Double.parseDouble(text);
-      if (Double.isInfinite(value) || !(hasExponent || text.contains("."))) {
+      if (Double.isInfinite(value)) {
         throw new SqlException(position, "The number is too large.", "Use a smaller number.");
       }
       return new Literal(position, value, Primitive.DOUBLE);
+    }
+    // The zero before the point of a fraction is not a digit of its type.
+    if (text.replaceFirst("^-?0*", "").replace(".", "").length() > Decimal.MAX_PRECISION) {
+      throw new SqlException(
+          position,
+          "The number is too large or too precise, because it has more than %d digits."
+              .formatted(Decimal.MAX_PRECISION),
+          "Use fewer digits, or append e0 for an approximate DOUBLE.");
     }
     BigDecimal value = new BigDecimal(text);
     int bits = text.contains(".") ? Long.SIZE : value.toBigInteger().bitLength();
@@ -285,7 +292,7 @@ final class ExpressionParser {
     } else if (bits < Long.SIZE) {
       return new Literal(position, value.longValue(), Primitive.BIGINT);
     }
-    int precision = Math.max(value.precision(), value.scale() + 1);
+    int precision = Math.min(Math.max(value.precision(), value.scale() + 1), Decimal.MAX_PRECISION);
     return new Literal(position, value, new Decimal(precision, value.scale()));
   }
 
