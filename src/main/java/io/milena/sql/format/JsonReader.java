@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads JSON as values of one type. Field names are matched exactly if possible, and otherwise
- * regardless of case. Unknown fields are ignored, and missing fields are null. A STRING accepts any
- * JSON, and yields the text of an object or array. This class is not thread-safe.
+ * regardless of case. Of several equally good matches, the last one is used. Unknown fields are
+ * ignored, and missing fields are null. A STRING accepts any JSON, and yields the text of an object
+ * or array. This class is not thread-safe.
  */
 final class JsonReader {
 
@@ -148,11 +149,13 @@ final class JsonReader {
     public Object read(JsonParser in) throws IOException {
       require(in, JsonToken.START_OBJECT, type);
       @Nullable Object[] values = new Object[readers.size()];
+      boolean[] hasExactMatch = new boolean[readers.size()];
       int position = 0;
       for (Match match; (match = nextField(in, position++ % previous.length)) != null; ) {
         in.nextToken();
         int index = match.index();
-        if (index >= 0 && (match.isExact() || values[index] == null)) {
+        if (index >= 0 && (match.isExact() || !hasExactMatch[index])) {
+          hasExactMatch[index] = match.isExact();
           values[index] = field(match.name(), readers.get(index), in);
         } else {
           in.skipChildren();

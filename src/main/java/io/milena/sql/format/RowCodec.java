@@ -87,6 +87,19 @@ public final class RowCodec {
         .toArray();
   }
 
+  /**
+   * Checks that schemas can be generated for the columns, without registering them.
+   *
+   * @throws InvalidPayloadException otherwise
+   */
+  public static void checkSchemas(Definition definition) {
+    for (Layout layout : List.of(Layout.of(definition, true), Layout.of(definition, false))) {
+      if (layout.format().hasSchema() && !layout.columns().isEmpty()) {
+        var _ = SchemaGenerator.text(layout.format(), layout.type(), layout.schemaName());
+      }
+    }
+  }
+
   /** Registers the schemas for writing, unless the latest schemas have all columns. */
   public void registerSchemas() {
     if (keys != null) {

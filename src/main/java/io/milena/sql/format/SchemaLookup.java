@@ -8,6 +8,7 @@ import io.milena.schema.type.JsonSchema;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ProtobufSchema;
 import io.milena.sql.model.Format;
+import java.util.List;
 import java.util.Optional;
 
 /** The operations of the schema registry that formats need. Subjects are named after topics. */
@@ -37,6 +38,9 @@ public interface SchemaLookup {
 
   /** Returns the latest schema of a topic's keys or values. */
   Optional<Entry> latest(String topic, boolean isKey);
+
+  /** Returns the latest schema of a topic's keys or values, and its recent versions. */
+  List<Entry> versions(String topic, boolean isKey);
 
   /**
    * Returns the schema that a key or value refers to.

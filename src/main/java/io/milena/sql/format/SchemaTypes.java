@@ -83,7 +83,7 @@ public final class SchemaTypes {
     }
   }
 
-  private static Stream<Descriptor> withNested(List<Descriptor> messages) {
+  static Stream<Descriptor> withNested(List<Descriptor> messages) {
     return messages.stream()
         .flatMap(
             message -> Stream.concat(Stream.of(message), withNested(message.getNestedTypes())));

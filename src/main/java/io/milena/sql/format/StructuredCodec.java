@@ -4,13 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.type.ParsedSchema;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.SqlType;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +27,18 @@ final class StructuredCodec implements FieldsCodec {
   /** The schema for writing, and the type of the data with the field names of that schema. */
   private record Target(SchemaLookup.Entry schema, SqlType type) {}
 
+  /** The cache of readers is cleared when it has this many. */
+  private static final int READERS_MAX = 1_000;
+
+  /** A schema, and the record or message in it. */
+  private record Writer(int schemaId, String name) {}
+
   private final Layout layout;
   private final SchemaLookup schemas;
+  private final SqlType readType;
   private final JsonReader reader;
+  private final Map<Writer, Function<byte[], @Nullable Object>> readers = new HashMap<>();
+  private @Nullable List<ParsedSchema> versions;
   private @Nullable Target target;
 
   StructuredCodec(Layout layout, SchemaLookup schemas) {
@@ -35,7 +48,12 @@ final class StructuredCodec implements FieldsCodec {
     for (String name : layout.path().reversed()) {
       type = new SqlType.Struct(List.of(new SqlType.Field(name, type)));
     }
-    this.reader = new JsonReader(type, JsonStyle.of(layout.format()), layout.truncates());
+    this.readType = type;
+    this.reader = reader(type);
+  }
+
+  private JsonReader reader(SqlType type) {
+    return new JsonReader(type, JsonStyle.of(layout.format()), layout.truncates());
   }
 
   @Override
@@ -49,7 +67,7 @@ final class StructuredCodec implements FieldsCodec {
 
   private @Nullable Object read(byte[] data, Header[] headers) {
     if (layout.format().hasSchema()) {
-      return reader.read(toJson(data, headers), 0);
+      return readWithSchema(data, headers);
     } else if (layout.hasConnectSchema()) {
       return reader.read(ConnectJson.decode(data), 0);
     }
@@ -57,7 +75,7 @@ final class StructuredCodec implements FieldsCodec {
         data, data.length > SCHEMA_ID_PREFIX_BYTES && data[0] == 0 ? SCHEMA_ID_PREFIX_BYTES : 0);
   }
 
-  private byte[] toJson(byte[] data, Header[] headers) {
+  private @Nullable Object readWithSchema(byte[] data, Header[] headers) {
     Envelope envelope =
         Envelope.of(ByteBuffer.wrap(data), headers, layout.isKey())
             .orElseThrow(() ->
@@ -69,7 +87,38 @@ final class StructuredCodec implements FieldsCodec {
           "schema %s has the format %s instead of %s"
               .formatted(envelope.schema(), schema.format(), layout.format()));
     }
-    return envelope.open(schema.codec()).json().getBytes(UTF_8);
+    Envelope.Payload payload = envelope.open(schema.codec());
+    if (readers.size() == READERS_MAX) {
+      readers.clear();
+    }
+    return readers
+        .computeIfAbsent(
+            new Writer(schema.id(), payload.codec().name()),
+            writer -> resolve(schema.schema(), writer.name()))
+        .apply(payload.json().getBytes(UTF_8));
+  }
+
+  /** A rejection is returned as a reader too, so that it is cached. */
+  private Function<byte[], @Nullable Object> resolve(ParsedSchema schema, String name) {
+    try {
+      JsonReader resolved =
+          reader(SchemaResolution.resolve(readType, schema, name, this::versions));
+      return json -> resolved.read(json, 0);
+    } catch (InvalidPayloadException mismatch) {
+      return _ -> {
+        throw mismatch;
+      };
+    }
+  }
+
+  private List<ParsedSchema> versions() {
+    if (versions == null) {
+      versions =
+          schemas.versions(layout.topic(), layout.isKey()).stream()
+              .map(SchemaLookup.Entry::schema)
+              .toList();
+    }
+    return versions;
   }
 
   @Override

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -136,12 +137,24 @@ public final class TopicInference {
   }
 
   private void addValue(Shape value) {
-    value.fields().forEach(field -> add(Column.value(field.name(), field.type())));
+    for (SqlType.Field field : value.fields()) {
+      // Fields are matched regardless of case, so this keeps a field that has a reserved name.
+      String lowerCase = field.name().toLowerCase(Locale.ROOT);
+      boolean isRenamed = isReserved(field.name()) && !value.has(lowerCase);
+      add(Column.value(isRenamed ? lowerCase : field.name(), field.type()));
+    }
     if (value.fields().isEmpty()) {
       add(Column.value(VALUE_COLUMN, value.type()));
       options.put(Layout.wrapOption(false), "false");
     }
     addPath(value, false);
+  }
+
+  private boolean isReserved(String name) {
+    return Stream.concat(
+            columns.stream().filter(column -> column.name().equals(KEY_COLUMN)),
+            Stream.of(Column.ROWTIME, Column.ROWPARTITION, Column.ROWOFFSET, HEADERS_COLUMN))
+        .anyMatch(column -> column.name().equals(name));
   }
 
   private void addPath(Shape shape, boolean isKey) {

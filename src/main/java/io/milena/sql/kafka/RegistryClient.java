@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class RegistryClient implements SchemaLookup {
 
   private static final int TIMEOUT_MS = 30_000;
+  private static final int VERSIONS_MAX = 100;
   private static final int NOT_FOUND = 404;
   private static final Set<Integer> REJECTED =
       Set.of(RegistryException.INCOMPATIBLE, RegistryException.INVALID_SCHEMA);
@@ -52,6 +53,28 @@ public final class RegistryClient implements SchemaLookup {
   public Optional<Entry> latest(String topic, boolean isKey) {
     SchemaApi.SchemaResponse response = request(topic, choice(isKey, null, -1), null);
     return isNotFound(response) ? Optional.empty() : Optional.of(entry(response));
+  }
+
+  @Override
+  public List<Entry> versions(String topic, boolean isKey) {
+    SchemaApi.SchemaResponse latest = request(topic, choice(isKey, null, -1), null);
+    if (isNotFound(latest)) {
+      return List.of();
+    }
+    List<Entry> versions = new ArrayList<>(List.of(entry(latest)));
+    for (int version = Math.max(1, latest.version() - VERSIONS_MAX + 1);
+        version < latest.version();
+        version++) {
+      SchemaApi.SchemaResponse response =
+          request(
+              topic,
+              new SchemaChoice(isKey, null, SubjectStrategy.TOPIC_NAME, null, -1, version, null),
+              null);
+      if (!isNotFound(response)) {
+        versions.add(entry(response));
+      }
+    }
+    return versions;
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.milena.sql.kafka;
 import io.milena.schema.payload.Envelope;
 import io.milena.sql.format.SchemaLookup;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -33,6 +34,11 @@ public final class SchemaCache implements SchemaLookup {
   @Override
   public Optional<Entry> latest(String topic, boolean isKey) {
     return registry.latest(topic, isKey);
+  }
+
+  @Override
+  public List<Entry> versions(String topic, boolean isKey) {
+    return registry.versions(topic, isKey);
   }
 
   @Override

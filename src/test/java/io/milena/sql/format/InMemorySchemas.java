@@ -23,11 +23,16 @@ import org.apache.kafka.common.record.TimestampType;
 final class InMemorySchemas implements SchemaLookup {
 
   private final List<SchemaLookup.Entry> byId = new ArrayList<>();
-  private final Map<String, SchemaLookup.Entry> latest = new HashMap<>();
+  private final Map<String, List<SchemaLookup.Entry>> versions = new HashMap<>();
 
   @Override
   public Optional<SchemaLookup.Entry> latest(String topic, boolean isKey) {
-    return Optional.ofNullable(latest.get(topic + isKey));
+    return versions(topic, isKey).stream().findFirst();
+  }
+
+  @Override
+  public List<SchemaLookup.Entry> versions(String topic, boolean isKey) {
+    return versions.getOrDefault(topic + isKey, List.of());
   }
 
   @Override
@@ -46,7 +51,7 @@ final class InMemorySchemas implements SchemaLookup {
     } catch (InvalidSchemaException invalid) {
       throw new InvalidPayloadException(invalid.getMessage() + " in " + text);
     }
-    latest.put(topic + isKey, byId.getLast());
+    versions.computeIfAbsent(topic + isKey, _ -> new ArrayList<>()).addFirst(byId.getLast());
     return byId.getLast();
   }
 

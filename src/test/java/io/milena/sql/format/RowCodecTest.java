@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
@@ -237,6 +238,76 @@ class RowCodecTest {
                 define("STREAM", "m MAP<STRING, INT>", "VALUE_FORMAT = 'AVRO'"),
                 record(null, value)))
         .isEqualTo("{'M':{'a':1}}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"qty INT, items ARRAY<STRUCT<a INT>>", "quantity INT, parts ARRAY<STRUCT<b INT>>"})
+  void identifiesProtobufFieldsByNumber(String columns) {
+    String schema =
+        "syntax = \"proto3\"; message M { int32 %s = 1; repeated N %s = 2; } message N { int32 %s ="
+            + " 1; }";
+    byte[] older =
+        schemas.value(
+            "PROTOBUF", schema.formatted("qty", "items", "a"), "{\"qty\":5,\"items\":[{\"a\":1}]}");
+    byte[] newer =
+        schemas.value(
+            "PROTOBUF",
+            schema.formatted("quantity", "parts", "b"),
+            "{\"quantity\":6,\"parts\":[{\"b\":2}]}");
+    RowCodec codec = new RowCodec(define("STREAM", columns, "VALUE_FORMAT = 'PROTOBUF'"), schemas);
+
+    assertThat(codec.decode(record(null, older)).row()).startsWith(5, List.of(List.of(1)));
+    assertThat(codec.decode(record(null, newer)).row()).startsWith(6, List.of(List.of(2)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"before BIGINT", "after BIGINT"})
+  void identifiesAvroFieldsByAlias(String column) {
+    String schema = "{\"type\":\"record\",\"name\":\"R\",\"fields\":[{%s}]}";
+    byte[] older =
+        schemas.value(
+            "AVRO", schema.formatted("\"name\":\"before\",\"type\":\"int\""), "{\"before\":7}");
+    byte[] newer =
+        schemas.value(
+            "AVRO",
+            schema.formatted("\"name\":\"after\",\"aliases\":[\"before\"],\"type\":\"long\""),
+            "{\"after\":8}");
+    RowCodec codec = new RowCodec(define("STREAM", column, "VALUE_FORMAT = 'AVRO'"), schemas);
+
+    assertThat(codec.decode(record(null, older)).row()).startsWith(7L);
+    assertThat(codec.decode(record(null, newer)).row()).startsWith(8L);
+  }
+
+  @Test
+  void rejectsAnotherMessageTypeButNotAnOlderVersion() {
+    String schema =
+        "syntax = \"proto3\"; message M { int32 a = 1; %s } message N { string other = 1; }";
+    byte[] older = schemas.value("PROTOBUF", schema.formatted(""), "{\"a\":1}");
+    SchemaLookup.Entry latest =
+        schemas.register("t", false, "PROTOBUF", schema.formatted("int32 added = 2;"));
+    byte[] other = Envelope.write(latest.id(), latest.codec().message("N"), "{\"other\":\"x\"}");
+    Definition definition = define("STREAM", "added INT", "VALUE_FORMAT = 'PROTOBUF'");
+
+    assertThat(schemas.decode(definition, record(null, older))).isEqualTo("{'ADDED':null}");
+    assertThatThrownBy(() -> schemas.decode(definition, record(null, other)))
+        .isInstanceOf(InvalidPayloadException.class)
+        .hasMessageContaining("its type N has none of the columns");
+  }
+
+  @Test
+  void usesTheLastOfDuplicateFieldsButPrefersTheExactName() {
+    assertThat(schemas.decode(json("i INT"), record(null, "{\"i\":1,\"i\":2}")))
+        .isEqualTo("{'I':2}");
+    assertThat(schemas.decode(json("i INT"), record(null, "{\"I\":1,\"i\":2}")))
+        .isEqualTo("{'I':1}");
+  }
+
+  @Test
+  void checksSchemasWithoutRegistry() {
+    assertThatThrownBy(
+            () -> RowCodec.checkSchemas(define("STREAM", "`a b` INT", "VALUE_FORMAT = 'AVRO'")))
+        .isInstanceOf(InvalidPayloadException.class);
   }
 
   @Test

@@ -211,4 +211,12 @@ class TopicInferenceTest {
         .isInstanceOf(InvalidPayloadException.class)
         .hasMessageContaining("nested types");
   }
+
+  @Test
+  void keepsFieldsWithReservedNamesInLowerCase() {
+    var record = InMemorySchemas.record("a", "{\"ROWKEY\":\"zz\",\"ROWTIME\":5}");
+
+    assertThat(schemas.decode(TopicInference.infer("t", true, List.of(record), schemas), record))
+        .isEqualTo("{'ROWKEY':'a','rowkey':'zz','rowtime':5}");
+  }
 }
