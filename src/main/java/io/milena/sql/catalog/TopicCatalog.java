@@ -30,14 +30,21 @@ public final class TopicCatalog implements Catalog {
   private final Cluster cluster;
   private final Metastore.Snapshot stored;
   private final Predicate<String> isOwner;
+  private final Predicate<String> isTrusted;
   private final Map<String, Definition> resolved = new LinkedHashMap<>();
 
   /**
    * Creates the catalog of a user.
    *
    * @param isOwner whether the user may act as the given owner
+   * @param isTrusted whether a definition of the given owner may hide a topic from the user
    */
-  public TopicCatalog(Cluster cluster, Metastore.Snapshot stored, Predicate<String> isOwner) {
+  public TopicCatalog(
+      Cluster cluster,
+      Metastore.Snapshot stored,
+      Predicate<String> isOwner,
+      Predicate<String> isTrusted) {
+    this.isTrusted = isTrusted;
     this.isOwner = isOwner;
     this.cluster = cluster;
     this.stored = stored;
@@ -62,13 +69,34 @@ public final class TopicCatalog implements Catalog {
   public Optional<Definition> find(Identifier name) {
     Optional<Definition> found =
         findStored(name)
-            .map(StoredSource::definition)
+            .map(source -> unlessItHidesTopic(source, name))
             .or(() ->
                 findTopic(name)
                     .map(
                         topic -> resolved.containsKey(topic) ? resolved.get(topic) : infer(topic)));
     found.ifPresent(definition -> resolved.put(definition.name(), definition));
     return found;
+  }
+
+  /** Otherwise, any user could capture what others insert into a topic, or forge what they read. */
+  private Definition unlessItHidesTopic(StoredSource source, Identifier name) {
+    Definition definition = source.definition();
+    if (isTrusted.test(source.owner())) {
+      return definition;
+    }
+    List<String> topics = List.copyOf(cluster.topicNames());
+    for (String topic : name.select(topics, each -> each)) {
+      if (!topic.equals(definition.topic())) {
+        throw new SqlException(
+            name.position(),
+            "The name %s matches both topic '%s' and a %s of user '%s' on topic '%s'."
+                .formatted(
+                    name.text(), topic, definition.kind(), source.owner(), definition.topic()),
+            "Put the exact name in backticks, or CREATE a stream with another name for the topic"
+                + " that you mean.");
+      }
+    }
+    return definition;
   }
 
   /** Finds a stream or table that a statement has created. */

@@ -11,6 +11,7 @@ import io.milena.sql.catalog.StoredSource;
 import io.milena.sql.catalog.StoredType;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.format.SchemaTypes;
+import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
@@ -22,6 +23,7 @@ import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Declarations;
+import io.milena.sql.translate.Replacements;
 import io.milena.sql.translate.Translator;
 import java.util.HashMap;
 import java.util.List;
@@ -86,6 +88,9 @@ final class Definitions {
     if (existing != null && !writers(request, existing.definition()).isEmpty()) {
       throw new SqlException(
           create.position(), "A query writes to " + create.name() + ".", "TERMINATE it first.");
+    }
+    if (existing != null) {
+      requireSameTopicForReaders(request, existing.definition(), definition, create.position());
     }
     if (sink.partitions() == null
         && request.cluster().find(definition.topic()).isEmpty()
@@ -165,6 +170,11 @@ final class Definitions {
     StoredQuery query = newQuery(request, nextId(request, prefix), translation, create.position());
     if (existing != null) {
       query = replacing(request, existing.definition(), query, translation, create.position());
+      requireSameTopicForReaders(request, existing.definition(), definition, create.position());
+      Replacements.requireCompatible(existing.definition(), definition, create.position());
+    }
+    if (definition.kind() == Definition.Kind.TABLE) {
+      requireEmptyTopic(request, definition, create.position());
     }
     var _ = new RowCodec(definition, request.cluster().schemas());
     PersistentQueries.Prepared job = persistent.prepare(request.user(), query, translation);
@@ -179,6 +189,44 @@ final class Definitions {
     store(request, new StoredSource(definition, request.text(), false, request.user().name()));
     start(request, job);
     return created(request, label(definition) + " with query " + query.id(), query.id());
+  }
+
+  /** A query keeps the definitions with which it was created, so it would read the old topic. */
+  private static void requireSameTopicForReaders(
+      Request request, Definition old, Definition replacement, Position position) {
+    List<String> readers =
+        request.stored().queries().values().stream()
+            .filter(
+                query -> query.sources().stream().anyMatch(used -> used.name().equals(old.name())))
+            .map(StoredQuery::id)
+            .toList();
+    if (!readers.isEmpty() && !old.topic().equals(replacement.topic())) {
+      throw new SqlException(
+          position,
+          "The topic of %s cannot change while it is read by %s."
+              .formatted(old.name(), String.join(", ", readers)),
+          "TERMINATE these queries first.");
+    }
+  }
+
+  /** A new query would never update or delete the rows that an earlier one has left in a table. */
+  private static void requireEmptyTopic(Request request, Definition table, Position position) {
+    Cluster cluster = request.cluster();
+    List<TopicPartition> partitions =
+        cluster.find(table.topic()).map(Topic::partitions).orElse(List.of());
+    boolean continues =
+        writers(request, table).stream()
+            .anyMatch(query -> query.sink().topic().equals(table.topic()));
+    if (!continues
+        && !partitions.isEmpty()
+        && !cluster.startOffsets(partitions).equals(cluster.endOffsets(partitions))) {
+      throw new SqlException(
+          position,
+          "Topic '%s' already has records, which would remain in the table although the query has not produced them."
+              .formatted(table.topic()),
+          "Choose another KAFKA_TOPIC, or run 'bin/milena topics delete %s' first."
+              .formatted(table.topic()));
+    }
   }
 
   /** Lets a query continue at the offsets of the one that it replaces, which is all it can keep. */
@@ -204,7 +252,8 @@ final class Definitions {
           position,
           "Query %s cannot be replaced. Only a query without state can be, by one that reads and writes the same topics."
               .formatted(previous.id()),
-          "DROP %s and create it again.".formatted(old.name()));
+          "Run DROP %s %s DELETE TOPIC and create it again, or choose another name."
+              .formatted(old.kind(), old.name()));
     }
     return query.replacing(previous);
   }
@@ -307,6 +356,7 @@ final class Definitions {
     Definition definition = sink.definition();
     Topic existing = request.cluster().find(definition.topic()).orElse(null);
     if (existing == null) {
+      RowCodec.checkSchemas(definition);
       if (!request.session().isDryRun()) {
         var _ =
             request

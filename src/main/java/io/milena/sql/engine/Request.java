@@ -18,7 +18,11 @@ import java.util.List;
 record Request(Session session, String text, Metastore.Snapshot stored, TopicCatalog catalog) {
 
   Request(Session session, String text, Metastore.Snapshot stored) {
-    this(session, text, stored, new TopicCatalog(session.cluster(), stored, session.user()::owns));
+    this(
+        session,
+        text,
+        stored,
+        new TopicCatalog(session.cluster(), stored, session.user()::owns, session.user()::trusts));
   }
 
   User user() {

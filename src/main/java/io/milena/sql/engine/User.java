@@ -36,6 +36,11 @@ public record User(String name, Cluster cluster, BooleanSupplier exists) {
     return name.equals(OPERATOR) || name.equals(owner);
   }
 
+  /** Returns whether an owner is this user or the operator. */
+  boolean trusts(String owner) {
+    return owner.equals(OPERATOR) || owner.equals(name);
+  }
+
   /**
    * Checks that the user has not been deleted, which ends neither connections nor tokens.
    *

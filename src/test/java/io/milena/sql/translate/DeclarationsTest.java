@@ -6,16 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.milena.sql.TestCatalog;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
+import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.model.Window;
 import io.milena.sql.plan.Translation;
+import io.milena.sql.syntax.Parser;
+import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -133,5 +137,34 @@ class DeclarationsTest {
   private static List<List<Object>> insert(String clauses) {
     return Inserts.rows(
         (Statement.InsertValues) TestCatalog.parse("INSERT INTO t " + clauses), TABLE, 99);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "v INT KEY, k STRING | JSON | its key",
+        "k STRING KEY, v INT | AVRO | its format",
+        "k STRING KEY, v BIGINT | JSON | its column V",
+        "k STRING KEY, w INT | JSON | its column V"
+      })
+  void replacementMayOnlyAddColumns(String columns, String format, String change) {
+    Definition old = streamOf("k STRING KEY, v INT", "JSON");
+    Position position = new Position(1, 1);
+    Replacements.requireCompatible(old, streamOf("k STRING KEY, v INT, w INT", "JSON"), position);
+
+    assertThatThrownBy(
+            () -> Replacements.requireCompatible(old, streamOf(columns, format), position))
+        .isInstanceOf(SqlException.class)
+        .hasMessageContaining(change);
+  }
+
+  private static Definition streamOf(String columns, String format) {
+    String sql =
+        "CREATE STREAM s (%s) WITH (KAFKA_TOPIC = 's', VALUE_FORMAT = '%s')"
+            .formatted(columns, format);
+    return Declarations.declare(
+            (Statement.Create) Parser.parse(Script.Entry.of(sql), Map.of()), (_, _, _) -> List.of())
+        .definition();
   }
 }
