@@ -61,7 +61,9 @@ public final class FlinkValues {
 
   private static Object primitiveToFlink(Primitive type, Object value) {
     return switch (type) {
-      case NULL, BOOLEAN, INTEGER, BIGINT, DOUBLE -> value;
+      case NULL, BOOLEAN, INTEGER, BIGINT -> value;
+      // Flink groups and joins by the bits of a value. Adding zero turns -0.0 into 0.0.
+      case DOUBLE -> (Double) value + 0.0;
       case STRING -> StringData.fromString((String) value);
       case BYTES -> Values.bytes((ByteBuffer) value);
       case DATE -> (int) ((LocalDate) value).toEpochDay();

@@ -48,6 +48,10 @@ public final class StatementException extends RuntimeException {
     while (!(cause instanceof StatementException) && cause.getCause() != null) {
       cause = cause.getCause();
     }
+    if (String.valueOf(cause.getMessage()).startsWith("SingleValueAggFunction received")) {
+      return "A subquery that is used as a value returns several rows. Use an aggregate function or"
+          + " LIMIT 1 in it, or compare with IN.";
+    }
     return cause instanceof OutOfMemoryError
         ? OUT_OF_MEMORY
         : Objects.requireNonNullElse(cause.getMessage(), cause.getClass().getSimpleName());
