@@ -84,23 +84,32 @@ final class TopicSink {
     public @Nullable ProducerRecord<byte[], byte[]> serialize(
         RowData row, KafkaSinkContext context, Long timestamp) {
       List<@Nullable Object> values = rows.fromFlink(row);
+      boolean isRetraction = UpdateMerger.isRetraction(row);
+      ProducerRecord<byte[], byte[]> record;
       try {
-        return requireNonNull(codec).encode(values, UpdateMerger.isRetraction(row));
+        record = requireNonNull(codec).encode(values, isRetraction);
       } catch (InvalidPayloadException invalid) {
-        SqlType type =
-            new SqlType.Struct(
-                definition.writtenColumns().stream()
-                    .map(column -> new SqlType.Field(column.name(), column.type()))
-                    .toList());
-        byte[] json =
-            Utils.utf8(JsonValues.toText(JsonValues.toJson(values, type, JsonStyle.RESULT)));
-        JobContext.of(jobId)
-            .skipped()
-            .add(
-                new ConsumerRecord<>(definition.topic(), -1, -1, null, json),
-                String.valueOf(invalid.getMessage()));
+        skip(values, String.valueOf(invalid.getMessage()));
         return null;
       }
+      if (record.value() == null && !isRetraction && definition.kind() == Definition.Kind.TABLE) {
+        // The tombstone is still written, because the key's previous value is no longer true.
+        skip(values, "its only value is NULL, which deletes the row unless the value is wrapped");
+      }
+      return record;
+    }
+
+    private void skip(List<@Nullable Object> values, String reason) {
+      SqlType type =
+          new SqlType.Struct(
+              definition.writtenColumns().stream()
+                  .map(column -> new SqlType.Field(column.name(), column.type()))
+                  .toList());
+      byte[] json =
+          Utils.utf8(JsonValues.toText(JsonValues.toJson(values, type, JsonStyle.RESULT)));
+      JobContext.of(jobId)
+          .skipped()
+          .add(new ConsumerRecord<>(definition.topic(), -1, -1, null, json), reason);
     }
 
     /** The connector needs the topic to find the transactions that it must abort after a crash. */
