@@ -130,6 +130,20 @@ class SqlSecurityIT {
   }
 
   @Test
+  void streamOfAnotherUserCannotCaptureInsertsIntoTopic() throws Exception {
+    server.produce("payroll", "a", "{\"v\":1}");
+    createUser("mal")
+        .execute(
+            "CREATE STREAM payroll (v INT) WITH (KAFKA_TOPIC = 'mal-trap', VALUE_FORMAT = 'JSON',"
+                + " PARTITIONS = 1)");
+
+    assertDenied(
+        () -> server.client().execute("INSERT INTO payroll (v) VALUES (2)"),
+        "matches both topic 'payroll'");
+    assertThat(server.consume("mal-trap")).isEmpty();
+  }
+
+  @Test
   void commandLineUsesServerThroughNode() throws Exception {
     String output =
         server.command(

@@ -273,6 +273,65 @@ class SqlServerIT {
   }
 
   @Test
+  void tableRowWhoseUnwrappedValueIsNullBecomesDeadLetter() throws Exception {
+    createStream();
+    server.produce(n, "a", "{}", "b", "{\"v\":3}");
+    client.execute(
+        "CREATE TABLE t${n} WITH (WRAP_SINGLE_VALUE = false) AS SELECT k, MAX(v) FROM ${n} GROUP BY"
+            + " k");
+
+    Await.until(() -> records("T" + n).size() == 2, "the query has written both rows");
+    assertThat(records("T" + n + "-sql-dead-letters")).singleElement().asString().contains("\"a\"");
+  }
+
+  @Test
+  void findsRenamedFieldInOtherVersionsOfTheSchema() throws Exception {
+    client.execute(
+        """
+        CREATE STREAM a${n} (v INT) WITH (KAFKA_TOPIC = '${n}', VALUE_FORMAT = 'PROTOBUF', PARTITIONS = 1);
+        INSERT INTO a${n} VALUES (1);
+        CREATE STREAM b${n} (renamed INT, added INT) WITH (KAFKA_TOPIC = '${n}', VALUE_FORMAT = 'PROTOBUF');
+        INSERT INTO b${n} VALUES (2, 3)
+        """);
+
+    assertThat(rows(client, "SELECT * FROM a${n}")).containsExactly("[1]", "[2]");
+    assertThat(rows(client, "SELECT * FROM b${n}")).containsExactly("[1,null]", "[2,3]");
+  }
+
+  @Test
+  void replacementsCannotMisreadOrKeepOldRecords() throws Exception {
+    createStream();
+    server.produce(n, "a", "{\"v\":1}");
+    client.execute(
+        """
+        CREATE STREAM s${n} AS SELECT k, v FROM ${n};
+        CREATE TABLE t${n} AS SELECT k, SUM(v) FROM ${n} GROUP BY k
+        """);
+    Await.until(() -> !records("T" + n).isEmpty(), "the table has a row");
+    client.execute("DROP TABLE t${n}");
+
+    assertRejected(
+        "CREATE TABLE t${n} AS SELECT k, COUNT(*) FROM ${n} GROUP BY k", "already has records");
+    assertRejected(
+        "CREATE OR REPLACE STREAM s${n} AS SELECT k, v FROM ${n} PARTITION BY v",
+        "changes its key");
+    assertRejected(
+        "CREATE OR REPLACE STREAM ${n} (v INT) WITH (KAFKA_TOPIC = 'T${n}', VALUE_FORMAT = 'JSON')",
+        "cannot change while it is read");
+  }
+
+  @Test
+  void negativeZeroIsGroupedWithZeroAndSubqueryMustHaveOneRow() throws Exception {
+    server.produce(n, "a", "{\"v\":-0.0}", "b", "{\"v\":0.0}");
+    client.execute(
+        "CREATE STREAM s${n} (v DOUBLE) WITH (KAFKA_TOPIC = '${n}', VALUE_FORMAT = 'JSON')");
+
+    assertThat(rows(client, "SELECT COUNT(*) FROM s${n} GROUP BY v")).containsExactly("[2]");
+    assertThatThrownBy(() -> rows(client, "SELECT (SELECT v FROM s${n}) FROM s${n}"))
+        .hasMessageContaining("returns several rows");
+  }
+
+  @Test
   void dropProtectsWhatQueriesUse() throws Exception {
     createStream();
     client.execute("CREATE TABLE t${n} AS SELECT k, COUNT(*) FROM ${n} GROUP BY k");

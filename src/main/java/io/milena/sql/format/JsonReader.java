@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads JSON as values of one type. Field names are matched exactly if possible, and otherwise
- * regardless of case. Of several equally good matches, the last one is used. Unknown fields are
- * ignored, and missing fields are null. A STRING accepts any JSON, and yields the text of an object
- * or array. This class is not thread-safe.
+ * regardless of case. The last of several equally good matches is used. Unknown fields are ignored,
+ * and missing fields are null. A STRING accepts any JSON, and yields the text of an object or
+ * array. This class is not thread-safe.
  */
 final class JsonReader {
 

@@ -73,7 +73,9 @@ final class StringFunctions {
         "Removes leading and trailing blanks.",
         a -> a.string(0).trim());
     s.strict(
-        "LEN(text STRING) INTEGER", "Returns the number of characters.", a -> a.string(0).length());
+        "LEN(text STRING) INTEGER",
+        "Returns the number of UTF-16 code units, so an emoji counts as two.",
+        a -> a.string(0).length());
     s.strict(
         "CHR(codePoint INTEGER) STRING",
         "Returns a Unicode character.",
