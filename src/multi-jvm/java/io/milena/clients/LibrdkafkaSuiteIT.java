@@ -60,7 +60,7 @@ class LibrdkafkaSuiteIT {
       """;
 
   /** These tests assume that partitions have different leaders, or several replicas. */
-  private static final List<String> ON_THREE_NODES = List.of("0103", "0179");
+  private static final List<String> ON_THREE_NODES = List.of("0103", "0107", "0179");
 
   /** These tests run only in librdkafka's scenario without automatic topic creation. */
   private static final List<String> WITHOUT_AUTO_CREATION =
@@ -83,7 +83,8 @@ class LibrdkafkaSuiteIT {
       Files.writeString(
           directory.resolve("test.conf"),
           "bootstrap.servers=" + nodes.getFirst().bootstrap() + "\ntest.timeout.multiplier=5\n");
-      writeAclTool(directory);
+      writeTool(directory, "kafka-acls.sh", "AclCommand");
+      writeTool(directory, "kafka-topics.sh", "TopicCommand");
       Path build = runner.getParent().getParent();
       Map<String, String> environment =
           Map.of(
@@ -124,11 +125,11 @@ class LibrdkafkaSuiteIT {
     }
   }
 
-  /** Test 0109 calls this script of Kafka's distribution. */
-  private static void writeAclTool(Path directory) throws IOException {
-    Path script = Files.createDirectory(directory.resolve("bin")).resolve("kafka-acls.sh");
+  /** Writes a script of Kafka's distribution that some tests call. */
+  private static void writeTool(Path directory, String name, String mainClass) throws IOException {
+    Path script = Files.createDirectories(directory.resolve("bin")).resolve(name);
     String command =
-        String.join("' '", ForeignClient.java("kafka", "org.apache.kafka.tools.AclCommand"));
+        String.join("' '", ForeignClient.java("kafka", "org.apache.kafka.tools." + mainClass));
     Files.writeString(script, "#!/bin/sh\nexec '" + command + "' \"$@\"\n");
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
   }
