@@ -61,13 +61,19 @@ class SqlRecoveryIT {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes.add(NodeProcess.start(directory.resolve("node-1"), "node.id=1"));
-    for (int id = 2; id <= 3; id++) {
+    for (int id = 1; id <= 3; id++) {
+      List<String> settings =
+          new ArrayList<>(
+              List.of(
+                  "node.id=" + id,
+                  "default.replication.factor=3",
+                  "min.insync.replicas=2",
+                  "transaction.state.log.num.partitions=4"));
+      if (id > 1) {
+        settings.add("milena.cluster.join=" + nodes.getFirst().bootstrap());
+      }
       nodes.add(
-          NodeProcess.start(
-              directory.resolve("node-" + id),
-              "node.id=" + id,
-              "milena.cluster.join=" + nodes.getFirst().bootstrap()));
+          NodeProcess.start(directory.resolve("node-" + id), settings.toArray(String[]::new)));
     }
     server =
         new SqlServerProcess(

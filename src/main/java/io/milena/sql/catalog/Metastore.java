@@ -47,6 +47,7 @@ public final class Metastore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Metastore.class);
   private static final int VERSION = 0;
   private static final int ENTRIES_MAX = 10_000;
+  private static final int REPLICAS = 3;
   private static final String SOURCE = "source/";
   private static final String TYPE = "type/";
   private static final String QUERY = "query/";
@@ -223,13 +224,23 @@ public final class Metastore implements AutoCloseable {
           "There are already %d streams, tables, types and queries, which is the maximum. DROP some first."
               .formatted(ENTRIES_MAX));
     }
-    var _ =
-        cluster.ensure(
-            new NewTopic(definition.topic(), Optional.of(1), Optional.empty())
-                .configs(
-                    Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT)));
+    if (cluster.find(definition.topic()).isEmpty()) {
+      createTopic();
+    }
     byte[] json = value == null ? null : Utils.utf8(toJson(value));
     cluster.write(List.of(new ProducerRecord<>(definition.topic(), Utils.utf8(key), json)));
+  }
+
+  /** Every statement needs this topic, and the default replication factor of a cluster is 1. */
+  private void createTopic() {
+    int nodes =
+        StatementException.await(cluster.admin().describeCluster().nodes(), "describe the cluster")
+            .size();
+    var _ =
+        cluster.ensure(
+            new NewTopic(definition.topic(), 1, (short) Math.min(REPLICAS, nodes))
+                .configs(
+                    Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT)));
   }
 
   /** Returns the stored form of a source, a type or a query. */
