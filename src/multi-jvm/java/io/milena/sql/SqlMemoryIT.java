@@ -166,7 +166,6 @@ class SqlMemoryIT {
   private static Usage usage() throws Exception {
     long pid = server.process().orElseThrow().pid();
     String histogram = jcmd(pid, "GC.class_histogram");
-    Files.writeString(Path.of("/tmp/sqlhost/histo-" + System.currentTimeMillis()), histogram);
     String status = Files.readString(Path.of("/proc/" + pid + "/status"));
     return new Usage(
         number(histogram, "Total +\\d+ +(\\d+)"),

@@ -36,7 +36,7 @@ public final class Progress {
    * Sets the positions of a source, and reports those whose records no longer exist. The consumer
    * silently continues at the log start offset in that case.
    *
-   * @param offsets the positions; a negative one stands for the beginning of its partition
+   * @param offsets the positions; a negative one means the beginning of its partition
    */
   void seek(String scan, Map<TopicPartition, Long> offsets) {
     Map<TopicPartition, Long> starts = cluster.startOffsets(offsets.keySet());
