@@ -11,12 +11,14 @@ import io.milena.NodeProcess;
 import io.milena.files.PropertiesFile;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
+import io.milena.sql.kafka.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -25,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -149,9 +152,7 @@ class SqlRemoteIT {
       await("the server has found the job", () -> server.query("COUNTS").path("lag").isNumber());
       assertThat(flink.activeJobs()).isEqualTo(jobs).hasSize(1);
 
-      for (DelegationToken token : admin.describeDelegationToken().delegationTokens().get()) {
-        admin.expireDelegationToken(token.hmac()).expiryTimestamp().get();
-      }
+      expireTokens("ana");
       // A session lasts at most 10 seconds, in which 200 records are sent.
       awaitCounts(sent.get() + 300);
     }
@@ -174,6 +175,23 @@ class SqlRemoteIT {
         .hasSize(KEYS)
         .allSatisfy(each ->
             assertThat(each).isEqualTo(IntStream.rangeClosed(1, each.size()).boxed().toList()));
+  }
+
+  private static void expireTokens(String user) throws Exception {
+    Map<String, String> settings =
+        Credentials.withPassword(
+            PropertiesFile.read(node.data().resolve("client.properties")),
+            ScramMechanism.SCRAM_SHA_512,
+            user,
+            SqlServerProcess.password(user));
+    settings.put("bootstrap.servers", node.bootstrap());
+    try (Admin owner = Admin.create(Map.<String, Object>copyOf(settings))) {
+      List<DelegationToken> tokens = owner.describeDelegationToken().delegationTokens().get();
+      assertThat(tokens).isNotEmpty();
+      for (DelegationToken token : tokens) {
+        owner.expireDelegationToken(token.hmac()).expiryTimestamp().get();
+      }
+    }
   }
 
   private static void assertFlinkHasNoSecret() throws Exception {
