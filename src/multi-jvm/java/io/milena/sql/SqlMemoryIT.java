@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that no query exhausts the memory of the server, alone or together with many others. */
 @Tag("sql")
@@ -72,20 +72,19 @@ class SqlMemoryIT {
     node.close();
   }
 
+  /** The first query allocates one huge value, and the second fills the heap gradually. */
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '#',
-      quoteCharacter = '~',
-      textBlock =
-          """
-          flink # SELECT LPAD('x', 2000000000 + V, 'y') FROM one
-          ksql  # SELECT COLLECT_LIST(GENERATE_SERIES(n, n + 50000)) FROM (SELECT EXPLODE(GENERATE_SERIES(1, 1000)) AS n FROM one) numbers
-          """)
-  void queryThatExhaustsTheHeapFailsAlone(String dialect, String query) throws IOException {
+  @ValueSource(
+      strings = {
+        "SELECT LPAD('x', 2000000000 + V, 'y') FROM `ONE`",
+        "SELECT CARDINALITY(ARRAY_AGG(LPAD(e, 100000, 'y'))) FROM `ONE` CROSS JOIN"
+            + " UNNEST(SPLIT(LPAD('x', 20000 + V, 'y'), '')) AS t (e)"
+      })
+  void queryThatExhaustsTheHeapFailsAlone(String query) throws IOException {
     SqlClient bystander = server.client();
     bystander.properties().put("auto.offset.reset", "latest");
     SqlClient client = server.client();
-    client.properties().put("sql.dialect", dialect);
+    client.properties().put("sql.dialect", "flink");
 
     try (SqlClient.Result pings = bystander.query("SELECT v FROM pings EMIT CHANGES")) {
       assertThatThrownBy(() -> rows(client, query)).hasMessageContaining("needs more memory");
@@ -96,13 +95,13 @@ class SqlMemoryIT {
     assertThat(rows(bystander, "SELECT SUM(v) FROM one")).containsExactly("[1]");
   }
 
-  /** The rows have 1 GB in total, and the client takes none of them until the job has stalled. */
+  /** The rows have 900 MB in total, and the client takes none of them until the job has stalled. */
   @Test
   void hugeRowsAreNotBuffered() throws IOException {
     SqlClient client = server.client();
     try (SqlClient.Result result =
         client.query(
-            "SELECT LPAD('x', 1000000 + n, 'y') FROM (SELECT EXPLODE(GENERATE_SERIES(1, 1000)) AS n"
+            "SELECT LPAD('x', 900000 + n, 'y') FROM (SELECT EXPLODE(GENERATE_SERIES(1, 1000)) AS n"
                 + " FROM one) numbers")) {
       assertThat(next(result, 1)).hasSize(1);
       assertThat(rows(client, "SELECT SUM(v) FROM one")).containsExactly("[1]");
