@@ -7,6 +7,7 @@ import io.milena.sql.format.JsonStyle;
 import io.milena.sql.format.JsonValues;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.TopicLimits;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
 import java.util.List;
@@ -33,11 +34,16 @@ import org.jspecify.annotations.Nullable;
 /** Creates the sink that writes the rows of a persistent query to a topic. */
 final class TopicSink {
 
+  /** The default batch size of a producer, in bytes. */
+  private static final int BATCH_SIZE = 16 << 10;
+
   private TopicSink() {}
 
   static Sink<RowData> of(Definition definition, JobContext job, RunSettings runSettings) {
     Properties producer = Cluster.producerProperties(job.clientSettings());
     producer.put("register.producer.metrics", "false");
+    int sizeMax = TopicLimits.of(job.cluster(), definition.topic()).sizeMax();
+    producer.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(Math.min(BATCH_SIZE, sizeMax)));
     KafkaSinkBuilder<RowData> sink =
         KafkaSink.<RowData>builder().setRecordSerializer(new Encoder(job.id(), definition));
     RunSettings.Transactions transactions = runSettings.transactions();
@@ -66,6 +72,7 @@ final class TopicSink {
     private final Definition definition;
     private final Rows rows;
     private transient @Nullable RowCodec codec;
+    private transient @Nullable TopicLimits limits;
 
     Encoder(String jobId, Definition definition) {
       this.jobId = jobId;
@@ -87,7 +94,7 @@ final class TopicSink {
       boolean isRetraction = UpdateMerger.isRetraction(row);
       ProducerRecord<byte[], byte[]> record;
       try {
-        record = requireNonNull(codec).encode(values, isRetraction);
+        record = checked(requireNonNull(codec).encode(values, isRetraction));
       } catch (InvalidPayloadException invalid) {
         skip(values, String.valueOf(invalid.getMessage()));
         return null;
@@ -110,6 +117,19 @@ final class TopicSink {
       JobContext.of(jobId)
           .skipped()
           .add(new ConsumerRecord<>(definition.topic(), -1, -1, null, json), reason);
+    }
+
+    private ProducerRecord<byte[], byte[]> checked(ProducerRecord<byte[], byte[]> record) {
+      long nowMs = System.currentTimeMillis();
+      if (limits == null || limits.violation(record, nowMs).isPresent()) {
+        // A row is skipped only under the current limits, which an operator may have raised.
+        limits = TopicLimits.of(JobContext.of(jobId).cluster(), definition.topic());
+        Optional<String> violation = limits.violation(record, nowMs);
+        if (violation.isPresent()) {
+          throw new InvalidPayloadException(violation.get());
+        }
+      }
+      return record;
     }
 
     /** The connector needs the topic to find the transactions that it must abort after a crash. */

@@ -49,6 +49,9 @@ import org.apache.kafka.common.utils.Utils;
  */
 public final class Cluster implements AutoCloseable {
 
+  /** The size in bytes of a producer's buffer, and of the largest batch that it can send. */
+  static final int BATCH_SIZE_MAX = 4 << 20;
+
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
@@ -113,7 +116,8 @@ public final class Cluster implements AutoCloseable {
   public static Properties producerProperties(Map<String, String> settings) {
     Properties producer = properties(settings);
     producer.put(ProducerConfig.LINGER_MS_CONFIG, "0");
-    producer.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Integer.toString(4 << 20));
+    producer.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Integer.toString(BATCH_SIZE_MAX));
+    producer.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, Integer.toString(BATCH_SIZE_MAX));
     return producer;
   }
 

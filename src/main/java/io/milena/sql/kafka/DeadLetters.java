@@ -1,15 +1,20 @@
 package io.milena.sql.kafka;
 
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies records that cannot be decoded to the dead-letter topic of their source, with the headers
@@ -23,6 +28,9 @@ public final class DeadLetters {
 
   /** Queries read the same record again and again. This many are remembered as already copied. */
   private static final int REMEMBERED_MAX = 10_000;
+
+  /** The key and the value of a record that is too large are each truncated to this many bytes. */
+  private static final int TRUNCATED_SIZE = 16 << 10;
 
   private record Position(String topic, int partition, long offset, long timestamp) {}
 
@@ -40,7 +48,7 @@ public final class DeadLetters {
   }
 
   /**
-   * Copies a record, and waits for the acknowledgement.
+   * Copies a record, and waits for the acknowledgement. A record that is too large is truncated.
    *
    * @param record the record; its offset is negative if it is a row that could not be written
    * @throws StatementException if the topic cannot be created or written to
@@ -52,17 +60,41 @@ public final class DeadLetters {
       return;
     }
     String topic = topicFor(record.topic());
-    var _ = cluster.ensure(new NewTopic(topic, Optional.of(1), Optional.empty()));
+    var _ =
+        cluster.ensure(
+            new NewTopic(topic, Optional.of(1), Optional.empty())
+                .configs(
+                    Map.of(
+                        TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
+                        Integer.toString(Cluster.BATCH_SIZE_MAX))));
     Headers headers = new RecordHeaders(record.headers().toArray());
     headers.add(HEADER_PREFIX + "topic", Utils.utf8(record.topic()));
     headers.add(HEADER_PREFIX + "partition", Utils.utf8(Integer.toString(record.partition())));
     headers.add(HEADER_PREFIX + "offset", Utils.utf8(Long.toString(record.offset())));
     headers.add(HEADER_PREFIX + "message", Utils.utf8(reason));
-    cluster.write(
-        List.of(new ProducerRecord<>(topic, null, record.key(), record.value(), headers)));
+    try {
+      write(topic, record.key(), record.value(), headers);
+    } catch (StatementException failure) {
+      if (!(failure.getCause() instanceof RecordTooLargeException)) {
+        throw failure;
+      }
+      headers.add(HEADER_PREFIX + "truncated", Utils.utf8("true"));
+      write(topic, truncate(record.key()), truncate(record.value()), headers);
+    }
     copied.add(position);
     if (copied.size() > REMEMBERED_MAX) {
       copied.removeFirst();
     }
+  }
+
+  private void write(
+      String topic, byte @Nullable [] key, byte @Nullable [] value, Headers headers) {
+    // The producer makes the headers of a record read-only, so it gets a copy.
+    cluster.write(
+        List.of(new ProducerRecord<>(topic, null, key, value, List.of(headers.toArray()))));
+  }
+
+  private static byte @Nullable [] truncate(byte @Nullable [] bytes) {
+    return bytes == null ? null : Arrays.copyOf(bytes, Math.min(bytes.length, TRUNCATED_SIZE));
   }
 }
