@@ -194,6 +194,27 @@ class SqlRemoteIT {
     }
   }
 
+  /** One task reads the records, one reads an empty partition, and one has no partition. */
+  @Test
+  void idleTasksOfOtherTaskManagersDoNotHoldBackWindows() throws Exception {
+    server
+        .client()
+        .execute(
+            """
+            CREATE STREAM beats (k STRING KEY, t BIGINT) WITH (KAFKA_TOPIC = 'beats', VALUE_FORMAT = 'JSON', PARTITIONS = 2, TIMESTAMP = 't');
+            SET 'parallelism.default' = '3';
+            CREATE TABLE pulse WITH (KAFKA_TOPIC = 'pulse', PARTITIONS = 1) AS
+            SELECT k, COUNT(*) c FROM beats WINDOW TUMBLING (SIZE 1 SECOND) GROUP BY k EMIT FINAL\
+            """);
+
+    server.produce("beats", "a", "{\"t\":1}", "a", "{\"t\":2}", "a", "{\"t\":1000}");
+
+    await("the window has closed", () -> !server.consume("pulse").isEmpty());
+    assertThat(server.consume("pulse"))
+        .extracting(ConsumerRecord::value)
+        .containsExactly("{\"C\":2}");
+  }
+
   private static void assertFlinkHasNoSecret() throws Exception {
     List<String> secrets = new ArrayList<>(List.of(SqlServerProcess.password("ana")));
     admin.describeDelegationToken().delegationTokens().get().stream()

@@ -87,7 +87,8 @@ final class EntityText {
   }
 
   private static List<String> queries(JsonNode queries) {
-    Table table = new Table("ID", "STATE", "SINK", "LAG", "RECORDS/S", "SKIPPED", "CHECKPOINT");
+    Table table =
+        new Table("ID", "STATE", "SINK", "LAG", "RECORDS/S", "SKIPPED", "LATE", "CHECKPOINT");
     List<String> failures = new ArrayList<>();
     for (JsonNode query : queries) {
       JsonNode age = query.path("checkpointAgeMs");
@@ -98,6 +99,7 @@ final class EntityText {
           query.path("lag").asText("-"),
           query.path("recordsPerSecond").asText(),
           query.path("skippedRecords").asText(),
+          query.path("lateRecords").asText(),
           age.isNumber() ? Duration.ofMillis(age.asLong()).toSeconds() + " s ago" : "none");
       for (JsonNode error : query.path("queryErrors")) {
         Instant time =

@@ -75,6 +75,7 @@ final class QueryRun {
   private volatile JobReport finalReport = JobReport.NONE;
 
   private final AtomicLong skippedEarlier = new AtomicLong();
+  private final AtomicLong lateEarlier = new AtomicLong();
 
   /** The number of positions that the job reports once all of its sources have started. */
   private volatile int readerCount;
@@ -314,6 +315,7 @@ final class QueryRun {
     }
     job = null;
     skippedEarlier.addAndGet(report.skipped());
+    lateEarlier.addAndGet(report.late());
     directory.revokeLease();
   }
 
@@ -376,6 +378,7 @@ final class QueryRun {
         current.isPresent() ? recordsPerSecond : 0,
         skippedEarlier.get()
             + current.map(report -> report.skipped() + report.skippedInTables()).orElse(0L),
+        lateEarlier.get() + current.map(JobReport::late).orElse(0L),
         checkpoints
             .latestTimeMs()
             .map(time -> Math.max(0, System.currentTimeMillis() - time))

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lag the number of offsets that remain to be read, or null if that is unknown
  * @param skipped the number of invalid or deleted records since the server started
+ * @param late the number of records since the server started that missed the grace period
  * @param checkpointAgeMs the age of the newest checkpoint, or null if there is none
  * @param failure the most recent failure since the server started, even if the query has recovered
  */
@@ -15,6 +16,7 @@ record QueryStatus(
     @Nullable Long lag,
     double recordsPerSecond,
     long skipped,
+    long late,
     @Nullable Long checkpointAgeMs,
     @Nullable Failure failure) {
 
@@ -34,6 +36,6 @@ record QueryStatus(
   record Failure(long timeMs, String message) {}
 
   static QueryStatus of(State state) {
-    return new QueryStatus(state, null, 0, 0, null, null);
+    return new QueryStatus(state, null, 0, 0, 0, null, null);
   }
 }

@@ -89,6 +89,11 @@ public final class JobContext {
     return of(id);
   }
 
+  /** Returns what the TaskManagers of a remote cluster have last reported for a job. */
+  static JobReport remoteReports(String id) {
+    return isRemote(id) ? new RunDirectory(Path.of(id)).readReports() : JobReport.NONE;
+  }
+
   private static boolean isRemote(String id) {
     return id.startsWith("/");
   }

@@ -21,12 +21,15 @@ import org.apache.flink.connector.kafka.source.split.KafkaPartitionSplit;
 import org.apache.flink.core.io.InputStatus;
 import org.apache.flink.core.io.SimpleVersionedSerializer;
 import org.apache.flink.table.data.RowData;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Flink's Kafka source, except that it reports the offset at which it begins to read each
- * partition. After a restore, only the source knows these offsets.
+ * partition. After a restore, only the source knows these offsets. It also emits the {@link
+ * Watermarks}, if the scan has any.
  */
-record ObservedSource(String jobId, String scan, KafkaSource<RowData> source)
+record ObservedSource(
+    String jobId, String scan, Watermarks.@Nullable Settings eventTime, KafkaSource<RowData> source)
     implements Source<RowData, KafkaPartitionSplit, KafkaSourceEnumState>,
         ResultTypeQueryable<RowData> {
 
@@ -34,7 +37,11 @@ record ObservedSource(String jobId, String scan, KafkaSource<RowData> source)
   public SourceReader<RowData, KafkaPartitionSplit> createReader(SourceReaderContext context)
       throws Exception {
     Progress progress = JobContext.open(jobId, context.getUserCodeClassLoader()).progress();
-    return new Reader(source.createReader(context), progress, scan);
+    return new Reader(
+        source.createReader(context),
+        progress,
+        scan,
+        eventTime == null ? null : new Watermarks(jobId, scan, eventTime));
   }
 
   @Override
@@ -72,7 +79,10 @@ record ObservedSource(String jobId, String scan, KafkaSource<RowData> source)
 
   @SuppressWarnings("try") // Flink declares that close() throws Exception.
   private record Reader(
-      SourceReader<RowData, KafkaPartitionSplit> reader, Progress progress, String scan)
+      SourceReader<RowData, KafkaPartitionSplit> reader,
+      Progress progress,
+      String scan,
+      @Nullable Watermarks watermarks)
       implements SourceReader<RowData, KafkaPartitionSplit> {
 
     @Override
@@ -84,6 +94,9 @@ record ObservedSource(String jobId, String scan, KafkaSource<RowData> source)
                   toMap(
                       KafkaPartitionSplit::getTopicPartition,
                       KafkaPartitionSplit::getStartingOffset)));
+      if (watermarks != null) {
+        watermarks.add(splits);
+      }
       reader.addSplits(splits);
     }
 
@@ -94,7 +107,7 @@ record ObservedSource(String jobId, String scan, KafkaSource<RowData> source)
 
     @Override
     public InputStatus pollNext(ReaderOutput<RowData> output) throws Exception {
-      return reader.pollNext(output);
+      return reader.pollNext(watermarks == null ? output : watermarks.poll(output));
     }
 
     @Override
@@ -104,7 +117,9 @@ record ObservedSource(String jobId, String scan, KafkaSource<RowData> source)
 
     @Override
     public CompletableFuture<Void> isAvailable() {
-      return reader.isAvailable();
+      return watermarks == null
+          ? reader.isAvailable()
+          : CompletableFuture.anyOf(reader.isAvailable(), watermarks.nextRound()).thenRun(() -> {});
     }
 
     @Override
@@ -129,6 +144,9 @@ record ObservedSource(String jobId, String scan, KafkaSource<RowData> source)
 
     @Override
     public void close() throws Exception {
+      if (watermarks != null) {
+        watermarks.close();
+      }
       reader.close();
     }
   }

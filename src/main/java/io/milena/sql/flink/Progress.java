@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.clients.consumer.ConsumerInterceptor;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -21,6 +22,10 @@ public final class Progress {
 
   private final Cluster cluster;
   private final Map<Reader, Long> positions = new ConcurrentHashMap<>();
+  private final Map<Reader, Long> lastFetched = new ConcurrentHashMap<>();
+  private final Map<Reader, Long> lastEmitted = new ConcurrentHashMap<>();
+  private final AtomicLong eventTime = new AtomicLong(JobReport.NONE.eventTime());
+  private final LongAdder late = new LongAdder();
   private final AtomicLong fetches = new AtomicLong();
   private final AtomicLong fetched = new AtomicLong();
   private final LongAdder processed = new LongAdder();
@@ -58,6 +63,7 @@ public final class Progress {
     // Compaction and transactions leave gaps too, so only the log start offset proves a deletion.
     Map<TopicPartition, Long> gaps = new HashMap<>();
     for (TopicPartition partition : records.partitions()) {
+      lastFetched.put(new Reader(scan, partition), records.records(partition).getLast().offset());
       Long expected = positions.get(new Reader(scan, partition));
       if (expected != null && records.records(partition).getFirst().offset() > expected) {
         gaps.put(partition, expected);
@@ -87,6 +93,28 @@ public final class Progress {
     processed.increment();
   }
 
+  /** Records that a scan with watermarks has passed on or skipped a record. */
+  void onEmitted(String scan, ConsumerRecord<?, ?> record) {
+    lastEmitted.put(
+        new Reader(scan, new TopicPartition(record.topic(), record.partition())), record.offset());
+  }
+
+  /** Returns whether a scan with watermarks has emitted all records before an offset. */
+  boolean hasProcessed(String scan, TopicPartition partition, long end) {
+    Reader reader = new Reader(scan, partition);
+    // A fetch sets the position last, so it must be read first.
+    return positions.getOrDefault(reader, -1L) >= end
+        && lastEmitted.getOrDefault(reader, -1L) >= lastFetched.getOrDefault(reader, -1L);
+  }
+
+  void onEventTime(long timestamp) {
+    eventTime.accumulateAndGet(timestamp, Math::max);
+  }
+
+  void onLate() {
+    late.increment();
+  }
+
   /** Returns a number that increases whenever a source has fetched records. */
   long fetches() {
     return fetches.get();
@@ -98,12 +126,20 @@ public final class Progress {
         positions.entrySet().stream()
             .map(entry ->
                 new JobReport.Position(
+                    entry.getKey().scan(),
                     entry.getKey().partition().topic(),
                     entry.getKey().partition().partition(),
                     entry.getValue()))
             .toList();
     return new JobReport(
-        current, fetched.get(), processed.sum(), invalid + deleted.sum(), invalidInTables, problem);
+        current,
+        fetched.get(),
+        processed.sum(),
+        invalid + deleted.sum(),
+        invalidInTables,
+        late.sum(),
+        eventTime.get(),
+        problem);
   }
 
   /**

@@ -11,11 +11,10 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.plan.Scan;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
-import org.apache.flink.api.common.eventtime.Watermark;
-import org.apache.flink.api.common.eventtime.WatermarkGenerator;
-import org.apache.flink.api.common.eventtime.WatermarkOutput;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.DeserializationSchema;
 import org.apache.flink.api.common.typeinfo.TypeInformation;
@@ -47,9 +46,6 @@ import org.jspecify.annotations.Nullable;
 /** Reads the records of a stream, or the upserts and deletes of a table. */
 record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded)
     implements ScanTableSource, SupportsSourceWatermark {
-
-  /** A partition without records for this long no longer holds back event time. */
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Duration PARTITION_DISCOVERY_INTERVAL = Duration.ofSeconds(30);
 
@@ -102,7 +98,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
           ProviderContext provider, StreamExecutionEnvironment environment) {
         // The UID lets a query that replaces this one find the offsets in its savepoint.
         return environment
-            .fromSource(source(type), watermarks(), scan.definition().topic())
+            .fromSource(source(type), WatermarkStrategy.noWatermarks(), scan.definition().topic())
             .uid(scan.name() + " " + scan.definition().topic());
       }
 
@@ -132,15 +128,18 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
             .setDeserializer(
                 new Decoder(
                     job.id(),
+                    scan.name(),
                     scan.definition(),
                     scan.kind(),
                     scan.watermarkDelayMs() != null,
+                    scan.graceMs(),
                     type));
     return isBounded
         ? source.setBounded(offsets.end()).build()
         : new ObservedSource(
             job.id(),
             scan.name(),
+            watermarks(),
             source
                 .setProperty(
                     "partition.discovery.interval.ms",
@@ -148,15 +147,12 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
                 .build());
   }
 
-  private WatermarkStrategy<RowData> watermarks() {
+  private Watermarks.@Nullable Settings watermarks() {
     Long delayMs = scan.watermarkDelayMs();
-    if (delayMs == null || isBounded) {
-      return WatermarkStrategy.noWatermarks();
-    }
-    int eventTime = scan.definition().scannedColumns().size();
-    return WatermarkStrategy.<RowData>forGenerator(_ -> new AfterEachRecord(delayMs))
-        .withTimestampAssigner((row, _) -> row.getTimestamp(eventTime, 3).getMillisecond())
-        .withIdleness(IDLE_TIMEOUT);
+    Definition definition = scan.definition();
+    return delayMs == null
+        ? null
+        : new Watermarks.Settings(definition.topic(), definition.scannedColumns().size(), delayMs);
   }
 
   /** The source generates watermarks whenever its schema declares them. */
@@ -173,33 +169,14 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
     return "topic " + scan.definition().topic();
   }
 
-  /** Emits watermarks with the records, so that lateness does not depend on a timer. */
-  private static final class AfterEachRecord implements WatermarkGenerator<RowData> {
-    private final long delayMs;
-    private long latestMs = Long.MIN_VALUE;
-
-    AfterEachRecord(long delayMs) {
-      this.delayMs = delayMs;
-    }
-
-    @Override
-    public void onEvent(RowData row, long timestampMs, WatermarkOutput output) {
-      if (timestampMs > latestMs) {
-        latestMs = timestampMs;
-        // A watermark excludes further records with its own time.
-        output.emitWatermark(new Watermark(timestampMs - delayMs - 1));
-      }
-    }
-
-    @Override
-    public void onPeriodicEmit(WatermarkOutput output) {}
-  }
-
   private static final class Decoder implements KafkaRecordDeserializationSchema<RowData> {
     private final String jobId;
+    private final String scan;
     private final Definition definition;
     private final boolean isChangelog;
     private final boolean hasEventTime;
+    private final @Nullable Long graceMs;
+    private final Map<Integer, Long> streamTimes = new HashMap<>();
     private final TypeInformation<RowData> type;
     private final Rows rows;
     private final int rowtime;
@@ -208,14 +185,18 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
 
     Decoder(
         String jobId,
+        String scan,
         Definition definition,
         Scan.Kind kind,
         boolean hasEventTime,
+        @Nullable Long graceMs,
         TypeInformation<RowData> type) {
       this.jobId = jobId;
+      this.scan = scan;
       this.definition = definition;
       this.isChangelog = kind == Scan.Kind.CHANGELOG;
       this.hasEventTime = hasEventTime;
+      this.graceMs = graceMs;
       this.type = type;
       this.rows = Rows.of(definition.scannedColumns());
       this.rowtime = definition.scannedColumns().indexOf(Column.ROWTIME);
@@ -238,9 +219,21 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       }
       // As in ksqlDB, a record without a value is not a row of a stream.
       if (decoded != null && (isChangelog || !decoded.isTombstone())) {
+        if (isLate(record.partition(), decoded)) {
+          context.progress().onLate();
+        }
         out.collect(toFlink(decoded));
       }
       context.progress().onProcessed();
+      if (hasEventTime) {
+        context.progress().onEmitted(scan, record);
+      }
+    }
+
+    private boolean isLate(int partition, RowCodec.Decoded decoded) {
+      return graceMs != null
+          && decoded.row().get(rowtime) instanceof Long time
+          && streamTimes.merge(partition, time, Math::max) - time > graceMs;
     }
 
     private RowData toFlink(RowCodec.Decoded decoded) {

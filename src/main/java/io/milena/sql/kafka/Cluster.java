@@ -266,16 +266,21 @@ public final class Cluster implements AutoCloseable {
 
   /** Returns the last stable offsets, before which all transactions are complete. */
   public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
-    return offsets(partitions, OffsetSpec.latest());
+    return offsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_COMMITTED);
+  }
+
+  /** Returns the high watermarks, which also cover the records of open transactions. */
+  public Map<TopicPartition, Long> highWatermarks(Collection<TopicPartition> partitions) {
+    return offsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
   }
 
   /** Returns the log start offsets. */
   public Map<TopicPartition, Long> startOffsets(Collection<TopicPartition> partitions) {
-    return offsets(partitions, OffsetSpec.earliest());
+    return offsets(partitions, OffsetSpec.earliest(), IsolationLevel.READ_COMMITTED);
   }
 
   private Map<TopicPartition, Long> offsets(
-      Collection<TopicPartition> partitions, OffsetSpec spec) {
+      Collection<TopicPartition> partitions, OffsetSpec spec, IsolationLevel isolation) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
     StatementException.await(
             admin
@@ -283,7 +288,7 @@ public final class Cluster implements AutoCloseable {
                     partitions.stream()
                         .distinct()
                         .collect(Collectors.toMap(partition -> partition, _ -> spec)),
-                    new ListOffsetsOptions(IsolationLevel.READ_COMMITTED))
+                    new ListOffsetsOptions(isolation))
                 .all(),
             "list the offsets of a topic")
         .forEach((partition, result) -> offsets.put(partition, result.offset()));

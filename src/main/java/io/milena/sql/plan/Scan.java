@@ -10,9 +10,16 @@ import org.jspecify.annotations.Nullable;
  * @param name the name of the table in the generated SQL, which is unique in its statement
  * @param watermarkDelayMs null if the query needs no watermarks. Otherwise the table also has the
  *     column {@link #EVENT_TIME}, whose watermark admits records that are this many milliseconds
- *     late, and ignores idle partitions.
+ *     late.
+ * @param graceMs the grace period of a window that follows the time of each partition instead of a
+ *     watermark, or null. The scan counts the records that miss it.
  */
-public record Scan(String name, Definition definition, Kind kind, @Nullable Long watermarkDelayMs) {
+public record Scan(
+    String name,
+    Definition definition,
+    Kind kind,
+    @Nullable Long watermarkDelayMs,
+    @Nullable Long graceMs) {
 
   /** The name of the column that has ROWTIME as a TIMESTAMP(3) with a watermark. */
   public static final String EVENT_TIME = "$rowtime";
@@ -21,6 +28,11 @@ public record Scan(String name, Definition definition, Kind kind, @Nullable Long
    * The name of the last column of a lookup, a BIGINT that selects the rows as of an event time.
    */
   public static final String AS_OF = "$asof";
+
+  /** Creates a scan that no window without watermarks reads. */
+  public Scan(String name, Definition definition, Kind kind, @Nullable Long watermarkDelayMs) {
+    this(name, definition, kind, watermarkDelayMs, null);
+  }
 
   /** The ways to read a topic. */
   public enum Kind {

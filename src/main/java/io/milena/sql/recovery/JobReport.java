@@ -1,5 +1,8 @@
 package io.milena.sql.recovery;
 
+import static java.util.stream.Collectors.toSet;
+
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -14,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param processed the number of those that they have passed on or skipped
  * @param skipped the number of invalid records, and of offsets that were deleted before being read
  * @param skippedInTables the number of invalid records in the tables that the job looks up
+ * @param late the number of records that missed the grace period
+ * @param eventTime the latest timestamp that a source with watermarks has read
  * @param problem the most recent problem that did not stop the job
  */
 public record JobReport(
@@ -22,37 +27,52 @@ public record JobReport(
     long processed,
     long skipped,
     long skippedInTables,
+    long late,
+    long eventTime,
     @Nullable String problem) {
 
   /** The report of a job that has not started. */
-  public static final JobReport NONE = new JobReport(List.of(), 0, 0, 0, 0, null);
+  public static final JobReport NONE =
+      new JobReport(List.of(), 0, 0, 0, 0, 0, Long.MIN_VALUE, null);
 
   /** The next offset that one source fetches from a partition. */
-  public record Position(String topic, int partition, long offset) {
+  public record Position(String scan, String topic, int partition, long offset) {
     TopicPartition topicPartition() {
       return new TopicPartition(topic, partition);
     }
   }
 
   /** Combines the reports of two TaskManagers, each of which has its own copy of a table. */
-  JobReport plus(JobReport other) {
+  public JobReport plus(JobReport other) {
     return new JobReport(
         Stream.concat(positions.stream(), other.positions.stream()).toList(),
         fetched + other.fetched,
         processed + other.processed,
         skipped + other.skipped,
         Math.max(skippedInTables, other.skippedInTables),
+        late + other.late,
+        Math.max(eventTime, other.eventTime),
         other.problem == null ? problem : other.problem);
   }
 
   /** Returns a copy with another problem. */
   public JobReport withProblem(String newProblem) {
-    return new JobReport(positions, fetched, processed, skipped, skippedInTables, newProblem);
+    return new JobReport(
+        positions, fetched, processed, skipped, skippedInTables, late, eventTime, newProblem);
   }
 
   /** Returns the partitions that the sources read. */
   public List<TopicPartition> partitions() {
     return positions.stream().map(Position::topicPartition).distinct().toList();
+  }
+
+  /** Returns whether a scan has begun to read all of the given partitions. */
+  public boolean reads(String scan, Collection<TopicPartition> partitions) {
+    return positions.stream()
+        .filter(position -> position.scan().equals(scan))
+        .map(Position::topicPartition)
+        .collect(toSet())
+        .containsAll(partitions);
   }
 
   /** Returns the number of offsets before the given end offsets that remain to be processed. */

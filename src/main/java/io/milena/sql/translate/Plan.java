@@ -84,6 +84,16 @@ final class Plan {
     return Names.quote(name);
   }
 
+  /** Makes the scans of streams from an index on count their late records, if they do not yet. */
+  void countLateRecords(int firstScan, long graceMs) {
+    scans
+        .subList(firstScan, scans.size())
+        .replaceAll(scan ->
+            scan.kind() == Scan.Kind.RECORDS && scan.watermarkDelayMs() == null
+                ? new Scan(scan.name(), scan.definition(), scan.kind(), null, graceMs)
+                : scan);
+  }
+
   int scanCount() {
     return scans.size();
   }

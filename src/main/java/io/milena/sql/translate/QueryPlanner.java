@@ -56,7 +56,12 @@ final class QueryPlanner {
   private Planned plan(Query query, @Nullable Long outerWatermarkDelayMs, boolean isOutermost) {
     boolean aggregates = aggregates(query);
     QueryRules.check(query, plan.mode(), aggregates, isOutermost);
+    int firstScan = plan.scanCount();
     Relation rows = from(query, watermarkDelayMs(query, outerWatermarkDelayMs));
+    Query.WindowClause window = query.window();
+    if (window != null && plan.isContinuous()) {
+      plan.countLateRecords(firstScan, Windows.graceMs(window, query.emit(), plan.mode()));
+    }
     QueryRules.check(query, plan.mode(), rows);
     Binder plain = new Binder(plan, new Scope(rows.fields()), this::subquery);
     Expression where = query.where();

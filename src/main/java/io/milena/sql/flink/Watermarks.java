@@ -1,0 +1,177 @@
+package io.milena.sql.flink;
+
+import static java.util.stream.Collectors.toSet;
+
+import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.Topic;
+import io.milena.sql.recovery.JobReport;
+import io.milena.sql.state.SourceClock;
+import java.io.Serializable;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.apache.flink.api.common.eventtime.Watermark;
+import org.apache.flink.api.connector.source.ReaderOutput;
+import org.apache.flink.api.connector.source.SourceOutput;
+import org.apache.flink.connector.kafka.source.split.KafkaPartitionSplit;
+import org.apache.flink.table.data.RowData;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Emits the watermarks of one source task from its {@link SourceClock}. The task never declares
+ * itself idle to Flink, which would then advance event time past its unread records. Only the
+ * task's thread may use this class.
+ */
+final class Watermarks {
+
+  /**
+   * The event time of a scan.
+   *
+   * @param field the index of the timestamp in a row
+   * @param delayMs the grace period, by which watermarks follow the event time
+   */
+  record Settings(String topic, int field, long delayMs) implements Serializable {}
+
+  /** The state of the topic and of the whole job in one round. */
+  private record Probe(Map<TopicPartition, Long> ends, JobReport job) {}
+
+  private static final Logger LOG = LoggerFactory.getLogger(Watermarks.class);
+  private static final Executor NEXT_ROUND =
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
+
+  private final String jobId;
+  private final JobContext job;
+  private final String scan;
+  private final Settings settings;
+  private final SourceClock clock = new SourceClock();
+  private final Map<String, Integer> partitionsBySplit = new HashMap<>();
+  private CompletableFuture<@Nullable Probe> probe;
+  private long emittedTime = SourceClock.NONE;
+
+  Watermarks(String jobId, String scan, Settings settings) {
+    this.jobId = jobId;
+    this.job = JobContext.of(jobId);
+    this.scan = scan;
+    this.settings = settings;
+    this.probe = CompletableFuture.supplyAsync(this::probe, NEXT_ROUND);
+  }
+
+  /** Adds splits whose positions {@link Progress} already has. */
+  void add(List<KafkaPartitionSplit> splits) {
+    for (KafkaPartitionSplit split : splits) {
+      partitionsBySplit.put(split.splitId(), split.getPartition());
+      clock.add(split.getPartition());
+    }
+    // Partitions that were added since the checkpoint are assigned after the restored ones.
+    clock.setAssignmentComplete(job.report().reads(scan, partitions()));
+  }
+
+  private List<TopicPartition> partitions() {
+    return job.cluster().find(settings.topic()).map(Topic::partitions).orElse(List.of());
+  }
+
+  /** Runs on its own thread. Returns null after a failure, so that no partition counts as idle. */
+  private @Nullable Probe probe() {
+    try {
+      // A partition with an open transaction has unread records, so the stable offset is too low.
+      Map<TopicPartition, Long> ends = job.cluster().highWatermarks(partitions());
+      return new Probe(ends, job.report().plus(JobContext.remoteReports(jobId)));
+    } catch (StatementException | UncheckedIOException failure) {
+      LOG.debug("Cannot find the idle partitions of topic {}", settings.topic(), failure);
+      return null;
+    }
+  }
+
+  /** Returns a future that completes when {@link #poll} has work. */
+  CompletableFuture<?> nextRound() {
+    return probe;
+  }
+
+  /** Ends the round if it is due. Returns the output to which the reader must emit its rows. */
+  ReaderOutput<RowData> poll(ReaderOutput<RowData> output) {
+    if (probe.isDone()) {
+      Probe result = probe.join();
+      if (result != null) {
+        endRound(result);
+        emit(output);
+      }
+      probe = CompletableFuture.supplyAsync(this::probe, NEXT_ROUND);
+    }
+    return new Output(output, -1);
+  }
+
+  private void endRound(Probe result) {
+    Set<Integer> drained =
+        result.ends().entrySet().stream()
+            .filter(end -> job.progress().hasProcessed(scan, end.getKey(), end.getValue()))
+            .map(end -> end.getKey().partition())
+            .collect(toSet());
+    clock.setAssignmentComplete(result.job().reads(scan, result.ends().keySet()));
+    clock.endRound(drained, result.job().eventTime());
+    job.progress().onEventTime(clock.latest());
+  }
+
+  private void emit(ReaderOutput<RowData> output) {
+    if (clock.time() > emittedTime) {
+      emittedTime = clock.time();
+      // A watermark excludes further records with its own time.
+      output.emitWatermark(new Watermark(emittedTime - settings.delayMs() - 1));
+    }
+  }
+
+  void close() {
+    probe.cancel(false);
+  }
+
+  /** Emits watermarks with the rows, so that the lateness of a row does not depend on a timer. */
+  private final class Output implements ReaderOutput<RowData> {
+    private final ReaderOutput<RowData> output;
+    private final int partition;
+
+    Output(ReaderOutput<RowData> output, int partition) {
+      this.output = output;
+      this.partition = partition;
+    }
+
+    @Override
+    public SourceOutput<RowData> createOutputForSplit(String splitId) {
+      return new Output(output, partitionsBySplit.getOrDefault(splitId, -1));
+    }
+
+    @Override
+    public void collect(RowData row, long recordTimestamp) {
+      collect(row);
+    }
+
+    @Override
+    public void collect(RowData row) {
+      long timestamp = row.getTimestamp(settings.field(), 3).getMillisecond();
+      if (timestamp + settings.delayMs() < emittedTime) {
+        job.progress().onLate();
+      }
+      output.collect(row, timestamp);
+      clock.onRecord(partition, timestamp);
+      emit(output);
+    }
+
+    @Override
+    public void releaseOutputForSplit(String splitId) {}
+
+    @Override
+    public void emitWatermark(Watermark watermark) {}
+
+    @Override
+    public void markIdle() {}
+
+    @Override
+    public void markActive() {}
+  }
+}
