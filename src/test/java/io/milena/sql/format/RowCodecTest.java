@@ -161,6 +161,18 @@ class RowCodecTest {
   }
 
   @Test
+  void printsTheWindowOfAKey() {
+    long start = 1_563_444_000_000L;
+    byte[] tumbling = ByteBuffer.allocate(12).putInt(7).putLong(start).array();
+    byte[] session =
+        ByteBuffer.allocate(17).put((byte) 'a').putLong(start + 5).putLong(start).array();
+    RecordText text = new RecordText("t", schemas);
+
+    assertThat(text.of(record(tumbling, null), true)).isEqualTo("[7@1563444000000/-]");
+    assertThat(text.of(record(session, null), true)).isEqualTo("[a@1563444000000/1563444000005]");
+  }
+
+  @Test
   void matchesFieldsExactlyAndOtherwiseIgnoringCase() {
     Definition definition = json("a INT, b INT, c STRUCT<d INT>, missing INT");
 
