@@ -9,7 +9,9 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.time.temporal.ChronoField;
 import java.time.temporal.ChronoUnit;
 import java.time.temporal.TemporalAccessor;
+import java.time.temporal.TemporalField;
 import java.time.temporal.TemporalQueries;
+import java.time.temporal.WeekFields;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -22,6 +24,7 @@ public final class TimePatterns {
 
   private static final Map<String, DateTimeFormatter> CACHE = new ConcurrentHashMap<>();
 
+  private static final TemporalField WEEK_BASED_YEAR = WeekFields.of(Locale.US).weekBasedYear();
   private static final List<ChronoField> PARTIAL_FIELDS =
       List.of(
           ChronoField.YEAR,
@@ -66,6 +69,10 @@ public final class TimePatterns {
     LocalTime time = parsed.query(TemporalQueries.localTime());
     var local =
         (date == null ? LocalDate.EPOCH : date).atTime(time == null ? LocalTime.MIDNIGHT : time);
+    if (date == null && parsed.isSupported(WEEK_BASED_YEAR)) {
+      // Without a week, YYYY is a common mistake for yyyy, and must not result in 1970.
+      local = local.withYear(Math.toIntExact(parsed.getLong(WEEK_BASED_YEAR)));
+    }
     for (ChronoField field : PARTIAL_FIELDS) {
       boolean isResolved = field.isDateBased() ? date != null : time != null;
       if (!isResolved && parsed.isSupported(field)) {
