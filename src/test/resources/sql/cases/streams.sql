@@ -80,3 +80,15 @@ CREATE SINK CONNECTOR st_sink WITH ('connector.class' = 'x');
 ! bin/milena connect
 ASSERT TOPIC st_orders;
 ! ASSERT is not supported
+
+-- With 'latest', a query ignores the existing records. DROP keeps the topic unless DELETE TOPIC follows.
+SET 'auto.offset.reset' = 'latest';
+CREATE STREAM st_recent AS SELECT id, qty FROM st_orders;
+> st_orders 5000 o5 {"qty": 7}
+? ST_RECENT
+< 5000 o5 {"QTY":7}
+DROP STREAM st_orders;
+! TERMINATE these queries first
+DROP STREAM st_recent;
+SELECT ROWKEY, QTY FROM st_recent;
+< ["o5",7]

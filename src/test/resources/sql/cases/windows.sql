@@ -51,13 +51,11 @@ SELECT WINDOWSTART, WINDOWEND, COLLECT_LIST(page) FROM wn_clicks WINDOW HOPPING 
 < [0,10000,["a","b","d","late"]]
 < [5000,15000,["b","d","late"]]
 
--- A session ends at its last record. A record that extends or merges sessions deletes their old rows.
+-- A session ends at its last record. A record that extends or merges sessions deletes their old rows, which only a table shows.
 SELECT who, WINDOWSTART, WINDOWEND, COUNT(*), COLLECT_LIST(page) FROM wn_clicks WINDOW SESSION (4 SECONDS)
   WHERE who <> 'bo' GROUP BY who EMIT CHANGES;
 < ["ana",1000,1000,1,["a"]]
 < ["ana",9000,9000,1,["b"]]
-< -["ana",1000,1000,null,null]
-< -["ana",9000,9000,null,null]
 < ["ana",1000,9000,3,["a","b","d"]]
 < ["ana",1000,9000,4,["a","b","d","late"]]
 < ["cy",60000,60000,1,["f"]]
@@ -85,3 +83,17 @@ SELECT WINDOWSTART, COUNT_DISTINCT(who), COUNT_DISTINCT(LEN(page)), HISTOGRAM(wh
 < [0,2,1,2]
 < [0,2,2,3]
 < [60000,1,1,null]
+
+-- The state of windows is restored from a savepoint.
+CREATE STREAM wn_beats (who STRING KEY, n INT) WITH (KAFKA_TOPIC = 'wn_beats', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+CREATE TABLE wn_kinds AS SELECT who, COUNT(*) AS n, COUNT_DISTINCT(n) AS kinds FROM wn_beats WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY who;
+INSERT INTO wn_beats (ROWTIME, who, n) VALUES (1, 'ana', 7), (2, 'ana', 8);
+SELECT n, kinds FROM wn_kinds;
+< [2,2]
+PAUSE ${query};
+RESUME ${query};
+INSERT INTO wn_beats (ROWTIME, who, n) VALUES (3, 'ana', 7);
+SELECT n, kinds FROM wn_kinds EMIT CHANGES;
+< [1,1]
+< [2,2]
+< [3,2]

@@ -32,8 +32,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * ! text                        expects a part of the error that rejects the statement
  * </pre>
  *
- * A push query is read only as far as rows are expected, so the last input of a case must produce a
- * row if the case is to detect a surplus one.
+ * The variable {@code query} has the ID of the last persistent query. A push query is read only as
+ * far as rows are expected, so the last input of a case must produce a row if the case is to detect
+ * a surplus one.
  */
 @Tag("sql")
 @Timeout(600)

@@ -40,9 +40,12 @@ final class SqlSession implements AutoCloseable {
       return query(statement, unboundedRows);
     }
     JsonNode results = client.execute(statement);
+    if (results.findPath("queryId").isTextual()) {
+      client.variables().put("query", results.findPath("queryId").asText());
+    }
     Matcher matcher = CREATE.matcher(statement);
     if (matcher.lookingAt()) {
-      drops.push("DROP " + matcher.group(1) + " " + matcher.group(2));
+      drops.push("DROP " + matcher.group(1) + " IF EXISTS " + matcher.group(2));
       if (!matcher.group(1).equals("TYPE")) {
         topics.add(client.execute("DESCRIBE " + matcher.group(2)).findPath("topic").asText());
       }

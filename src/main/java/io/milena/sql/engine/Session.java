@@ -84,9 +84,6 @@ public final class Session {
   String set(String name, @Nullable String value) {
     Setting setting = Setting.named(name);
     settings.putAll(Setting.validated(Map.of(name, value == null ? setting.in(defaults) : value)));
-    return "'%s' is '%s'.".formatted(setting.key(), setting.in(settings))
-        + (setting == Setting.CACHE_BYTES || setting == Setting.STATE_CACHE_BYTES
-            ? " Milena has no record cache, so every update is emitted."
-            : "");
+    return "'%s' is '%s'.".formatted(setting.key(), setting.in(settings));
   }
 }

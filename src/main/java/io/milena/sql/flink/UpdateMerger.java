@@ -33,7 +33,13 @@ final class UpdateMerger extends AbstractStreamOperator<RowData>
 
   @Override
   public void open() {
-    buffer = new UpdateBuffer<>(buffering.policy(), row -> output.collect(new StreamRecord<>(row)));
+    buffer = new UpdateBuffer<>(buffering.policy(), this::emit);
+  }
+
+  private void emit(RowData row) {
+    if (!buffering.omitsDeletions() || !isRetraction(row)) {
+      output.collect(new StreamRecord<>(row));
+    }
   }
 
   @Override

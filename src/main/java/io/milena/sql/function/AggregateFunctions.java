@@ -45,7 +45,7 @@ final class AggregateFunctions {
     s.custom(
         "SUM(value N) N",
         "Adds the values. The sum of no values is 0, that of decimals has the precision 38, and an"
-            + " overflow is NULL.",
+            + " overflow of integers is NULL.",
         (call, terms, _) -> sum(call, terms.getFirst()));
     s.custom(
         "AVG(value N) DOUBLE",

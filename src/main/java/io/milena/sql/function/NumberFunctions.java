@@ -158,9 +158,7 @@ final class NumberFunctions {
                 * longitude
                 * Math.cos(Math.toRadians(a.real(0)))
                 * Math.cos(Math.toRadians(a.real(2)));
-    return 2
-        * Math.atan2(Math.sqrt(haversine), Math.sqrt(1 - haversine))
-        * radius(a.string(4, "km"));
+    return 2 * Math.asin(Math.min(1, Math.sqrt(haversine))) * radius(a.string(4, "km"));
   }
 
   static double radius(String units) {

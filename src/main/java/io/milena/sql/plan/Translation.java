@@ -51,21 +51,30 @@ public record Translation(
   /**
    * The changes of an updating query that are held back, and the period after which they are
    * emitted.
+   *
+   * @param omitsDeletions whether only upserts are emitted
    */
-  public record Buffering(UpdateBuffer.Policy policy, long periodMs) implements Serializable {
+  public record Buffering(UpdateBuffer.Policy policy, long periodMs, boolean omitsDeletions)
+      implements Serializable {
     private static final long BRIEF_MS = 50;
 
     /** Emits each update. */
-    public static final Buffering NONE = new Buffering(UpdateBuffer.Policy.RETRACTION, BRIEF_MS);
+    public static final Buffering NONE =
+        new Buffering(UpdateBuffer.Policy.RETRACTION, BRIEF_MS, false);
+
+    /** Emits each update, but no deletion. */
+    public static final Buffering UPSERTS =
+        new Buffering(UpdateBuffer.Policy.RETRACTION, BRIEF_MS, true);
 
     /** Hides the transient rows of an outer join of two tables. */
     public static final Buffering OUTER_JOIN =
-        new Buffering(UpdateBuffer.Policy.REPLACEMENTS, BRIEF_MS);
+        new Buffering(UpdateBuffer.Policy.REPLACEMENTS, BRIEF_MS, false);
   }
 
   /** Returns this query with a cache that emits the last update of each key once per period. */
   public Translation withCache(long periodMs) {
-    Buffering cache = new Buffering(UpdateBuffer.Policy.ALL, periodMs);
+    Buffering cache =
+        new Buffering(UpdateBuffer.Policy.ALL, periodMs, output.buffering.omitsDeletions);
     Output cached =
         new Output(
             output.columns, output.visible, output.updating, output.key, output.limit, cache);

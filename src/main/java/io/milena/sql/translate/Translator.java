@@ -11,6 +11,7 @@ import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimestampColumn;
+import io.milena.sql.model.Window;
 import io.milena.sql.plan.Mode;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
@@ -95,8 +96,14 @@ public final class Translator {
     }
     List<Column> columns =
         items.stream().map(i -> Column.value(i.name(), i.term().type())).toList();
+    // As in ksqlDB, a client is not told that a session has been replaced by a longer one.
+    Query.WindowClause window = query.window();
+    Translation.Buffering buffering =
+        window != null && window.type() == Window.Type.SESSION
+            ? Translation.Buffering.UPSERTS
+            : plan.buffering();
     Translation.Output output =
-        new Translation.Output(columns, visible, updating, key, query.limit(), plan.buffering());
+        new Translation.Output(columns, visible, updating, key, query.limit(), buffering);
     return plan.finish(
         sql(items.stream().map(Item::term).toList()), output, null, planned.direct());
   }

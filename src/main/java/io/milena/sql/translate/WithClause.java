@@ -157,7 +157,9 @@ final class WithClause {
       throw error(
           "TIMESTAMP",
           "names no column.",
-          Names.suggest(text, columns.stream().map(Column::name).toList()));
+          columns.isEmpty()
+              ? "Declare the columns after the name."
+              : Names.suggest(text, columns.stream().map(Column::name).toList()));
     }
     return found.getFirst();
   }
