@@ -38,6 +38,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
@@ -352,6 +353,7 @@ class ReplicatedTopicsTest {
   }
 
   @Test
+  @Tag("extended")
   void scrubRepairsReplicasThatAreEachCorruptInDifferentPlaces() throws Exception {
     try (KafkaProducer<String, String> producer = producer()) {
       acknowledged(send(producer, 0, 3_000));

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +66,7 @@ class SharedAuthorityTest {
   }
 
   @Test
+  @Tag("extended")
   void nodesThatStartTogetherFormOneClusterThatTheExportedCredentialsAdminister() throws Exception {
     List<String> addresses =
         List.of("127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next());
