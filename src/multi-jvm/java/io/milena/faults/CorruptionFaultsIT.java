@@ -92,8 +92,6 @@ class CorruptionFaultsIT {
       cluster.assign(faults.topic(), replicas);
       cluster.electPreferred(faults.topic());
       faults.readAgain();
-      // Consumers that could continue were served by another node. This node rejoins with a new
-      // copy.
       faults.finish();
     }
   }
