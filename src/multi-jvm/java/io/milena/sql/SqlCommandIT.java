@@ -97,7 +97,7 @@ class SqlCommandIT {
     try (PseudoTerminal shell = prompt()) {
       shell.expect("sql> ");
       shell.type("SELECT amount + 1000\r").expect("-> ");
-      shell.type("FROM orders\rEMIT CHA\t").expect("CHANGES");
+      shell.type("FROM orders\rEMIT CHAN\t").expect("GES");
       shell.type(";\r").expect("1004");
       shell.type(CTRL_C).expect("sql> ");
       shell.type("SELECT cust\t").expect("omer");

@@ -520,6 +520,7 @@ class LocalReplicasTest {
         new MetadataRecord.ReplicaSetChanged(set(0, List.of(1), 1, 5, false)),
         new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
     replicas.allOpened().toCompletableFuture().get();
+    awaitTrue(() -> hasRole(ReplicaRole.LEADER, 5));
     Scrubber scrubber = replicas.scrubber();
     scrubber.start();
     awaitTrue(() -> !scrubber.status().running());
