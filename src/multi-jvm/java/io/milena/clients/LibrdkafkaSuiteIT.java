@@ -34,14 +34,15 @@ class LibrdkafkaSuiteIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(20);
 
   /**
-   * The one subtest of 0045 that is left out expects the topics of a pattern to be assigned later
-   * than those subscribed by name. Milena assigns them together.
+   * Three subtests of 0045 are left out. One expects the topics of a pattern to be assigned later
+   * than those subscribed by name, whereas Milena assigns them together. The two that delete and
+   * enlarge a topic expect an eager rebalance, which revokes all partitions, unlike KIP-848.
    */
   private static final String CONSUMER_GROUPS =
       """
       0018 0026 0029 0030 0033 0050 0056 0069 0083 0089 0091 0093 0099 0102 0103 0107
       0109 0113 0118 0122 0130 0137 0140 0081:Group 0081:Configs_groups
-      0045:test_regex 0045:partchange 0045:topic_remove 0045:many_updates
+      0045:test_regex 0045:many_updates
       """;
 
   /**
@@ -63,8 +64,7 @@ class LibrdkafkaSuiteIT {
   private static final List<String> ON_THREE_NODES = List.of("0103", "0107", "0179");
 
   /** These tests run only in librdkafka's scenario without automatic topic creation. */
-  private static final List<String> WITHOUT_AUTO_CREATION =
-      List.of("0107", "0045:partchange", "0045:topic_remove");
+  private static final List<String> WITHOUT_AUTO_CREATION = List.of("0107");
 
   static Stream<String> tests() {
     String all = CONSUMER_GROUPS + SHARE_GROUPS;
