@@ -45,7 +45,7 @@ external:
   enabled: false
   # LoadBalancer or NodePort.
   type: LoadBalancer
-  # The DNS name of each node, in which {ordinal} stands for the number of the pod. With NodePort, the default is the machine's IP address.
+  # The DNS name of each node, in which {ordinal} is replaced by the number of the pod. With NodePort, the default is the machine's IP address.
   host: ""
   # The DNS name of the bootstrap Service, which is added to every node's certificate.
   bootstrapHost: ""
