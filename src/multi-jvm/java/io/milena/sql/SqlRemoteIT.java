@@ -158,7 +158,8 @@ class SqlRemoteIT {
     }
 
     int total =
-        Integer.parseInt(rows(ana, "SELECT COUNT(*) FROM clicks").getFirst().replaceAll("\\D", ""));
+        Integer.parseInt(
+            rows(server.client(), "SELECT COUNT(*) FROM clicks").getFirst().replaceAll("\\D", ""));
     awaitCounts(total);
     await("the lag is 0", () -> server.query("COUNTS").path("lag").asLong(-1) == 0);
     List<ConsumerRecord<String, String>> counts = server.consume("ana-counts");
