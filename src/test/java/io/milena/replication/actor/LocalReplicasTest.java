@@ -93,6 +93,9 @@ class LocalReplicasTest {
       new ConcurrentLinkedQueue<>();
   private volatile boolean deciding;
 
+  /** Keeps node 2 in the ISR however long a test takes, although that node never fetches. */
+  private volatile boolean keepsIsr;
+
   @BeforeEach
   void start() {
     testKit =
@@ -337,7 +340,7 @@ class LocalReplicasTest {
     @Override
     @SuppressWarnings("unchecked")
     public <R extends MetadataReply> CompletionStage<R> submit(MetadataCommand<R> command) {
-      if (!deciding) {
+      if (!deciding || (keepsIsr && command instanceof MetadataCommand.ChangeInSyncReplicas)) {
         return CompletableFuture.failedFuture(new TimeoutException("no controller is available"));
       }
       synchronized (LocalReplicasTest.this) {
@@ -554,6 +557,7 @@ class LocalReplicasTest {
     Files.write(log, bytes);
     Replica replica = replicas.find(PARTITION);
     assertThat(replica.repair(1).toCompletableFuture().get()).isEqualTo(RepairOutcome.VALID);
+    keepsIsr = true;
     deciding = true;
     replicas.reportOffline();
     assertThat(hasRole(ReplicaRole.LEADER, 3)).as("that record is valid").isTrue();
@@ -583,8 +587,9 @@ class LocalReplicasTest {
   @Test
   void removedDirectoryIsRecreatedOnceAnotherNodeLeads() throws Exception {
     assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
-    caughtUp(0, 2); // Otherwise node 2 may leave the ISR before it is needed.
+    caughtUp(0, 2);
     caughtUp(1, 2);
+    keepsIsr = true;
     deciding = true;
     replicas.reportOffline();
     Utils.delete(directory.resolve("t-0").toFile());
