@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
@@ -60,8 +61,16 @@ class ClusterSnapshotTest {
   @Test
   void reportRoundTrips() {
     NodeReport sent = report(77, orders(1, 2, 3), group(GroupState.PREPARING_REBALANCE, 2, 10, 11));
-    assertThat(roundTrip(sent, 0)).usingRecursiveComparison().isEqualTo(sent);
-    assertThat(roundTrip(sent, 1)).usingRecursiveComparison().isEqualTo(sent);
+    assertRoundTrips(sent, 0);
+    assertRoundTrips(sent, 1);
+  }
+
+  /** A TopicPartition caches its hash code in a field, so its fields must not be compared. */
+  private static void assertRoundTrips(NodeReport report, int version) {
+    assertThat(roundTrip(report, version))
+        .usingRecursiveComparison()
+        .withEqualsForType(TopicPartition::equals, TopicPartition.class)
+        .isEqualTo(report);
   }
 
   private static NodeReport roundTrip(NodeReport report, int version) {
@@ -86,7 +95,7 @@ class ClusterSnapshotTest {
             Map.of(),
             Set.of(new Uuid(1, 2)));
     NodeReport sent = report(77, orders(1, 2, 3), group);
-    assertThat(roundTrip(sent, 1)).usingRecursiveComparison().isEqualTo(sent);
+    assertRoundTrips(sent, 1);
     assertThat(roundTrip(sent, 0).groups().getFirst().shareTopics()).isEmpty();
   }
 
