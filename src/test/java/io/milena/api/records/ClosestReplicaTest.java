@@ -60,9 +60,11 @@ class ClosestReplicaTest {
         proxy(
             Replica.class,
             (_, method, _) ->
-                method.getName().equals("view")
-                    ? new ReplicaView(role, 0, LEADER, log, LOG_END, LOG_END, LOG_END)
-                    : null);
+                switch (method.getName()) {
+                  case "view" -> new ReplicaView(role, 0, LEADER, log, LOG_END, LOG_END, LOG_END);
+                  case "partition" -> new TopicPartition("t", 0);
+                  default -> null;
+                });
     ReplicaDirectory directory =
         new ReplicaDirectory() {
           @Override
