@@ -322,6 +322,7 @@ class SqlSecurityIT {
     try (Stream<Path> files = Files.list(server.directory().checkpoints())) {
       stored =
           files
+              .filter(Files::isDirectory)
               .map(query -> Assertions.contentOf(query.resolve("query.json").toFile()))
               .filter(json -> json.contains("fy-out"))
               .findFirst()
