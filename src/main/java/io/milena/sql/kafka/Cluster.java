@@ -13,6 +13,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -55,6 +56,9 @@ public final class Cluster implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
+  /** How long some nodes may not know a topic that another node has already described. */
+  private static final Duration PROPAGATION_TIME = Duration.ofSeconds(5);
+
   /** The number of records that a sample takes from each end of a partition. */
   private static final int SAMPLED_RECORDS = 50;
 
@@ -65,6 +69,9 @@ public final class Cluster implements AutoCloseable {
   private final Producer<byte[], byte[]> producer;
   private final SchemaLookup schemas;
   private final DeadLetters deadLetters;
+
+  /** The topics that this object has created, with the time by which all nodes know them. */
+  private final Map<String, Long> knownByNanos = new ConcurrentHashMap<>();
 
   /**
    * Creates the clients without waiting for the cluster.
@@ -169,6 +176,18 @@ public final class Cluster implements AutoCloseable {
 
   /** Describes those of the topics that exist, by name. */
   public Map<String, Topic> find(Collection<String> names) {
+    while (true) {
+      knownByNanos.values().removeIf(deadline -> System.nanoTime() - deadline >= 0);
+      Map<String, Topic> found = describe(names);
+      if (names.stream()
+          .allMatch(name -> found.containsKey(name) || !knownByNanos.containsKey(name))) {
+        return found;
+      }
+      Utils.sleep(POLL_TIMEOUT.toMillis());
+    }
+  }
+
+  private Map<String, Topic> describe(Collection<String> names) {
     Map<String, Topic> found = new TreeMap<>();
     admin
         .describeTopics(names, new DescribeTopicsOptions().includeAuthorizedOperations(true))
@@ -239,11 +258,13 @@ public final class Cluster implements AutoCloseable {
     while (find(topic.name()).isEmpty() && System.nanoTime() - deadlineNanos < 0) {
       Utils.sleep(POLL_TIMEOUT.toMillis());
     }
+    knownByNanos.put(topic.name(), System.nanoTime() + PROPAGATION_TIME.toNanos());
     return require(topic.name(), AclOperation.DESCRIBE);
   }
 
   /** Deletes a topic. */
   public void delete(String name) {
+    knownByNanos.remove(name);
     var _ =
         StatementException.await(
             admin.deleteTopics(List.of(name)).all(), "delete topic '" + name + "'");
