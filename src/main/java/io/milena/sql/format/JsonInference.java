@@ -39,7 +39,11 @@ final class JsonInference {
 
   private static SqlType numberType(List<JsonNode> numbers) {
     if (!numbers.stream().allMatch(JsonNode::isIntegralNumber)) {
-      return Primitive.DOUBLE;
+      boolean wouldRound =
+          numbers.stream()
+              .filter(JsonNode::isIntegralNumber)
+              .anyMatch(number -> number.bigIntegerValue().bitLength() > Double.PRECISION);
+      return wouldRound ? Primitive.STRING : Primitive.DOUBLE;
     }
     return numbers.stream().allMatch(JsonNode::canConvertToLong)
         ? Primitive.BIGINT

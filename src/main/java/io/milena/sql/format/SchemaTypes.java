@@ -16,6 +16,7 @@ import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -282,8 +283,36 @@ public final class SchemaTypes {
                   .toList();
           return choices.size() == 1 && !schema.has("type")
               ? json(choices.getFirst(), references)
-              : jsonType(schema, references);
+              : withAllOf(jsonType(schema, references), schema, references);
         });
+  }
+
+  /** Adds the properties of the schemas in {@code allOf} to the type of an object. */
+  private SqlType withAllOf(
+      SqlType own, JsonNode schema, Function<JsonNode, Optional<JsonNode>> references) {
+    List<SqlType> parts =
+        schema.path("allOf").valueStream().map(part -> json(part, references)).toList();
+    List<SqlType> structs = parts.stream().filter(SqlType.Struct.class::isInstance).toList();
+    if (own instanceof SqlType.Struct) {
+      return structs.stream().reduce(own, SchemaTypes::merge);
+    }
+    // A struct would omit the data of a part that SQL cannot express.
+    return structs.size() < parts.size()
+        ? own
+        : structs.stream().reduce(SchemaTypes::merge).orElse(own);
+  }
+
+  /** Combines two types of the same value. A schema that has only constraints is a STRING. */
+  private static SqlType merge(SqlType first, SqlType second) {
+    if (first instanceof SqlType.Struct a && second instanceof SqlType.Struct b) {
+      Map<String, SqlType> fields = new LinkedHashMap<>();
+      Stream.concat(a.fields().stream(), b.fields().stream())
+          .forEach(field -> fields.merge(field.name(), field.type(), SchemaTypes::merge));
+      return struct(
+          fields.entrySet().stream()
+              .map(field -> new SqlType.Field(field.getKey(), field.getValue())));
+    }
+    return first == Primitive.STRING ? second : first;
   }
 
   private SqlType jsonType(JsonNode schema, Function<JsonNode, Optional<JsonNode>> references) {

@@ -198,6 +198,32 @@ class TopicInferenceTest {
   }
 
   @Test
+  void includesThePropertiesOfAllOf() {
+    String schema =
+        """
+        {'type':'object','definitions':{'point':{'properties':{'x':{'type':'integer'}}}},
+         'properties':{'n':{'minimum':0},'at':{'allOf':[{'$ref':'#/definitions/point'},{'properties':{'y':{'type':'string'}}}]}},
+         'allOf':[{'properties':{'extra':{'type':'string'},'n':{'type':'integer'}}},{'required':['n']}]}\
+        """;
+    String value = "{'n':1,'at':{'x':2,'y':'Y'},'extra':'E'}";
+    var record =
+        record(null, schemas.value("JSON", schema.replace('\'', '"'), value.replace('\'', '"')));
+
+    assertThat(columns(infer(record)))
+        .isEqualTo("n BIGINT, at STRUCT<x BIGINT, y STRING>, extra STRING");
+    assertThat(schemas.decode(infer(record), record)).isEqualTo(value);
+  }
+
+  @Test
+  void doesNotRoundALargeIntegerAmongFractions() {
+    var large = json(null, "{'a':9007199254740993}");
+
+    Definition definition = infer(large, json(null, "{'a':0.5}"));
+
+    assertThat(schemas.decode(definition, large)).isEqualTo("{'a':'9007199254740993'}");
+  }
+
+  @Test
   void rejectsSchemaThatExpandsExponentially() {
     String schema = "\"int\"";
     for (int i = 0; i < 20; i++) {
