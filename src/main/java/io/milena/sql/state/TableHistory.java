@@ -1,12 +1,11 @@
 package io.milena.sql.state;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -20,10 +19,14 @@ public final class TableHistory {
 
   /** The row that a key had until a time, or null if it had none. */
   private record Version(
-      List<?> key, long until, @Nullable List<@Nullable Object> row, long bytes) {}
+      List<?> key, long until, @Nullable List<@Nullable Object> row, long bytes) {
+    List<?> id() {
+      return List.of(key, until);
+    }
+  }
 
   private final long bytesMax;
-  private final Deque<Version> oldestFirst = new ArrayDeque<>();
+  private final SequencedMap<List<?>, Version> oldestFirst = new LinkedHashMap<>();
   private final Map<List<?>, NavigableMap<Long, Version>> byKey = new HashMap<>();
 
   /** For some columns, and for their values, the number of versions of each key that have them. */
@@ -49,18 +52,22 @@ public final class TableHistory {
 
   /**
    * Adds the row that a record has replaced, or null if the key had none. A record that is out of
-   * order takes effect together with the previous record of its key.
+   * order takes effect at its own time, and supersedes the rows of its key with later times.
    */
   public void add(List<?> key, long time, @Nullable List<@Nullable Object> row, long rowBytes) {
     NavigableMap<Long, Version> versions = byKey.computeIfAbsent(key, _ -> new TreeMap<>());
-    if (versions.isEmpty() || versions.lastKey() < time) {
-      Version version = new Version(key, time, row, rowBytes + VERSION_OVERHEAD_BYTES);
-      versions.put(time, version);
-      oldestFirst.add(version);
-      count(version, 1);
+    Version version = new Version(key, time, row, rowBytes + VERSION_OVERHEAD_BYTES);
+    while (!versions.isEmpty() && versions.lastKey() >= time) {
+      Version later = versions.pollLastEntry().getValue();
+      oldestFirst.remove(later.id());
+      count(later, -1);
+      version = new Version(key, time, later.row(), later.bytes());
     }
+    versions.put(time, version);
+    oldestFirst.put(version.id(), version);
+    count(version, 1);
     while (bytes > bytesMax) {
-      Version oldest = oldestFirst.remove();
+      Version oldest = oldestFirst.pollFirstEntry().getValue();
       byKey.computeIfPresent(
           oldest.key(),
           (_, all) -> {
@@ -110,7 +117,7 @@ public final class TableHistory {
             columns,
             _ -> {
               Map<List<?>, Map<List<?>, Integer>> built = new HashMap<>();
-              oldestFirst.forEach(version -> count(built, columns, version, 1));
+              oldestFirst.values().forEach(version -> count(built, columns, version, 1));
               return built;
             });
     return index.getOrDefault(values, Map.of()).keySet();

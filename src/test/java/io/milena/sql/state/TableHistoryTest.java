@@ -21,13 +21,29 @@ class TableHistoryTest {
     history.onRecord(5);
     replace(10, null, 0);
     replace(20, "first", 0);
-    replace(15, "replaced out of order", 0);
 
     assertThat(history.rowAt(KEY, 4, CURRENT)).isEqualTo(CURRENT);
     assertThat(history.rowAt(KEY, 9, CURRENT)).isNull();
     assertThat(history.rowAt(KEY, 10, CURRENT)).containsExactly("first");
     assertThat(history.rowAt(KEY, 19, CURRENT)).containsExactly("first");
     assertThat(history.rowAt(KEY, 20, CURRENT)).isEqualTo(CURRENT);
+  }
+
+  @Test
+  void appliesAnOutOfOrderRecordAtItsOwnTime() {
+    replace(10, null, 0);
+    replace(30, "first", 0);
+    replace(40, "second", 0);
+    assertThat(history.keysWith(List.of(0), List.of("second"))).containsExactly(KEY);
+    replace(20, "third", 0);
+
+    assertThat(history.rowAt(KEY, 19, CURRENT)).containsExactly("first");
+    assertThat(history.rowAt(KEY, 20, CURRENT)).isEqualTo(CURRENT);
+    assertThat(history.rowAt(KEY, 35, CURRENT)).isEqualTo(CURRENT);
+    assertThat(history.keysWith(List.of(0), List.of("second"))).isEmpty();
+
+    replace(50, "too large to keep", 1_000);
+    assertThat(history.bytes()).isZero();
   }
 
   @Test
