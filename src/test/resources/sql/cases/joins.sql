@@ -72,6 +72,10 @@ SELECT * FROM jn_contacts;
 ~ ["ana","Oslo","a@x"]
 ~ ["bo","Rome",null]
 ~ ["di",null,"d@x"]
+SELECT ROWKEY, city, email FROM jn_customers c FULL OUTER JOIN jn_emails e ON c.id = e.id;
+~ ["ana","Oslo","a@x"]
+~ ["bo","Rome",null]
+~ ["di",null,"d@x"]
 > jn_emails 8 di null
 INSERT INTO jn_emails VALUES ('bo', 'b@x');
 INSERT INTO jn_cities VALUES ('Rome', 'IT');

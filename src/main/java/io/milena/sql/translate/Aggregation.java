@@ -115,7 +115,26 @@ final class Aggregation {
             _ ->
                 new Measure(aggregator, argument, plan.slot("AGGREGATE", aggregator.resultType())));
     available.add(measure.result());
+    verifyDistinct();
     return Term.of(measure.result());
+  }
+
+  /** Flink's batch plan for COUNT(DISTINCT) applies MIN to the results of the other aggregates. */
+  private void verifyDistinct() {
+    if (plan.isContinuous() || (bounds != null && bounds.window().type() == Window.Type.SESSION)) {
+      return;
+    }
+    List<Aggregator> all = measures.values().stream().map(Measure::aggregator).toList();
+    if (all.stream().anyMatch(Aggregator.Distinct.class::isInstance)
+        && all.stream()
+            .filter(each -> !(each instanceof Updates))
+            .map(Aggregator::resultType)
+            .anyMatch(type -> !(type instanceof Primitive || type instanceof SqlType.Decimal))) {
+      throw new InvalidCallException(
+          "A one-shot query cannot combine COUNT(DISTINCT) with a function that keeps values, such"
+              + " as LATEST_BY_OFFSET, COLLECT_LIST or TOPK.",
+          "Count the distinct values in a separate query, or use CREATE TABLE AS.");
+    }
   }
 
   /** Flink sorts the rows of a one-shot query by key, and merges partial windows in any order. */

@@ -336,6 +336,13 @@ final class Join {
         fields.add(new Field(null, Objects.requireNonNull(key.name()), key.slot(), false));
       }
     }
+    if (!plan.isContinuous() && clause.type() == JoinType.FULL) {
+      // The rows of a one-shot join have no key, so ROWKEY can be selected only by name.
+      JoinKeys joinKeys = new JoinKeys(clause.type(), left, right, condition);
+      for (KeyColumn key : joinKeys.of(condition.equalities())) {
+        fields.add(new Field(null, requireNonNull(key.name()), key.slot(), true));
+      }
+    }
     left.fields().stream().filter(field -> field.source() != null).forEach(fields::add);
     fields.addAll(right.fields());
     fields.addAll(bounds == null ? List.of() : bounds.fields(null, true));

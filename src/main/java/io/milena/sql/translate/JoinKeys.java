@@ -57,7 +57,8 @@ record JoinKeys(JoinType type, Relation left, Relation right, JoinCondition cond
         .orElse(null);
   }
 
-  private List<KeyColumn> of(List<Equality> equalities) {
+  /** Returns a key column for each equality. */
+  List<KeyColumn> of(List<Equality> equalities) {
     List<KeyColumn> keys = new ArrayList<>();
     equalities.forEach(equality -> keys.add(of(equality, keys.size())));
     return keys;

@@ -39,6 +39,10 @@ class TranslatorTest {
           SELECT x.id, r, x.ROWTIME, t.* FROM s x JOIN t ON c = t.id          # X_ID R X_ROWTIME T_ID T_R
           SELECT v->x, v->* FROM u                               # X X_1 Y
           SELECT * FROM t FULL JOIN u ON id = k EMIT CHANGES     # ROWKEY T_ID T_R U_K U_V
+          SELECT * FROM t FULL JOIN u ON id = k                  # T_ID T_R U_K U_V
+          SELECT ROWKEY, r FROM t FULL JOIN u ON id = k          # ROWKEY R
+          SELECT COUNT(DISTINCT n) d, AVG(n) m, STDDEV_SAMPLE(n) e, SUM(n) f, MAX(n) g FROM s # D M E F G
+          SELECT COUNT(DISTINCT n) d, AVG(n * 1.5) m, SUM(n * 1.5) f, MIN(n * 1.5) g, MAX(CAST(n AS STRING)) h FROM s # D M F G H
           SELECT * FROM (SELECT c, SUM(n) total FROM s GROUP BY c) # C TOTAL
           """)
   void columnsHaveTheNamesThatKsqlDbGives(String query, String names) {
@@ -158,6 +162,8 @@ class TranslatorTest {
           SELECT ^* FROM s GROUP BY c                                      # Add it to GROUP BY
           SELECT n FROM s WHERE ^SUM(n) > 1                                # not allowed here
           SELECT SUM(^MAX(n)) FROM s                                       # not allowed here
+          SELECT COUNT(DISTINCT n), ^COLLECT_LIST(n) FROM s GROUP BY c     # separate query
+          SELECT LATEST_BY_OFFSET(n), ^COUNT(DISTINCT n) FROM s            # separate query
           SELECT ^TOPK(n, c) FROM s                                        # Use a constant
           SELECT ^LATEST_BY_OFFSET(r) FROM t GROUP BY id EMIT CHANGES      # Declare the topic as a stream
           SELECT ^EXPLODE(a), COUNT(*) FROM s GROUP BY c                   # subquery
