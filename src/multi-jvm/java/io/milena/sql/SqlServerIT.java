@@ -517,6 +517,49 @@ class SqlServerIT {
   }
 
   @Test
+  void applyRejectsEditedInsertButAcceptsAdditionalOne() throws Exception {
+    createStream();
+    client.execute("CREATE STREAM s${n} AS SELECT * FROM ${n} WHERE v = 0");
+    String insert = "INSERT INTO s${n} SELECT * FROM ${n} WHERE v = ";
+    String first = "DEFINE one = '1'; " + insert + "${one};";
+    String id = client.apply(first, false).findPath("queryId").asText();
+
+    for (boolean isDryRun : List.of(true, false)) {
+      assertThatThrownBy(() -> client.apply(insert + "1 EMIT CHANGES", isDryRun))
+          .hasMessageContaining("TERMINATE " + id);
+    }
+    assertThat(queries()).hasSize(2);
+
+    client.apply(insert + "2;" + first, true);
+    client.apply(insert + "2;" + first, false);
+    assertThat(queries()).hasSize(3);
+  }
+
+  @Test
+  void applyChecksSchemasInDryRunWithoutRegisteringThem() throws Exception {
+    createStream();
+    String create = "CREATE STREAM s${n} WITH (VALUE_FORMAT = 'AVRO') AS SELECT k, %s v FROM ${n}";
+    String asString = create.formatted("CAST(v AS STRING)");
+
+    client.apply(asString, true);
+    client.execute(create.formatted("v") + "; DROP STREAM s${n} DELETE TOPIC");
+
+    assertThatThrownBy(() -> client.apply(asString, true))
+        .hasMessageContainingAll("incompatible", "DELETE /subjects/S" + n + "-value");
+    client.apply(create.formatted("v + 1 AS w, v"), true);
+  }
+
+  @Test
+  void streamQueryWarnsAboutEarlierRecordsInItsTopic() throws Exception {
+    createStream();
+    String create = "CREATE STREAM s${n} AS SELECT * FROM ${n}";
+    assertThat(client.execute(create).toString()).doesNotContain("Warning");
+    client.execute("INSERT INTO s${n} VALUES ('a', 1); DROP STREAM s${n}");
+
+    assertThat(client.execute(create).toString()).contains("already has records");
+  }
+
+  @Test
   void commandKeepsItsSessionAndReportsThePositionOfAnError() throws Exception {
     createStream();
     Path inner =

@@ -35,7 +35,7 @@ record RegistryClient(Connection connection, String topic) {
             SchemaApi.call(
                 connection.privateClient(),
                 each,
-                new SchemaApi.SchemaRequest(topic, choice, guid),
+                new SchemaApi.SchemaRequest(topic, choice, guid, null),
                 (int) connection.timeout().toMillis());
         if (response.errorMessage() != null) {
           throw new CliException(ExitCode.FAILURE, response.errorMessage());

@@ -41,8 +41,12 @@ public final class SchemaApi extends SingleVersionApi {
   /**
    * A request for the schema with a GUID or, if the GUID is null, for the schema selected for a
    * topic.
+   *
+   * @param candidate a schema whose registration under the selected subject is only checked. It is
+   *     not part of the choice, because a node of release 0.1.0 would register it
    */
-  public record SchemaRequest(String topic, SchemaChoice choice, @Nullable UUID guid) {}
+  public record SchemaRequest(
+      String topic, SchemaChoice choice, @Nullable UUID guid, @Nullable SchemaContent candidate) {}
 
   /**
    * A schema with all the schemas that it references.
@@ -118,6 +122,13 @@ public final class SchemaApi extends SingleVersionApi {
       request = Json.MAPPER.readValue(json, SchemaRequest.class);
     } catch (IOException wrong) {
       return CompletableFuture.failedFuture(wrong);
+    }
+    SchemaContent candidate = request.candidate();
+    if (candidate != null) {
+      return request
+          .choice()
+          .check(store.get(), caller, request.topic(), candidate)
+          .thenApply(found -> respond(-1, -1, found.content()));
     }
     UUID guid = request.guid();
     return guid == null

@@ -54,6 +54,18 @@ public record SchemaChoice(
             store.register(caller, named, new Registration.Submission(sent, -1, -1, false)));
   }
 
+  /** Returns the version that a schema would become, or fails as its registration would. */
+  CompletionStage<SchemaVersion> check(
+      SchemaStore store, Caller caller, String topic, SchemaContent candidate) {
+    return store.work(registry -> {
+      new SubjectPermissions(caller, registry).requireReferred(Subjects.ALL, candidate);
+      String named =
+          registry.resolveAlias(subject(topic, () -> codec(store, registry, candidate).name()));
+      Registration.Submission sent = new Registration.Submission(candidate, -1, -1, false);
+      return SchemaStore.registration(registry, caller, named, sent).result();
+    });
+  }
+
   private SchemaVersion byVersion(Registry registry, Caller caller, String topic) {
     String named =
         registry.resolveAlias(

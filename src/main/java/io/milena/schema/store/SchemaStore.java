@@ -191,13 +191,17 @@ public final class SchemaStore {
    */
   public CompletionStage<SchemaVersion> register(
       Caller caller, String subject, Registration.Submission sent) {
-    return changeUnlessKnown(registry -> {
-      SubjectPermissions permissions = new SubjectPermissions(caller, registry);
-      permissions.require(AclOperation.WRITE, subject, sent.content());
-      permissions.requireReferred(subject, sent.content());
-      return withinHeapLimit(
-          registry.textLength(), new Registration(registry).register(subject, sent));
-    });
+    return changeUnlessKnown(registry -> registration(registry, caller, subject, sent));
+  }
+
+  /** Decides what {@link #register} would write, without writing it. */
+  static Decision<SchemaVersion> registration(
+      Registry registry, Caller caller, String subject, Registration.Submission sent) {
+    SubjectPermissions permissions = new SubjectPermissions(caller, registry);
+    permissions.require(AclOperation.WRITE, subject, sent.content());
+    permissions.requireReferred(subject, sent.content());
+    return withinHeapLimit(
+        registry.textLength(), new Registration(registry).register(subject, sent));
   }
 
   /**

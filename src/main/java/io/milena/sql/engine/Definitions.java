@@ -21,6 +21,7 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
+import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Declarations;
 import io.milena.sql.translate.Replacements;
@@ -173,8 +174,13 @@ final class Definitions {
       requireSameTopicForReaders(request, existing.definition(), definition, create.position());
       Replacements.requireCompatible(existing.definition(), definition, create.position());
     }
+    String warning = "";
     if (definition.kind() == Definition.Kind.TABLE) {
       requireEmptyTopic(request, definition, create.position());
+    } else if (query.startOffsets().isEmpty() && hasEarlierRecords(request, definition)) {
+      warning =
+          " Warning: Topic '%s' already has records. The query reads from the beginning, so it repeats any rows that an earlier query has written there."
+              .formatted(definition.topic());
     }
     var _ = new RowCodec(definition, request.cluster().schemas());
     PersistentQueries.Prepared job = persistent.prepare(request.user(), query, translation);
@@ -188,7 +194,8 @@ final class Definitions {
     registerSchemas(request, definition);
     store(request, new StoredSource(definition, request.text(), false, request.user().name()));
     start(request, job);
-    return created(request, label(definition) + " with query " + query.id(), query.id());
+    String what = label(definition) + " with query " + query.id();
+    return Entities.status(request, createdMessage(request, what) + warning, query.id());
   }
 
   /** A query keeps the definitions with which it was created, so it would read the old topic. */
@@ -209,17 +216,22 @@ final class Definitions {
     }
   }
 
-  /** A new query would never update or delete the rows that an earlier one has left in a table. */
-  private static void requireEmptyTopic(Request request, Definition table, Position position) {
+  /** Returns whether a sink's topic has records, and no query that a new one would continue. */
+  private static boolean hasEarlierRecords(Request request, Definition sink) {
     Cluster cluster = request.cluster();
     List<TopicPartition> partitions =
-        cluster.find(table.topic()).map(Topic::partitions).orElse(List.of());
+        cluster.find(sink.topic()).map(Topic::partitions).orElse(List.of());
     boolean continues =
-        writers(request, table).stream()
-            .anyMatch(query -> query.sink().topic().equals(table.topic()));
-    if (!continues
+        writers(request, sink).stream()
+            .anyMatch(query -> query.sink().topic().equals(sink.topic()));
+    return !continues
         && !partitions.isEmpty()
-        && !cluster.startOffsets(partitions).equals(cluster.endOffsets(partitions))) {
+        && !cluster.startOffsets(partitions).equals(cluster.endOffsets(partitions));
+  }
+
+  /** A new query would never update or delete the rows that an earlier one has left in a table. */
+  private static void requireEmptyTopic(Request request, Definition table, Position position) {
+    if (hasEarlierRecords(request, table)) {
       throw new SqlException(
           position,
           "Topic '%s' already has records, which would remain in the table although the query has not produced them."
@@ -262,7 +274,7 @@ final class Definitions {
       throws InterruptedException {
     Optional<StoredQuery> applied =
         request.queries().stream()
-            .filter(query -> isApplied(request, query.statement()))
+            .filter(other -> isApplied(request, other.statement()))
             .findFirst();
     if (applied.isPresent()) {
       return Entities.status(
@@ -279,12 +291,36 @@ final class Definitions {
       throw new SqlException(
           insert.position(), "Query " + id + " already exists.", "Choose another QUERY_ID.");
     }
-    PersistentQueries.Prepared job =
-        persistent.prepare(
-            request.user(), newQuery(request, id, translation, insert.position()), translation);
+    StoredQuery query = newQuery(request, id, translation, insert.position());
+    if (request.session().purpose() != Session.Purpose.EXECUTE) {
+      requireNoEarlierVersion(request, query, insert.position());
+    }
+    PersistentQueries.Prepared job = persistent.prepare(request.user(), query, translation);
     registerSchemas(request, target);
     start(request, job);
     return created(request, "Query " + id, id);
+  }
+
+  /**
+   * An INSERT has no name, so an edited one would run beside its earlier version. That version is
+   * recognized by its target and its first source, and by its absence from the applied script.
+   */
+  private static void requireNoEarlierVersion(
+      Request request, StoredQuery query, Position position) {
+    String source = query.sources().getFirst().name();
+    for (StoredQuery other : request.queries()) {
+      if (other.sink().name().equals(query.sink().name())
+          && other.sources().getFirst().name().equals(source)
+          && Script.startsWith(other.statement(), "INSERT")
+          && !request.session().applies(other.statement())) {
+        throw new SqlException(
+            position,
+            "Query %s already inserts from %s into %s with a statement that is not among the applied ones, so rows could be written twice."
+                .formatted(other.id(), source, query.sink().name()),
+            "To keep both queries, apply both statements together. To replace it, run TERMINATE %s, and SET 'auto.offset.reset' = 'latest' before the new statement to skip the existing records."
+                .formatted(other.id()));
+      }
+    }
   }
 
   static void requireWritable(Request request, Definition target, Position position) {
@@ -406,8 +442,11 @@ final class Definitions {
   }
 
   private static void registerSchemas(Request request, Definition definition) {
-    if (!request.session().isDryRun()) {
-      new RowCodec(definition, request.cluster().schemas()).registerSchemas();
+    RowCodec codec = new RowCodec(definition, request.cluster().schemas());
+    if (request.session().isDryRun()) {
+      codec.checkRegistration();
+    } else {
+      codec.registerSchemas();
     }
   }
 
@@ -429,10 +468,11 @@ final class Definitions {
   }
 
   private static ObjectNode created(Request request, String what, @Nullable String queryId) {
-    return Entities.status(
-        request,
-        what + (request.session().isDryRun() ? " would be created." : " created."),
-        queryId);
+    return Entities.status(request, createdMessage(request, what), queryId);
+  }
+
+  private static String createdMessage(Request request, String what) {
+    return what + (request.session().isDryRun() ? " would be created." : " created.");
   }
 
   private ObjectNode drop(Request request, Statement.Drop drop) {

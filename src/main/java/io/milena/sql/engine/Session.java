@@ -2,7 +2,14 @@ package io.milena.sql.engine;
 
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.kafka.Cluster;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.syntax.Parser;
+import io.milena.sql.syntax.Script;
+import io.milena.sql.syntax.Statement;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +33,7 @@ public final class Session {
   private final Map<String, String> defaults;
   private final Map<String, String> settings = new TreeMap<>();
   private final Map<String, String> variables = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+  private final Set<String> applied = new HashSet<>();
   private Metastore.@Nullable Snapshot draft;
 
   /**
@@ -46,6 +54,32 @@ public final class Session {
     this.settings.putAll(defaults);
     this.settings.putAll(Setting.validated(properties));
     this.variables.putAll(variables);
+  }
+
+  /** Announces all statements of the request, before the first one is executed. */
+  public void begin(List<Script.Entry> script) {
+    if (purpose == Purpose.EXECUTE) {
+      return;
+    }
+    Map<String, String> defined = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    defined.putAll(variables);
+    for (Script.Entry entry : script) {
+      try {
+        Script.Entry substituted = Script.substitute(entry, defined);
+        applied.add(substituted.text());
+        if (Script.startsWith(substituted.text(), "DEFINE")
+            && Parser.parse(substituted, Map.of()) instanceof Statement.Define define) {
+          defined.compute(define.name(), (_, _) -> define.value());
+        }
+      } catch (SqlException _) {
+        // The error is reported when the statement is executed.
+      }
+    }
+  }
+
+  /** Returns whether the applied script contains a statement, with its variables substituted. */
+  boolean applies(String statement) {
+    return applied.contains(statement);
   }
 
   User user() {

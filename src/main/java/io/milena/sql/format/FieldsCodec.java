@@ -18,4 +18,7 @@ interface FieldsCodec {
 
   /** Registers the schema that {@link #encode} uses, if the format has one. */
   default void registerSchema() {}
+
+  /** Fails as {@link #registerSchema} would, but registers nothing. */
+  default void checkRegistration() {}
 }

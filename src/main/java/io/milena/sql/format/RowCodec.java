@@ -108,6 +108,14 @@ public final class RowCodec {
     values.registerSchema();
   }
 
+  /** Fails as {@link #registerSchemas} would, but registers nothing. */
+  public void checkRegistration() {
+    if (keys != null) {
+      keys.checkRegistration();
+    }
+    values.checkRegistration();
+  }
+
   /** Decodes a record. */
   public Decoded decode(ConsumerRecord<byte[], byte[]> record) {
     Header[] headers = record.headers().toArray();

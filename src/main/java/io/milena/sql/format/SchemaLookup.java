@@ -57,4 +57,7 @@ public interface SchemaLookup {
    * @throws InvalidPayloadException if the registry rejects the schema
    */
   Entry register(String topic, boolean isKey, String type, String text);
+
+  /** Fails as {@link #register} would, but registers nothing. */
+  void check(String topic, boolean isKey, String type, String text);
 }

@@ -145,27 +145,40 @@ final class StructuredCodec implements FieldsCodec {
     }
   }
 
+  @Override
+  public void checkRegistration() {
+    if (layout.format().hasSchema() && latestTarget().isEmpty()) {
+      schemas.check(layout.topic(), layout.isKey(), schemaType(), schemaText());
+    }
+  }
+
   /** Prefers the latest schema, because the topic's other producers and its consumers use it. */
   private Target target() {
     if (target == null) {
-      target =
-          schemas
-              .latest(layout.topic(), layout.isKey())
-              .filter(latest -> latest.format() == layout.format())
-              .flatMap(latest ->
-                  withNamesOf(SchemaTypes.of(latest.schema()), layout.type())
-                      .map(type -> new Target(latest, type)))
-              .orElseGet(() -> new Target(register(), layout.type()));
+      target = latestTarget().orElseGet(() -> new Target(register(), layout.type()));
     }
     return target;
   }
 
+  private Optional<Target> latestTarget() {
+    return schemas
+        .latest(layout.topic(), layout.isKey())
+        .filter(latest -> latest.format() == layout.format())
+        .flatMap(latest ->
+            withNamesOf(SchemaTypes.of(latest.schema()), layout.type())
+                .map(type -> new Target(latest, type)));
+  }
+
   private SchemaLookup.Entry register() {
-    return schemas.register(
-        layout.topic(),
-        layout.isKey(),
-        layout.format() == Format.JSON_SR ? "JSON" : layout.format().name(),
-        SchemaGenerator.text(layout.format(), layout.type(), layout.schemaName()));
+    return schemas.register(layout.topic(), layout.isKey(), schemaType(), schemaText());
+  }
+
+  private String schemaType() {
+    return layout.format() == Format.JSON_SR ? "JSON" : layout.format().name();
+  }
+
+  private String schemaText() {
+    return SchemaGenerator.text(layout.format(), layout.type(), layout.schemaName());
   }
 
   /** Returns a type with the field names of a schema, or empty if the schema cannot hold it. */

@@ -16,7 +16,6 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -32,8 +31,6 @@ public final class RegistryClient implements SchemaLookup {
   private static final int TIMEOUT_MS = 30_000;
   private static final int VERSIONS_MAX = 100;
   private static final int NOT_FOUND = 404;
-  private static final Set<Integer> REJECTED =
-      Set.of(RegistryException.INCOMPATIBLE, RegistryException.INVALID_SCHEMA);
 
   private final String bootstrap;
   private final Supplier<PrivateClient> client;
@@ -94,10 +91,38 @@ public final class RegistryClient implements SchemaLookup {
     SchemaApi.SchemaResponse response =
         request(
             topic, choice(isKey, new SchemaContent(type, text, List.of(), null, null), -1), null);
-    if (REJECTED.contains(response.errorCode())) {
+    requireAccepted(response, topic, isKey);
+    return entry(response);
+  }
+
+  @Override
+  public void check(String topic, boolean isKey, String type, String text) {
+    SchemaContent candidate = new SchemaContent(type, text, List.of(), null, null);
+    SchemaApi.SchemaResponse response =
+        request(new SchemaApi.SchemaRequest(topic, choice(isKey, null, -1), null, candidate));
+    // A node of release 0.1.0 ignores the candidate, and returns the latest schema instead.
+    if (!isNotFound(response)) {
+      requireAccepted(response, topic, isKey);
+    }
+  }
+
+  private static void requireAccepted(
+      SchemaApi.SchemaResponse response, String topic, boolean isKey) {
+    if (response.errorCode() == RegistryException.INCOMPATIBLE) {
+      throw new InvalidPayloadException(
+          "%s. If no record needs the earlier schemas, as after DROP ... DELETE TOPIC, delete them with DELETE /subjects/%s-%s on a node's HTTP port"
+              .formatted(response.errorMessage(), topic, isKey ? "key" : "value"));
+    }
+    if (response.errorCode() == RegistryException.INVALID_SCHEMA) {
       throw new InvalidPayloadException(String.valueOf(response.errorMessage()));
     }
-    return entry(response);
+    requireSuccess(response);
+  }
+
+  private static void requireSuccess(SchemaApi.SchemaResponse response) {
+    if (response.errorMessage() != null) {
+      throw new StatementException("The schema registry reports: " + response.errorMessage());
+    }
   }
 
   private static SchemaChoice choice(boolean isKey, @Nullable SchemaContent content, int id) {
@@ -109,9 +134,7 @@ public final class RegistryClient implements SchemaLookup {
   }
 
   private static Entry entry(SchemaApi.SchemaResponse response) {
-    if (response.errorMessage() != null) {
-      throw new StatementException("The schema registry reports: " + response.errorMessage());
-    }
+    requireSuccess(response);
     try {
       return Entry.of(
           response.id(),
@@ -122,11 +145,14 @@ public final class RegistryClient implements SchemaLookup {
   }
 
   private SchemaApi.SchemaResponse request(String topic, SchemaChoice choice, @Nullable UUID guid) {
+    return request(new SchemaApi.SchemaRequest(topic, choice, guid, null));
+  }
+
+  private SchemaApi.SchemaResponse request(SchemaApi.SchemaRequest request) {
     List<String> reasons = new ArrayList<>();
     for (InetSocketAddress node : addresses(bootstrap)) {
       try {
-        return SchemaApi.call(
-            client.get(), node, new SchemaApi.SchemaRequest(topic, choice, guid), TIMEOUT_MS);
+        return SchemaApi.call(client.get(), node, request, TIMEOUT_MS);
       } catch (IOException failure) {
         reasons.add(String.valueOf(failure.getMessage()));
       }

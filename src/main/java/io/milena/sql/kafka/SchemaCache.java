@@ -45,4 +45,9 @@ public final class SchemaCache implements SchemaLookup {
   public Entry register(String topic, boolean isKey, String type, String text) {
     return registry.register(topic, isKey, type, text);
   }
+
+  @Override
+  public void check(String topic, boolean isKey, String type, String text) {
+    registry.check(topic, isKey, type, text);
+  }
 }

@@ -179,7 +179,9 @@ final class RestApi implements HttpHandler {
       throws IOException, InterruptedException {
     Session session = session(user, body);
     ArrayNode results = JSON.createArrayNode();
-    for (Script.Entry entry : statements(body)) {
+    List<Script.Entry> script = statements(body);
+    session.begin(script);
+    for (Script.Entry entry : script) {
       try {
         engine.execute(session, entry).ifPresent(results::add);
       } catch (RuntimeException | StackOverflowError | AssertionError | LinkageError failure) {

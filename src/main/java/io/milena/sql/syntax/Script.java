@@ -54,6 +54,11 @@ public final class Script {
     return tokens.size() == 1 || tokens.get(tokens.size() - 2).is(";");
   }
 
+  /** Returns whether the first token of a statement is a keyword. */
+  public static boolean startsWith(String statement, String keyword) {
+    return Lexer.tokenize(statement, Position.START).getFirst().is(keyword);
+  }
+
   /** Returns whether a statement starts like a query in either dialect. */
   public static boolean isQuery(Entry entry) {
     Token first = Lexer.tokenize(entry.text(), entry.start()).getFirst();

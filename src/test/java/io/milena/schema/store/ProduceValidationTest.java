@@ -107,7 +107,7 @@ class ProduceValidationTest {
         SchemaApi.call(
             PrivateClient.ANONYMOUS,
             new InetSocketAddress("127.0.0.1", port),
-            new SchemaApi.SchemaRequest("", choice, null),
+            new SchemaApi.SchemaRequest("", choice, null, null),
             60_000);
     assertThat(response.errorMessage()).isNull();
     return response.id();

@@ -55,6 +55,9 @@ final class InMemorySchemas implements SchemaLookup {
     return byId.getLast();
   }
 
+  @Override
+  public void check(String topic, boolean isKey, String type, String text) {}
+
   int count() {
     return byId.size();
   }
