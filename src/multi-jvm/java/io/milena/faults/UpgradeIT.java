@@ -9,6 +9,7 @@ import io.milena.faults.CopierProcess.Client;
 import io.milena.faults.FaultCluster.Disks;
 import io.milena.faults.JobWorker.Protocol;
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.node.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -74,8 +75,11 @@ class UpgradeIT {
       NodeProcess node = cluster.node(2);
       node.terminate();
       node.release(previous);
-      assertThatThrownBy(node::start).hasMessageContaining("release");
-      assertThat(node.isRunning()).isFalse();
+      node.launch();
+      Await.until(
+          () -> node.output().contains("start it with the release that wrote it"),
+          "the previous release reports that it cannot read the metadata");
+      node.kill();
       node.release(THIS_BUILD);
       cluster.start(2);
       load.awaitRecovery();
