@@ -96,7 +96,7 @@ public final class Translator {
     }
     List<Column> columns =
         items.stream().map(i -> Column.value(i.name(), i.term().type())).toList();
-    // As in ksqlDB, a client is not told that a session has been replaced by a longer one.
+    // As in ksqlDB, a client is not notified that a session has been replaced by a longer one.
     Query.WindowClause window = query.window();
     Translation.Buffering buffering =
         window != null && window.type() == Window.Type.SESSION
