@@ -30,6 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
@@ -348,17 +349,21 @@ class ReplicaActorTest {
     Runnable flushOfFirst = awaitIo();
     CompletionStage<AppendOutcome> second = append(ACKS_LEADER, "b");
     CompletionStage<AppendOutcome> third = append(ACKS_ALL, "c");
-    assertThat(first.toCompletableFuture()).isNotDone();
+    Await.until(() -> handle.view().log().logEndOffset() == 3, "all records are written");
+    assertThat(Stream.of(first, second, third))
+        .noneMatch(each -> each.toCompletableFuture().isDone());
     assertThat(handle.view().highWatermark()).isZero();
+    // The flush also covers the two records that were written while it was queued.
     flushOfFirst.run();
-    await(first);
-    // The two that came meanwhile share the next flush.
-    Runnable flushOfRest = awaitIo();
-    assertThat(second.toCompletableFuture()).isNotDone();
-    flushOfRest.run();
-    await(second);
-    await(third);
+    Stream.of(first, second, third).forEach(each -> await(each));
+
+    CompletionStage<AppendOutcome> fourth = append(ACKS_ALL, "d");
+    Runnable flushOfFourth = awaitIo();
+    assertThat(fourth.toCompletableFuture()).isNotDone();
     assertThat(handle.view().highWatermark()).isEqualTo(3);
+    flushOfFourth.run();
+    await(fourth);
+    assertThat(handle.view().highWatermark()).isEqualTo(4);
     assertThat(io).isEmpty();
   }
 
