@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.milena.node.Await;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -171,6 +172,8 @@ class CommandLineTest {
       Files.writeString(
           data.resolve("milena.ready"),
           "pid=%d%nkafka=127.0.0.1:%d%n".formatted(node.pid(), hanging.getLocalPort()));
+      // The command line of a process is not visible immediately after it has started.
+      Await.until(() -> new DataDirectory(data).runningNode().isPresent(), "the node is found");
       assertThat(run("status", "--data", data.toString())).isEqualTo(ExitCode.UNREACHABLE);
       assertThat(out.toString()).contains("running (pid " + node.pid(), "not responding");
     } finally {
