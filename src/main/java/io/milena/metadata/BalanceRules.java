@@ -9,12 +9,14 @@ import io.milena.metadata.command.MetadataCommand.ReplicaMove;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataReply.ItemResults;
+import io.milena.metadata.image.BalanceImage;
 import io.milena.metadata.image.BalanceRecord;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeMode;
+import io.milena.metadata.image.PlacementMark;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.LeaderPlacement;
@@ -24,7 +26,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -105,9 +106,11 @@ final class BalanceRules {
         TopicImage topic = Objects.requireNonNull(image.topic(topicId));
         List<Integer> settled =
             image.balance().manualPartitions(topicId).stream()
-                .filter(each -> !image.replicaSetOf(topic.partitions().get(each)).isReassigning())
+                .filter(each ->
+                    !image.balance().isReassignedManually(topicId, each)
+                        || !image.replicaSetOf(topic.partitions().get(each)).isReassigning())
                 .toList();
-        mark(draft, topicId, settled, false);
+        mark(draft, topicId, settled, PlacementMark.AUTOMATIC);
       }
     }
     requestRebalance(draft);
@@ -157,7 +160,8 @@ final class BalanceRules {
       MetadataImage image, AlterReassignments command) {
     Decision<ItemResults<TopicPartition>> decision = ReassignmentRules.alter(image, command);
     Draft draft = new Draft(decision);
-    markSuccessful(draft, decision.reply(), true);
+    successful(image, decision.reply())
+        .forEach((topicId, partitions) -> mark(draft, topicId, partitions, PlacementMark.MANUAL));
     return draft.decided(decision.reply());
   }
 
@@ -177,7 +181,11 @@ final class BalanceRules {
     Decision<ItemResults<TopicPartition>> decision =
         ReassignmentRules.alter(image, new AlterReassignments(current, true));
     Draft draft = new Draft(decision);
-    markSuccessful(draft, decision.reply(), false);
+    successful(image, decision.reply())
+        .forEach((topicId, partitions) -> {
+          partitions.retainAll(image.balance().manualPartitions(topicId));
+          mark(draft, topicId, partitions, PlacementMark.ADJUSTED);
+        });
     ReplicaSets.removeEmpty(draft, set -> !image.isEmpty(set));
     results.addAll(decision.reply().results());
     return draft.decided(new ItemResults<>(results));
@@ -186,8 +194,7 @@ final class BalanceRules {
   private static void checkIsCurrent(MetadataImage image, ReplicaMove move) {
     ReplicaSetImage set = image.replicaSetOf(DetachedSets.existing(image, move.partition()));
     Uuid topicId = Objects.requireNonNull(image.topic(move.partition().topic())).id();
-    boolean isManual =
-        image.balance().manualPartitions(topicId).contains(move.partition().partition());
+    boolean isManual = image.balance().isReassignedManually(topicId, move.partition().partition());
     if (!set.replicas().equals(move.from())
         || (set.isReassigning() && (isManual || !move.to().isEmpty()))) {
       throw new Rejection(
@@ -196,31 +203,37 @@ final class BalanceRules {
     }
   }
 
-  private static void markSuccessful(
-      Draft draft, ItemResults<TopicPartition> reply, boolean isManual) {
+  /** Returns the partitions whose reassignment or cancellation was accepted, by topic ID. */
+  private static Map<Uuid, List<Integer>> successful(
+      MetadataImage image, ItemResults<TopicPartition> reply) {
     Map<Uuid, List<Integer>> partitions = new TreeMap<>();
     for (ItemResult<TopicPartition> result : reply.results()) {
-      TopicImage topic = draft.image().topic(result.key().topic());
+      TopicImage topic = image.topic(result.key().topic());
       if (result.isDone() && topic != null) {
         partitions
             .computeIfAbsent(topic.id(), _ -> new ArrayList<>())
             .add(result.key().partition());
       }
     }
-    partitions.forEach((topicId, indexes) -> mark(draft, topicId, indexes, isManual));
+    return partitions;
   }
 
   /** Marks consecutive partitions that were created with an explicit assignment. */
   static void markManual(Draft draft, Uuid topicId, int first, int count) {
-    mark(draft, topicId, IntStream.range(first, first + count).boxed().toList(), true);
+    mark(
+        draft,
+        topicId,
+        IntStream.range(first, first + count).boxed().toList(),
+        PlacementMark.MANUAL);
   }
 
-  private static void mark(Draft draft, Uuid topicId, List<Integer> partitions, boolean isManual) {
-    Set<Integer> manual = draft.image().balance().manualPartitions(topicId);
+  private static void mark(
+      Draft draft, Uuid topicId, List<Integer> partitions, PlacementMark mark) {
+    BalanceImage balance = draft.image().balance();
     List<Integer> changed =
-        partitions.stream().filter(each -> manual.contains(each) != isManual).sorted().toList();
+        partitions.stream().filter(each -> balance.mark(topicId, each) != mark).sorted().toList();
     if (!changed.isEmpty() && ClusterFeatures.supportsBalancing(draft.image())) {
-      add(draft, new BalanceRecord.PlacementMarked(topicId, changed, isManual));
+      add(draft, new BalanceRecord.PlacementMarked(topicId, changed, mark));
     }
   }
 

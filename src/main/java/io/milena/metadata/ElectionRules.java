@@ -185,7 +185,8 @@ final class ElectionRules {
         && original.stream().anyMatch(image.nodes()::containsKey)
         && members.entrySet().stream()
             .anyMatch(topic ->
-                !image.balance().manualPartitions(topic.getKey()).containsAll(topic.getValue()));
+                topic.getValue().stream()
+                    .anyMatch(each -> !image.balance().isReassignedManually(topic.getKey(), each)));
   }
 
   private static boolean isUncleanElectionEnabled(

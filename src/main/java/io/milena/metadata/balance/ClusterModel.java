@@ -98,7 +98,7 @@ final class ClusterModel {
       PartitionGroup group = groups.get(partition.replicaSetId());
       PartitionGroup.Member member = new PartitionGroup.Member(topic.name(), index, size);
       if (group == null) {
-        addReassigning(topic, partition, size, manual.contains(index));
+        addReassigning(topic, partition, size);
       } else if (usage.hasLongJobs(topic.id(), index)) {
         withLongJobs.add(group.replicas);
         group.pinned.add(member);
@@ -115,11 +115,10 @@ final class ClusterModel {
     return sizeBytes < NEGLIGIBLE_BYTES ? 0 : sizeBytes;
   }
 
-  private void addReassigning(
-      TopicImage topic, PartitionImage partition, long size, boolean isManual) {
+  private void addReassigning(TopicImage topic, PartitionImage partition, long size) {
     Reassigning move = Objects.requireNonNull(reassigning.get(partition.replicaSetId()));
     move.partitions.add(new TopicPartition(topic.name(), partition.partition()));
-    move.isManual |= isManual;
+    move.isManual |= image.balance().isReassignedManually(topic.id(), partition.partition());
     for (int adding : move.set.addingReplicas()) {
       long left = Math.max(0, size - usage.copiedBytes(topic.id(), partition.partition(), adding));
       move.bytesLeft += left;

@@ -194,7 +194,7 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
 
   /**
    * Starts or cancels reassignments that Milena planned. Unlike {@link AlterReassignments}, it
-   * never replaces a manual reassignment, and the new placement does not count as manual.
+   * never replaces a manual reassignment, and does not change which partitions are manually placed.
    */
   record MoveReplicas(List<ReplicaMove> moves)
       implements MetadataCommand<MetadataReply.ItemResults<TopicPartition>> {}

@@ -2,7 +2,10 @@ package io.milena.metadata.image;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.pcollections.HashTreePMap;
 import org.pcollections.HashTreePSet;
@@ -14,8 +17,8 @@ import org.pcollections.PSet;
  * continue the work after a failover.
  *
  * @param modes the mode of each node that is not {@link NodeMode#ACTIVE}
- * @param manual the partitions whose replicas a client chose explicitly, by topic ID. They move
- *     automatically only to leave a node that is being removed.
+ * @param manual the marks of the partitions whose replicas a client chose, by topic ID and
+ *     partition. These move automatically only to leave a node that is being removed.
  * @param retiredDirectories the log directories of decommissioned nodes, which cannot register
  *     again
  * @param rebalanceRequests the number of requests that the current rebalance serves, or 0 if there
@@ -23,7 +26,7 @@ import org.pcollections.PSet;
  */
 public record BalanceImage(
     PMap<Integer, NodeMode> modes,
-    PMap<Uuid, PSet<Integer>> manual,
+    PMap<Uuid, PMap<Integer, PlacementMark>> manual,
     PSet<Uuid> retiredDirectories,
     int rebalanceRequests) {
 
@@ -44,8 +47,22 @@ public record BalanceImage(
   }
 
   /** Returns the manually placed partitions of a topic. */
-  public PSet<Integer> manualPartitions(Uuid topicId) {
-    return manual.getOrDefault(topicId, HashTreePSet.empty());
+  public Set<Integer> manualPartitions(Uuid topicId) {
+    return marks(topicId).keySet();
+  }
+
+  /** Returns who chose the replicas of a partition. */
+  public PlacementMark mark(Uuid topicId, int partition) {
+    return marks(topicId).getOrDefault(partition, PlacementMark.AUTOMATIC);
+  }
+
+  /** Returns whether a client requested the current or latest reassignment of a partition. */
+  public boolean isReassignedManually(Uuid topicId, int partition) {
+    return mark(topicId, partition) == PlacementMark.MANUAL;
+  }
+
+  private PMap<Integer, PlacementMark> marks(Uuid topicId) {
+    return manual.getOrDefault(topicId, HashTreePMap.empty());
   }
 
   BalanceImage with(BalanceRecord record) {
@@ -56,9 +73,18 @@ public record BalanceImage(
               manual,
               retiredDirectories,
               rebalanceRequests);
-      case BalanceRecord.PlacementMarked(Uuid topicId, List<Integer> changed, boolean isManual) -> {
-        PSet<Integer> before = manualPartitions(topicId);
-        yield withManual(topicId, isManual ? before.plusAll(changed) : before.minusAll(changed));
+      case BalanceRecord.PlacementMarked(
+              Uuid topicId,
+              List<Integer> changed,
+              PlacementMark mark) -> {
+        PMap<Integer, PlacementMark> marks = marks(topicId);
+        for (int partition : changed) {
+          marks =
+              mark == PlacementMark.AUTOMATIC
+                  ? marks.minus(partition)
+                  : marks.plus(partition, mark);
+        }
+        yield withManual(topicId, marks);
       }
       case BalanceRecord.DirectoryRetired(Uuid directoryId) ->
           new BalanceImage(modes, manual, retiredDirectories.plus(directoryId), rebalanceRequests);
@@ -72,13 +98,13 @@ public record BalanceImage(
   }
 
   BalanceImage withoutTopic(Uuid topicId) {
-    return withManual(topicId, HashTreePSet.empty());
+    return withManual(topicId, HashTreePMap.empty());
   }
 
-  private BalanceImage withManual(Uuid topicId, PSet<Integer> partitions) {
+  private BalanceImage withManual(Uuid topicId, PMap<Integer, PlacementMark> marks) {
     return new BalanceImage(
         modes,
-        partitions.isEmpty() ? manual.minus(topicId) : manual.plus(topicId, partitions),
+        marks.isEmpty() ? manual.minus(topicId) : manual.plus(topicId, marks),
         retiredDirectories,
         rebalanceRequests);
   }
@@ -88,11 +114,14 @@ public record BalanceImage(
     List<BalanceRecord> records = new ArrayList<>();
     new TreeMap<>(modes)
         .forEach((node, mode) -> records.add(new BalanceRecord.ModeChanged(node, mode)));
-    new TreeMap<>(manual)
-        .forEach((topicId, partitions) ->
-            records.add(
-                new BalanceRecord.PlacementMarked(
-                    topicId, partitions.stream().sorted().toList(), true)));
+    for (Uuid topicId : new TreeSet<>(manual.keySet())) {
+      manualPartitions(topicId).stream()
+          .sorted()
+          .collect(
+              Collectors.groupingBy(each -> mark(topicId, each), TreeMap::new, Collectors.toList()))
+          .forEach((mark, partitions) ->
+              records.add(new BalanceRecord.PlacementMarked(topicId, partitions, mark)));
+    }
     retiredDirectories.stream()
         .sorted()
         .map(BalanceRecord.DirectoryRetired::new)

@@ -9,8 +9,8 @@ public sealed interface BalanceRecord {
   /** Sets the mode of a registered node. */
   record ModeChanged(int nodeId, NodeMode mode) implements BalanceRecord {}
 
-  /** Marks partitions of a topic as manually placed, or removes that mark. */
-  record PlacementMarked(Uuid topicId, List<Integer> partitions, boolean isManual)
+  /** Sets the placement mark of some partitions of a topic. */
+  record PlacementMarked(Uuid topicId, List<Integer> partitions, PlacementMark mark)
       implements BalanceRecord {
     public PlacementMarked {
       partitions = List.copyOf(partitions);

@@ -18,6 +18,10 @@ final class BalanceRecordCodec {
   private static final List<NodeMode> MODES =
       List.of(NodeMode.ACTIVE, NodeMode.MAINTENANCE, NodeMode.DECOMMISSIONING);
 
+  /** A mark is stored as its index in this list. */
+  private static final List<PlacementMark> MARKS =
+      List.of(PlacementMark.AUTOMATIC, PlacementMark.MANUAL, PlacementMark.ADJUSTED);
+
   private BalanceRecordCodec() {}
 
   static void write(BytesWriter out, BalanceRecord record) {
@@ -31,7 +35,7 @@ final class BalanceRecordCodec {
         out.u8(PLACEMENT_MARKED);
         out.uuid(marked.topicId());
         out.ints(marked.partitions());
-        out.bool(marked.isManual());
+        out.u8(MARKS.indexOf(marked.mark()));
       }
       case BalanceRecord.DirectoryRetired(Uuid directoryId) -> {
         out.u8(DIRECTORY_RETIRED);
@@ -47,19 +51,22 @@ final class BalanceRecordCodec {
   static BalanceRecord read(BytesReader in) {
     int type = in.u8();
     return switch (type) {
-      case MODE_CHANGED -> new BalanceRecord.ModeChanged(in.int32(), readMode(in));
-      case PLACEMENT_MARKED -> new BalanceRecord.PlacementMarked(in.uuid(), in.ints(), in.bool());
+      case MODE_CHANGED ->
+          new BalanceRecord.ModeChanged(in.int32(), readOneOf(in, MODES, "node mode"));
+      case PLACEMENT_MARKED ->
+          new BalanceRecord.PlacementMarked(
+              in.uuid(), in.ints(), readOneOf(in, MARKS, "placement mark"));
       case DIRECTORY_RETIRED -> new BalanceRecord.DirectoryRetired(in.uuid());
       case REBALANCE_CHANGED -> new BalanceRecord.RebalanceChanged(in.int32());
       default -> throw new UnreadableBytesException("unknown balance record type " + type);
     };
   }
 
-  private static NodeMode readMode(BytesReader in) {
+  private static <T> T readOneOf(BytesReader in, List<T> values, String description) {
     int index = in.u8();
-    if (index >= MODES.size()) {
-      throw new UnreadableBytesException("unknown node mode " + index);
+    if (index >= values.size()) {
+      throw new UnreadableBytesException("unknown " + description + " " + index);
     }
-    return MODES.get(index);
+    return values.get(index);
   }
 }

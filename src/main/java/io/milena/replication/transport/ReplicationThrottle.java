@@ -174,7 +174,7 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
     }
     boolean isAutomatic =
         set.addingReplicas().contains(follower)
-            && !now.balance().manualPartitions(topic.id()).contains(partition);
+            && !now.balance().isReassignedManually(topic.id(), partition);
     return isAutomatic ? side.rebalanceQuota : null;
   }
 }

@@ -178,6 +178,30 @@ class BalancePlannerTest {
   }
 
   @Test
+  void aManualPlacementSurvivesACancelledAndACompletedEvacuation() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(2, 1, DISK);
+    cluster.create(
+        MetadataFixture.topic("explicit", Map.of(0, List.of(0), 1, List.of(0))), () -> 0);
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    cluster.round();
+    cluster.kill(1);
+    cluster.round();
+    cluster.advance(BalancePlanner.RECEIVER_DOWN_MS_MAX);
+    assertThat(cluster.round().moves()).hasSize(2).allMatch(move -> move.to().isEmpty());
+
+    cluster.revive(1);
+    cluster.mode(0, NodeMode.ACTIVE);
+    cluster.settle();
+    assertThat(cluster.node(0).replicas()).as("after the cancellation").isEqualTo(2);
+
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    cluster.settle();
+    cluster.mode(0, NodeMode.ACTIVE);
+    cluster.settle();
+    assertThat(cluster.node(1).replicas()).as("after the evacuation").isEqualTo(2);
+  }
+
+  @Test
   void decommissioningReportsThatTheOtherDisksAreTooFull() {
     SimulatedBalancing cluster = withOrders(4, 1);
     cluster.fill(1, 60 * GIB);

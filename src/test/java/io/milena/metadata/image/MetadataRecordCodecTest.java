@@ -213,8 +213,9 @@ class MetadataRecordCodecTest {
       List.of(
           new BalanceRecord.ModeChanged(3, NodeMode.MAINTENANCE),
           new BalanceRecord.ModeChanged(300, NodeMode.DECOMMISSIONING),
-          new BalanceRecord.PlacementMarked(new Uuid(7, 8), List.of(0, 200), true),
-          new BalanceRecord.PlacementMarked(new Uuid(7, 8), List.of(0), false),
+          new BalanceRecord.PlacementMarked(new Uuid(7, 8), List.of(0, 200), PlacementMark.MANUAL),
+          new BalanceRecord.PlacementMarked(new Uuid(7, 8), List.of(1), PlacementMark.ADJUSTED),
+          new BalanceRecord.PlacementMarked(new Uuid(7, 8), List.of(0), PlacementMark.AUTOMATIC),
           new BalanceRecord.DirectoryRetired(new Uuid(5, 6)),
           new BalanceRecord.RebalanceChanged(2));
 
@@ -304,7 +305,8 @@ class MetadataRecordCodecTest {
     for (BalanceRecord record : BALANCE) {
       image = image.withBalance(image.balance().with(record));
     }
-    assertThat(image.balance().manualPartitions(new Uuid(7, 8))).containsExactly(200);
+    assertThat(image.balance().manual().get(new Uuid(7, 8)))
+        .isEqualTo(Map.of(1, PlacementMark.ADJUSTED, 200, PlacementMark.MANUAL));
     assertThat(MetadataRecordCodec.decodeImage(MetadataRecordCodec.encodeImage(image)))
         .isEqualTo(image);
   }

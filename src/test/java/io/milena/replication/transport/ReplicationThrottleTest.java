@@ -58,6 +58,15 @@ class ReplicationThrottleTest {
     assertThat(delayAfterReceiving()).isZero();
   }
 
+  @Test
+  void aPlannedMoveOfAManuallyPlacedPartitionIsLimited() {
+    group.submit(
+        new MetadataCommand.AlterReassignments(
+            List.of(new Reassignment(PARTITION, Optional.of(List.of(0, 1)))), true));
+    move();
+    assertThat(delayAfterSending(2)).isPositive();
+  }
+
   private void move() {
     group.submit(
         new MetadataCommand.MoveReplicas(
