@@ -16,6 +16,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeMode;
+import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.PlacementMark;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -225,6 +226,22 @@ final class BalanceRules {
         topicId,
         IntStream.range(first, first + count).boxed().toList(),
         PlacementMark.MANUAL);
+  }
+
+  /**
+   * Marks the reassignments in progress as manual when the cluster adopts the format that records
+   * the marks. The balancer cannot have started them, so it must not throttle or cancel them.
+   */
+  static void markRunningReassignments(Draft draft) {
+    MetadataImage image = draft.image();
+    for (TopicImage topic : new TreeMap<>(image.topicsById()).values()) {
+      List<Integer> reassigning =
+          topic.partitions().stream()
+              .filter(each -> image.replicaSetOf(each).isReassigning())
+              .map(PartitionImage::partition)
+              .toList();
+      mark(draft, topic.id(), reassigning, PlacementMark.MANUAL);
+    }
   }
 
   private static void mark(

@@ -216,6 +216,33 @@ class BalanceRulesTest {
     }
   }
 
+  @Test
+  void aReassignmentThatIsRunningWhenTheFormatIsRaisedCountsAsManual() {
+    group.create(topic("orders", 2, 1));
+    Uuid topicId = group.image().topic("orders").id();
+    MetadataImage image =
+        MetadataReplay.replay(
+            group.image(), new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, (short) 7));
+    DecisionContext context = new DecisionContext(Map.of(), Uuid::randomUuid);
+    for (MetadataCommand<?> command :
+        List.of(
+            new MetadataCommand.AlterReassignments(
+                List.of(new Reassignment(FIRST, Optional.of(List.of(3)))), true),
+            new MetadataCommand.UpdateFeatures(
+                List.of(
+                    new MetadataCommand.FeatureUpdate(ClusterFeatures.FORMATS, (short) 8, false)),
+                false),
+            new MetadataCommand.MoveReplicas(
+                List.of(new ReplicaMove(FIRST, List.of(3, 0), List.of()))))) {
+      image = MetadataCore.decide(image, command, context).image();
+    }
+
+    assertThat(image.replicaSetOf(image.topic(topicId).partitions().getFirst()).addingReplicas())
+        .as("the planner cannot cancel the reassignment")
+        .containsExactly(3);
+    assertThat(image.balance().manualPartitions(topicId)).containsExactly(0);
+  }
+
   /** Applies the planned membership changes, and returns the voters after each. */
   private List<Set<Integer>> voterChanges(Set<Integer> voters, int target) {
     Set<Integer> learners = new HashSet<>(group.image().nodes().keySet());
