@@ -13,7 +13,6 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -84,11 +83,8 @@ public record BalanceContext(
     return BalancePolicy.of(image, identity.staticConfig());
   }
 
-  Map<Integer, Long> downMs(MetadataImage image) {
-    return observer.downMs(image, nowMs());
-  }
-
   BalancePlanner.Goals goals(MetadataImage image, boolean rebalance) {
-    return BalancePlanner.Goals.of(image, policy(image), downMs(image), rebalance);
+    return BalancePlanner.Goals.of(
+        image, policy(image), observer.outages(image, nowMs()), rebalance);
   }
 }

@@ -89,6 +89,7 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     AtomicReference<BalanceImage> seen = new AtomicReference<>(BalanceImage.EMPTY);
     node.metadata()
         .subscribe((delta, image) -> {
+          node.observer().onImage(image, node.nowMs());
           BalanceImage now = image.balance();
           BalanceImage before = seen.getAndSet(now);
           if (!delta.nodes().isEmpty()
@@ -201,11 +202,7 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     MetadataImage image = usage.image();
     BalanceImage balance = image.balance();
     BalancePlanner.Round round =
-        BalancePlanner.next(
-            usage,
-            node.policy(image),
-            node.goals(image, balance.isRebalancing()),
-            node.downMs(image));
+        BalancePlanner.next(usage, node.policy(image), node.goals(image, balance.isRebalancing()));
     logBlockers(round);
     long activePauseMs =
         Math.max(Math.min(intervalMs, ACTIVE_PAUSE_MS), PAUSE_FACTOR * (node.nowMs() - startMs));

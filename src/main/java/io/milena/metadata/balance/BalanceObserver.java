@@ -1,30 +1,79 @@
 package io.milena.metadata.balance;
 
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.ReplicaSetImage;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
- * Tracks for how long nodes have been down and moves have made no progress. Times are milliseconds
- * on a monotonic clock, and start when this process first observes a condition. This class is
- * thread-safe.
+ * Tracks for how long nodes have been down and moves have made no progress, and which nodes have
+ * failed to store a new replica. Times are milliseconds on a monotonic clock, and start when this
+ * process first observes a condition. This class is thread-safe.
  */
 public final class BalanceObserver {
 
   static final long STALLED_MS = 120_000;
 
+  /** A node receives nothing for this long after a failure. Each further failure doubles it. */
+  static final long BACKOFF_MS_MIN = 60_000;
+
+  static final long BACKOFF_MS_MAX = 3_600_000;
+
   private record Progress(long bytesLeft, long sinceMs) {}
+
+  private record Backoff(long nodeEpoch, long durationMs, long untilMs) {}
 
   private final Map<Integer, Long> downSinceMs = new HashMap<>();
   private final Map<Integer, Progress> progress = new HashMap<>();
+  private final Map<Integer, Backoff> backoffs = new HashMap<>();
+  private Set<Integer> failedSets = Set.of();
 
   /**
-   * Returns how long each node that is registered or has replicas, but is not live, has been down.
+   * Starts a backoff for each node on which a new replica has gone offline. Call this for every
+   * image, because the failure is visible only until the planner cancels the move.
    */
-  public synchronized Map<Integer, Long> downMs(MetadataImage image, long nowMs) {
+  public synchronized void onImage(MetadataImage image, long nowMs) {
+    // A restart may have repaired the disk, and a failure long ago no longer counts.
+    backoffs
+        .entrySet()
+        .removeIf(each -> {
+          NodeImage node = image.nodes().get(each.getKey());
+          return node == null
+              || node.nodeEpoch() != each.getValue().nodeEpoch
+              || nowMs - each.getValue().untilMs > BACKOFF_MS_MAX;
+        });
+    Set<Integer> failed = new HashSet<>();
+    for (ReplicaSetImage set : image.replicaSets().values()) {
+      for (int receiver : set.addingReplicas()) {
+        NodeImage node = image.nodes().get(receiver);
+        if (node != null && set.offline().contains(receiver)) {
+          failed.add(set.id());
+          if (!failedSets.contains(set.id())) {
+            backOff(node, nowMs);
+          }
+        }
+      }
+    }
+    failedSets = failed;
+  }
+
+  private void backOff(NodeImage node, long nowMs) {
+    Backoff last = backoffs.get(node.id());
+    // The batches that were running together count as one failure.
+    if (last == null || nowMs >= last.untilMs) {
+      long durationMs =
+          last == null ? BACKOFF_MS_MIN : Math.min(2 * last.durationMs, BACKOFF_MS_MAX);
+      backoffs.put(node.id(), new Backoff(node.nodeEpoch(), durationMs, nowMs + durationMs));
+    }
+  }
+
+  /** Returns the nodes that are down or in a backoff. */
+  public synchronized Outages outages(MetadataImage image, long nowMs) {
     Set<Integer> down = new HashSet<>(image.nodes().keySet());
     image.replicaSets().values().stream()
         .filter(set -> !image.isEmpty(set))
@@ -33,7 +82,12 @@ public final class BalanceObserver {
     downSinceMs.keySet().retainAll(down);
     Map<Integer, Long> downMs = new HashMap<>();
     down.forEach(node -> downMs.put(node, nowMs - downSinceMs.computeIfAbsent(node, _ -> nowMs)));
-    return downMs;
+    Set<Integer> failing =
+        backoffs.entrySet().stream()
+            .filter(each -> nowMs < each.getValue().untilMs)
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet());
+    return new Outages(downMs, failing);
   }
 
   /**

@@ -31,26 +31,28 @@ public final class BalancePlanner {
    *
    * @param leaving the nodes that must lose all their replicas
    * @param rebalance whether to even out the other nodes
+   * @param outages the nodes that cannot receive replicas
    */
-  public record Goals(Set<Integer> leaving, boolean rebalance) {
+  public record Goals(Set<Integer> leaving, boolean rebalance, Outages outages) {
 
     /**
      * Returns the current goals. The replicas of an unregistered node wait for a replacement with
      * the same ID, unless a rebalance runs or the node has been down for too long.
-     *
-     * @param downMs how long each node that is not live has been down
      */
     public static Goals of(
-        MetadataImage image, BalancePolicy policy, Map<Integer, Long> downMs, boolean rebalance) {
+        MetadataImage image, BalancePolicy policy, Outages outages, boolean rebalance) {
       Set<Integer> leaving = new TreeSet<>(image.balance().modes().keySet());
       leaving.removeIf(node -> !image.balance().isDecommissioning(node));
-      downMs.forEach((node, ms) -> {
-        boolean isLost = policy.isGivenUp(ms) || (rebalance && !image.nodes().containsKey(node));
-        if (isLost && image.balance().mode(node) != NodeMode.MAINTENANCE) {
-          leaving.add(node);
-        }
-      });
-      return new Goals(leaving, rebalance);
+      outages
+          .downMs()
+          .forEach((node, ms) -> {
+            boolean isLost =
+                policy.isGivenUp(ms) || (rebalance && !image.nodes().containsKey(node));
+            if (isLost && image.balance().mode(node) != NodeMode.MAINTENANCE) {
+              leaving.add(node);
+            }
+          });
+      return new Goals(leaving, rebalance, outages);
     }
   }
 
@@ -61,7 +63,7 @@ public final class BalancePlanner {
 
   private BalancePlanner(
       ClusterUsage usage, BalancePolicy policy, Goals goals, boolean isForecast) {
-    this.model = new ClusterModel(usage, policy, goals.leaving());
+    this.model = new ClusterModel(usage, policy, goals.leaving(), goals.outages().failing());
     this.goals = goals;
     this.batches = new Batches(model, isForecast);
     this.evacuation = new Evacuation(model, batches);
@@ -94,16 +96,11 @@ public final class BalancePlanner {
       boolean isBalanced,
       List<String> blockers) {}
 
-  /**
-   * Plans the next batches.
-   *
-   * @param downMs how long each node that is not live has been down
-   */
-  public static Round next(
-      ClusterUsage usage, BalancePolicy policy, Goals goals, Map<Integer, Long> downMs) {
+  /** Plans the next batches. */
+  public static Round next(ClusterUsage usage, BalancePolicy policy, Goals goals) {
     BalancePlanner planner = new BalancePlanner(usage, policy, goals, false);
     List<ReplicaMove> moves = new ArrayList<>(planner.batches.moves());
-    moves.addAll(planner.cancellations(downMs));
+    moves.addAll(planner.cancellations());
     boolean isBalanced =
         moves.isEmpty() && planner.automatic().findAny().isEmpty() && planner.awaited().isEmpty();
     return new Round(moves, planner.bytesLeftBySet(), isBalanced, planner.blockers());
@@ -140,7 +137,8 @@ public final class BalancePlanner {
 
   private boolean isAdvancing(ClusterModel.Reassigning move) {
     return move.set.leader() != ReplicaSetImage.NO_LEADER
-        && move.set.addingReplicas().stream().allMatch(model.image::canLead);
+        && move.set.addingReplicas().stream().allMatch(model.image::canLead)
+        && Collections.disjoint(move.set.addingReplicas(), move.set.offline());
   }
 
   private Map<Integer, Long> bytesLeftBySet() {
@@ -151,7 +149,7 @@ public final class BalancePlanner {
    * Cancels the replacements whose receiver has failed or is leaving. A change of the replication
    * factor is never cancelled, because nothing would start it again.
    */
-  private List<ReplicaMove> cancellations(Map<Integer, Long> downMs) {
+  private List<ReplicaMove> cancellations() {
     return automatic()
         .filter(move -> move.set.addingReplicas().size() == move.set.removingReplicas().size())
         .filter(move -> move.set.leader() != ReplicaSetImage.NO_LEADER)
@@ -160,7 +158,7 @@ public final class BalancePlanner {
                 .anyMatch(node ->
                     goals.leaving().contains(node)
                         || move.set.offline().contains(node)
-                        || downMs.getOrDefault(node, 0L) >= RECEIVER_DOWN_MS_MAX))
+                        || goals.outages().downMs().getOrDefault(node, 0L) >= RECEIVER_DOWN_MS_MAX))
         .flatMap(move ->
             move.partitions.stream()
                 .map(each -> new ReplicaMove(each, move.set.replicas(), List.of())))
@@ -170,10 +168,10 @@ public final class BalancePlanner {
   /** Describes the temporary conditions that keep a rebalance from finishing. */
   private List<String> awaited() {
     List<String> reasons = new ArrayList<>();
-    for (NodeModel node : model.nodes(Role.UNAVAILABLE)) {
+    for (NodeModel node : model.nodes(Role.UNAVAILABLE, Role.FAILING)) {
       reasons.add(
-          "The rebalance is waiting for node %d, which is down, in maintenance or not responding"
-              .formatted(node.id));
+          "The rebalance is waiting for node %d, which %s"
+              .formatted(node.id, model.unavailability(node.id)));
     }
     boolean isCatchingUp =
         model.image.replicaSets().values().stream()
@@ -199,9 +197,14 @@ public final class BalancePlanner {
                 + move.partitions.getFirst());
       } else if (!move.isManual && !isAdvancing(move)) {
         blockers.add(
-            "The move of %s is waiting for a node that is down: start the node, or cancel the reassignment"
+            "The move of %s is waiting for a replica that is down or offline: start or repair its node, or cancel the reassignment"
                 .formatted(move.partitions.getFirst()));
       }
+    }
+    for (NodeModel node : model.nodes(Role.FAILING)) {
+      blockers.add(
+          "A new replica went offline on node %d, so moves to that node are retried with a backoff of up to an hour: check its log and its disks, and restart it to retry at once"
+              .formatted(node.id));
     }
     if (goals.rebalance()) {
       blockers.addAll(awaited());

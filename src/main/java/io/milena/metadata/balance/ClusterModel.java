@@ -3,6 +3,7 @@ package io.milena.metadata.balance;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -54,6 +55,7 @@ final class ClusterModel {
 
   private final ClusterUsage usage;
   private final Set<Integer> leaving;
+  private final Set<Integer> failing;
   private final Map<Integer, NodeModel> nodes = new TreeMap<>();
   private final Map<Integer, Reassigning> reassigning = new TreeMap<>();
 
@@ -61,12 +63,15 @@ final class ClusterModel {
    * Builds the model in one pass over all partitions.
    *
    * @param leaving the nodes whose replicas must move
+   * @param failing the nodes that are in a backoff
    */
-  ClusterModel(ClusterUsage usage, BalancePolicy policy, Set<Integer> leaving) {
+  ClusterModel(
+      ClusterUsage usage, BalancePolicy policy, Set<Integer> leaving, Set<Integer> failing) {
     this.usage = usage;
     this.image = usage.image();
     this.policy = policy;
     this.leaving = leaving;
+    this.failing = failing;
     image.nodes().keySet().forEach(this::node);
     Map<Integer, PartitionGroup> groups = new HashMap<>();
     for (ReplicaSetImage set : new TreeMap<>(image.replicaSets()).values()) {
@@ -184,9 +189,21 @@ final class ClusterModel {
     if (image.nodes().containsKey(id) && CordonedDirs.isNodeCordoned(image, id)) {
       return NodeModel.Role.CORDONED;
     }
-    return image.shouldLead(id) && !usage.volumes(id).isEmpty()
-        ? NodeModel.Role.AVAILABLE
-        : NodeModel.Role.UNAVAILABLE;
+    if (!image.shouldLead(id) || usage.volumes(id).isEmpty()) {
+      return NodeModel.Role.UNAVAILABLE;
+    }
+    return failing.contains(id) ? NodeModel.Role.FAILING : NodeModel.Role.AVAILABLE;
+  }
+
+  /** Explains why an unavailable or failing node receives no replicas, to follow "which". */
+  String unavailability(int id) {
+    if (image.balance().mode(id) == NodeMode.MAINTENANCE) {
+      return "is in maintenance";
+    }
+    if (!image.canLead(id)) {
+      return "is down";
+    }
+    return failing.contains(id) ? "failed to store a new replica" : "is not responding";
   }
 
   /** Returns the nodes with any of the given roles, by ID. */

@@ -92,7 +92,7 @@ final class Evacuation {
   private List<NodeModel> candidates(PartitionGroup group, NodeModel from) {
     List<Integer> staying = group.replicas.stream().filter(id -> id != from.id).toList();
     List<NodeModel> others =
-        model.nodes(Role.AVAILABLE, Role.UNAVAILABLE).stream()
+        model.nodes(Role.AVAILABLE, Role.UNAVAILABLE, Role.FAILING).stream()
             .filter(node ->
                 !group.replicas.contains(node.id) && model.image.nodes().containsKey(node.id))
             .toList();
@@ -134,8 +134,9 @@ final class Evacuation {
       blockers.add(noRoom(from.id, model.policy));
     } else {
       blockers.add(
-          "Replicas of node %d are waiting for node %d, which is down or in maintenance"
-              .formatted(from.id, unavailable.getFirst()));
+          "Replicas of node %d are waiting for node %d, which %s"
+              .formatted(
+                  from.id, unavailable.getFirst(), model.unavailability(unavailable.getFirst())));
     }
   }
 

@@ -14,6 +14,8 @@ final class NodeModel {
     CORDONED,
     /** The node is down, in maintenance, or has not reported its usage. It keeps its replicas. */
     UNAVAILABLE,
+    /** A new replica went offline on the node, so it receives none until its backoff expires. */
+    FAILING,
     /** All replicas of the node move to other nodes. */
     LEAVING
   }

@@ -54,7 +54,7 @@ final class Rebalancing {
 
   /** Plans moves off the disks that are above the limit. */
   void relieveDisks() {
-    for (NodeModel from : model.nodes(Role.AVAILABLE, Role.CORDONED)) {
+    for (NodeModel from : model.nodes(Role.AVAILABLE, Role.CORDONED, Role.FAILING)) {
       boolean isMoving = true;
       while (isMoving && from.bytesAbove(model.policy.diskMaxPercent()) > 0) {
         isMoving =

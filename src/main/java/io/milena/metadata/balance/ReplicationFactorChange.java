@@ -50,7 +50,8 @@ public final class ReplicationFactorChange {
     if (topic == null) {
       throw Errors.UNKNOWN_TOPIC_OR_PARTITION.exception("Topic " + name + " does not exist");
     }
-    ClusterModel model = new ClusterModel(usage, BalancePolicy.of(image, nodeConfig), Set.of());
+    ClusterModel model =
+        new ClusterModel(usage, BalancePolicy.of(image, nodeConfig), Set.of(), Set.of());
     ReplicationFactorChange change = new ReplicationFactorChange(model, topic, factor);
     change.checkSettings(nodeConfig);
     List<ReplicaMove> moves = new ArrayList<>();

@@ -178,6 +178,41 @@ class BalancePlannerTest {
   }
 
   @Test
+  void movesToAFailingDiskAreRetriedWithABackoffUntilItsNodeRestarts() {
+    SimulatedBalancing cluster = withOrders(3, 1);
+    cluster.join(3, "rack0", DISK, 0);
+    for (int minutes : List.of(1, 2, 4, 8, 16, 32, 60, 60)) {
+      cluster.advance(1);
+      assertThat(cluster.round().moves()).as("the next attempt").isNotEmpty();
+      cluster.failNewReplicas(3);
+      assertThat(cluster.round().moves()).isNotEmpty().allMatch(move -> move.to().isEmpty());
+
+      cluster.advance(minutes * 60_000L - 1);
+      int started = cluster.started.size();
+      assertThat(cluster.settle().blockers()).anyMatch(each -> each.contains("offline on node 3"));
+      assertThat(cluster.started).as("within %d minute(s)", minutes).hasSize(started);
+    }
+
+    cluster.kill(3);
+    cluster.join(3, "rack0", DISK, 0);
+    cluster.settle();
+    assertThat(cluster.node(3).replicas()).isEqualTo(18);
+  }
+
+  @Test
+  void anEvacuationAvoidsAFailingDisk() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(3, 1, DISK);
+    cluster.create(MetadataFixture.topic("single", Map.of(0, List.of(0))), () -> GIB);
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    int receiver = cluster.round().moves().getFirst().to().getFirst();
+    cluster.failNewReplicas(receiver);
+
+    cluster.settle();
+
+    assertThat(cluster.setOf("single", 0).replicas()).containsExactly(3 - receiver);
+  }
+
+  @Test
   void aManualPlacementSurvivesACancelledAndACompletedEvacuation() {
     SimulatedBalancing cluster = SimulatedBalancing.withNodes(2, 1, DISK);
     cluster.create(

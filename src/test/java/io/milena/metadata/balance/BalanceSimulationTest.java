@@ -56,13 +56,14 @@ class BalanceSimulationTest {
     cluster.check = (usage, round) -> checkRound(cluster, usage, round);
     for (int step = 0; step < 30; step++) {
       int node = random.nextInt(nodes);
-      switch (random.nextInt(14)) {
+      switch (random.nextInt(15)) {
         case 0, 1 -> join(cluster, nodes++, racks, random);
         case 2 -> cluster.mode(node, NodeMode.values()[random.nextInt(3)]);
         case 3 -> cluster.kill(node);
         case 4, 5 -> cluster.revive(node);
         case 6 -> cluster.fill(node, random.nextLong(100 * GIB));
         case 7 -> cluster.submit(new MetadataCommand.StartRebalance(false));
+        case 8 -> cluster.failNewReplicas(node);
         default -> cluster.advance(random.nextInt(40_000));
       }
       cluster.round();
@@ -84,6 +85,8 @@ class BalanceSimulationTest {
         cluster.mode(node, NodeMode.ACTIVE);
       }
     }
+    cluster.round(); // This cancels the moves that have failed.
+    cluster.advance(BalanceObserver.BACKOFF_MS_MAX);
     cluster.submit(new MetadataCommand.StartRebalance(false));
     Set<List<List<Integer>>> seen = new HashSet<>();
     cluster.check =

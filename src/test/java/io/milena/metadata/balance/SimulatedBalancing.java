@@ -10,6 +10,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.command.MetadataCommand.ReplicaMove;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
@@ -41,7 +43,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * A cluster of the real planner and the real metadata rules, with simulated disks and replication.
- * Nothing but the metadata image is carried from one round to the next, as after a failover.
+ * Only the metadata image and the observer, which every node has, are carried from one round to the
+ * next, as after a failover.
  */
 final class SimulatedBalancing {
 
@@ -87,6 +90,7 @@ final class SimulatedBalancing {
   <R extends MetadataReply> R submit(MetadataCommand<R> command) {
     Decision<?> decision = MetadataCore.decide(image, command, context);
     image = decision.image();
+    observer.onImage(image, nowMs);
     return (R) decision.reply();
   }
 
@@ -117,6 +121,20 @@ final class SimulatedBalancing {
 
   void revive(int id) {
     submit(new MetadataCommand.UnfenceNode(id, image.nodes().get(id).nodeEpoch()));
+  }
+
+  /** Takes the replicas offline that a node is receiving, as a failing disk does. */
+  void failNewReplicas(int id) {
+    List<TopicPartitions> failed = new ArrayList<>();
+    for (TopicImage topic : new TreeMap<>(image.topicsByName()).values()) {
+      List<Integer> partitions =
+          topic.partitions().stream()
+              .filter(each -> image.replicaSetOf(each).addingReplicas().contains(id))
+              .map(PartitionImage::partition)
+              .toList();
+      failed.add(new TopicPartitions(topic.id(), partitions));
+    }
+    submit(new MetadataCommand.ReportOffline(id, epoch(id), failed, false));
   }
 
   MetadataReply.Done mode(int id, NodeMode mode) {
@@ -211,7 +229,7 @@ final class SimulatedBalancing {
 
   private BalancePlanner.Goals goals() {
     return BalancePlanner.Goals.of(
-        image, policy(), observer.downMs(image, nowMs), image.balance().isRebalancing());
+        image, policy(), observer.outages(image, nowMs), image.balance().isRebalancing());
   }
 
   BalancePlanner.Forecast forecast() {
@@ -229,8 +247,7 @@ final class SimulatedBalancing {
   /** Plans a round and submits its moves, as the actor does. */
   BalancePlanner.Round round() {
     ClusterUsage usage = usage();
-    BalancePlanner.Round round =
-        BalancePlanner.next(usage, policy(), goals(), observer.downMs(image, nowMs));
+    BalancePlanner.Round round = BalancePlanner.next(usage, policy(), goals());
     check.accept(usage, round);
     assertThat(submit(new MetadataCommand.MoveReplicas(round.moves())).results())
         .allMatch(each -> each.isDone());
@@ -267,7 +284,7 @@ final class SimulatedBalancing {
   private void catchUp(ReplicaSetImage set) {
     List<MetadataCommand.InSyncReplica> isr =
         set.replicas().stream()
-            .filter(image::canLead)
+            .filter(node -> image.canLead(node) && !set.offline().contains(node))
             .map(node -> new MetadataCommand.InSyncReplica(node, epoch(node)))
             .toList();
     if (isr.size() > set.isr().size()) {
