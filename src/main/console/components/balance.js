@@ -69,7 +69,7 @@ const isDrained = node => node.mode === 'decommissioning' && node.live && !node.
 
 /** Shows the result of polling /cluster/balance. */
 export const Balance = ({ of: { view, failure } }) => html`
-  <${Section} title="Balance" actions=${view && html`<${Rebalance} isRunning=${view.rebalancing} />`}>
+  <${Section} title="Balance" actions=${view && html`<${Rebalance} isRunning=${view.rebalancing || view.paused_for.length > 0} />`}>
     ${failure && html`<p class="notice warning">${failure.message}</p>`}
     ${
       view &&

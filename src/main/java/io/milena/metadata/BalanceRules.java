@@ -118,6 +118,16 @@ final class BalanceRules {
     return draft.decided(DONE);
   }
 
+  static Decision<MetadataReply.Done> pauseRebalance(
+      MetadataImage image, MetadataCommand.PauseRebalance command) {
+    Draft draft = new Draft(image);
+    if (image.balance().isRebalancing()
+        && command.requests() == image.balance().rebalanceRequests()) {
+      add(draft, new BalanceRecord.RebalanceChanged(command.requests(), command.awaitedNodes()));
+    }
+    return draft.decided(DONE);
+  }
+
   static Decision<MetadataReply.Done> endRebalance(
       MetadataImage image, MetadataCommand.EndRebalance command) {
     Draft draft = new Draft(image);
@@ -125,7 +135,7 @@ final class BalanceRules {
         command.requests() == MetadataCommand.EndRebalance.ANY
             || command.requests() == image.balance().rebalanceRequests();
     if (image.balance().isRebalancing() && isCurrent) {
-      add(draft, new BalanceRecord.RebalanceChanged(0));
+      add(draft, new BalanceRecord.RebalanceChanged(0, List.of()));
     }
     return draft.decided(DONE);
   }
@@ -150,7 +160,10 @@ final class BalanceRules {
   }
 
   private static void requestRebalance(Draft draft) {
-    add(draft, new BalanceRecord.RebalanceChanged(draft.image().balance().rebalanceRequests() + 1));
+    add(
+        draft,
+        new BalanceRecord.RebalanceChanged(
+            draft.image().balance().rebalanceRequests() + 1, List.of()));
   }
 
   /**

@@ -47,6 +47,7 @@ public final class MetadataCore {
       case MetadataCommand.MoveReplicas move -> BalanceRules.move(image, move);
       case MetadataCommand.ChangeNodeMode change -> BalanceRules.changeMode(image, change, context);
       case MetadataCommand.StartRebalance start -> BalanceRules.startRebalance(image, start);
+      case MetadataCommand.PauseRebalance pause -> BalanceRules.pauseRebalance(image, pause);
       case MetadataCommand.EndRebalance end -> BalanceRules.endRebalance(image, end);
       case MetadataCommand.AllocateProducerIds allocate ->
           NodeRules.allocateProducerIds(image, allocate);

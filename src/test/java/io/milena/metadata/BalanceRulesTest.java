@@ -189,6 +189,8 @@ class BalanceRulesTest {
     assertThat(group.image().balance().isRebalancing()).as("after a restart").isFalse();
     group.start(4, Optional.empty());
     group.start(5, Optional.empty());
+    group.submit(new MetadataCommand.PauseRebalance(1, List.of(0)));
+    assertThat(group.image().balance().awaitedNodes()).isEmpty();
     group.submit(new MetadataCommand.EndRebalance(1));
     assertThat(group.image().balance().isRebalancing()).isTrue();
     group.submit(new MetadataCommand.EndRebalance(2));

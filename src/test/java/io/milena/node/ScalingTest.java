@@ -131,7 +131,10 @@ class ScalingTest {
     assertThat(node(2).leads()).isZero();
     assertThat(run(ExitCode.OK, "cluster")).contains("maintenance: node 2");
     run(ExitCode.CONFLICT, "cluster", "decommission", "2", "--cancel");
+    assertThat(run(ExitCode.CONFLICT, "cluster", "rebalance"))
+        .contains("paused for node 2, which is in maintenance");
     run(ExitCode.OK, "cluster", "maintenance", "2", "--end");
+    Await.until(() -> !survivor().image().balance().isRebalancing(), "the rebalance has finished");
     Await.until(() -> node(2).leads() > 0, "leadership has returned");
   }
 

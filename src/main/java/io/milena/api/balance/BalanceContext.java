@@ -7,6 +7,7 @@ import io.milena.common.Clock;
 import io.milena.metadata.balance.BalanceObserver;
 import io.milena.metadata.balance.BalancePlanner;
 import io.milena.metadata.balance.BalancePolicy;
+import io.milena.metadata.balance.Outages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
@@ -83,8 +84,11 @@ public record BalanceContext(
     return BalancePolicy.of(image, identity.staticConfig());
   }
 
-  BalancePlanner.Goals goals(MetadataImage image, boolean rebalance) {
-    return BalancePlanner.Goals.of(
-        image, policy(image), observer.outages(image, nowMs()), rebalance);
+  BalancePlanner.Goals goals(MetadataImage image) {
+    return BalancePlanner.Goals.of(image, policy(image), outages(image));
+  }
+
+  Outages outages(MetadataImage image) {
+    return observer.outages(image, nowMs());
   }
 }

@@ -51,8 +51,7 @@ public final class BalanceOperations {
   public CompletionStage<BalanceStatus> status(Caller caller) {
     caller.requireOnCluster(AclOperation.DESCRIBE);
     MetadataImage image = image();
-    return forecast(image, node.goals(image, image.balance().isRebalancing()))
-        .thenApply(this::withStall);
+    return forecast(image, node.goals(image)).thenApply(this::withStall);
   }
 
   /**
@@ -63,8 +62,8 @@ public final class BalanceOperations {
   public CompletionStage<BalanceStatus> previewRebalance(Caller caller, boolean includesManual) {
     caller.requireOnCluster(AclOperation.DESCRIBE);
     MetadataImage image = decide(image(), new MetadataCommand.StartRebalance(includesManual));
-    boolean isRunning = image().balance().isRebalancing();
-    return forecast(image, node.goals(image, true))
+    boolean isRunning = node.goals(image()).rebalance();
+    return forecast(image, node.goals(image))
         .thenApply(forecast -> forecast.status().with(isRunning, List.of()));
   }
 
@@ -102,7 +101,9 @@ public final class BalanceOperations {
   }
 
   private CompletionStage<?> requireRoom(MetadataImage image, int nodeId) {
-    return forecast(image, node.goals(image, false))
+    return forecast(
+            image,
+            BalancePlanner.Goals.withoutRebalance(image, node.policy(image), node.outages(image)))
         .thenAccept(forecast -> {
           String lack = forecast.lackOfRoom().get(nodeId);
           if (lack != null) {

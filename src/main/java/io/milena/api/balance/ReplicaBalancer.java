@@ -122,7 +122,7 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     }
     MetadataImage image = node.metadata().image();
     // Every node observes, so that down times survive a failover.
-    BalancePlanner.Goals goals = node.goals(image, image.balance().isRebalancing());
+    BalancePlanner.Goals goals = node.goals(image);
     checkIn(intervalMs);
     if (!isPlanner(image)) {
       return;
@@ -200,9 +200,7 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     }
     long startMs = node.nowMs();
     MetadataImage image = usage.image();
-    BalanceImage balance = image.balance();
-    BalancePlanner.Round round =
-        BalancePlanner.next(usage, node.policy(image), node.goals(image, balance.isRebalancing()));
+    BalancePlanner.Round round = BalancePlanner.next(usage, node.policy(image), node.goals(image));
     logBlockers(round);
     long activePauseMs =
         Math.max(Math.min(intervalMs, ACTIVE_PAUSE_MS), PAUSE_FACTOR * (node.nowMs() - startMs));
@@ -211,11 +209,15 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
       return submit(round.moves())
           .thenApply(isAnyStarted -> isAnyStarted ? activePauseMs : intervalMs);
     }
-    if (round.isBalanced() && balance.isRebalancing()) {
-      LOG.info("The rebalance has finished");
-      return node.metadata()
-          .submit(new MetadataCommand.EndRebalance(balance.rebalanceRequests()))
-          .thenApply(_ -> intervalMs);
+    if (round.conclusion().isPresent()) {
+      MetadataCommand<MetadataReply.Done> conclusion = round.conclusion().get();
+      if (conclusion instanceof MetadataCommand.PauseRebalance pause) {
+        LOG.warn(
+            "The rebalance is paused until one of nodes {} is available", pause.awaitedNodes());
+      } else {
+        LOG.info("The rebalance has finished");
+      }
+      return node.metadata().submit(conclusion).thenApply(_ -> intervalMs);
     }
     return CompletableFuture.completedStage(
         round.bytesLeftBySet().isEmpty() ? intervalMs : activePauseMs);

@@ -26,7 +26,9 @@ import picocli.CommandLine.Option;
     footer = {
       "  bin/milena cluster rebalance --dry-run",
       "  bin/milena cluster rebalance",
-      "  bin/milena cluster rebalance --status"
+      "  bin/milena cluster rebalance --status",
+      "",
+      "Exit codes: 0 success, 5 the rebalance is paused until an unavailable node returns."
     })
 final class RebalanceCommand implements Callable<Integer> {
 
@@ -67,7 +69,8 @@ final class RebalanceCommand implements Callable<Integer> {
     BalanceClient client = new BalanceClient(connection, output);
     if (isStatus) {
       BalanceStatus status = client.status();
-      print(client, status.rebalancing() ? "rebalancing: " : "", status);
+      String idle = status.pausedFor().isEmpty() ? "" : "paused: ";
+      print(client, status.rebalancing() ? "rebalancing: " : idle, status);
     } else if (isCancel) {
       client.send(new BalanceApi.CancelRebalance(), "cancel the rebalance");
       client.printResult("cancelled: the rebalance", client.status());
@@ -85,7 +88,14 @@ final class RebalanceCommand implements Callable<Integer> {
     } else if (isDetached) {
       print(client, "started: ", client.status());
     } else {
-      client.printWithNodes("ended: the rebalance", client.await(status -> !status.rebalancing()));
+      BalanceStatus status = client.await(each -> !each.rebalancing());
+      if (!status.pausedFor().isEmpty()) {
+        throw new CliException(
+            ExitCode.CONFLICT,
+            "the rebalance is incomplete, because node(s) %s are unavailable. The cluster continues it when they return"
+                .formatted(status.pausedFor()));
+      }
+      client.printWithNodes("ended: the rebalance", status);
     }
   }
 

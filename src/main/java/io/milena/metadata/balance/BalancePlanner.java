@@ -1,7 +1,9 @@
 package io.milena.metadata.balance;
 
 import io.milena.metadata.balance.NodeModel.Role;
+import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ReplicaMove;
+import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -10,6 +12,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -22,9 +25,10 @@ import java.util.stream.Stream;
 public final class BalancePlanner {
 
   /**
-   * A move to a node that has been down for this long is cancelled, so that it can be replanned.
+   * A node that has been down for this long is no longer assumed to be restarting. Moves to it are
+   * cancelled, so that they can be replanned, and a rebalance that waits only for it is paused.
    */
-  static final long RECEIVER_DOWN_MS_MAX = 60_000;
+  static final long RESTART_MS_MAX = 60_000;
 
   /**
    * The purposes for which replicas move.
@@ -39,20 +43,40 @@ public final class BalancePlanner {
      * Returns the current goals. The replicas of an unregistered node wait for a replacement with
      * the same ID, unless a rebalance runs or the node has been down for too long.
      */
-    public static Goals of(
-        MetadataImage image, BalancePolicy policy, Outages outages, boolean rebalance) {
+    public static Goals of(MetadataImage image, BalancePolicy policy, Outages outages) {
+      Goals other = withoutRebalance(image, policy, outages);
+      List<Integer> awaited = image.balance().awaitedNodes();
+      boolean isPaused =
+          !awaited.isEmpty() && awaited.stream().allMatch(node -> other.isAbsent(image, node));
+      if (!image.balance().isRebalancing() || isPaused) {
+        return other;
+      }
+      Set<Integer> leaving = new TreeSet<>(outages.downMs().keySet());
+      leaving.removeAll(image.nodes().keySet());
+      leaving.addAll(other.leaving);
+      return new Goals(leaving, true, outages);
+    }
+
+    /** Returns the goals that apply whether or not a rebalance runs. */
+    public static Goals withoutRebalance(
+        MetadataImage image, BalancePolicy policy, Outages outages) {
       Set<Integer> leaving = new TreeSet<>(image.balance().modes().keySet());
       leaving.removeIf(node -> !image.balance().isDecommissioning(node));
       outages
           .downMs()
           .forEach((node, ms) -> {
-            boolean isLost =
-                policy.isGivenUp(ms) || (rebalance && !image.nodes().containsKey(node));
-            if (isLost && image.balance().mode(node) != NodeMode.MAINTENANCE) {
+            if (policy.isGivenUp(ms) && image.balance().mode(node) != NodeMode.MAINTENANCE) {
               leaving.add(node);
             }
           });
-      return new Goals(leaving, rebalance, outages);
+      return new Goals(leaving, false, outages);
+    }
+
+    /** Returns whether a node is down, in maintenance or failing, but is expected to return. */
+    private boolean isAbsent(MetadataImage image, int node) {
+      return image.nodes().containsKey(node)
+          && !leaving.contains(node)
+          && (!image.shouldLead(node) || outages.failing().contains(node));
     }
   }
 
@@ -87,13 +111,13 @@ public final class BalancePlanner {
    *
    * @param moves the moves to start or cancel now
    * @param bytesLeftBySet the bytes that remain to be copied in each set that Milena is moving
-   * @param isBalanced whether a rebalance has nothing left to do or to wait for
+   * @param conclusion the command that ends or pauses the rebalance, if it has nothing left to do
    * @param blockers the reasons why replicas do not move
    */
   public record Round(
       List<ReplicaMove> moves,
       Map<Integer, Long> bytesLeftBySet,
-      boolean isBalanced,
+      Optional<MetadataCommand<MetadataReply.Done>> conclusion,
       List<String> blockers) {}
 
   /** Plans the next batches. */
@@ -101,9 +125,11 @@ public final class BalancePlanner {
     BalancePlanner planner = new BalancePlanner(usage, policy, goals, false);
     List<ReplicaMove> moves = new ArrayList<>(planner.batches.moves());
     moves.addAll(planner.cancellations());
-    boolean isBalanced =
-        moves.isEmpty() && planner.automatic().findAny().isEmpty() && planner.awaited().isEmpty();
-    return new Round(moves, planner.bytesLeftBySet(), isBalanced, planner.blockers());
+    return new Round(
+        moves,
+        planner.bytesLeftBySet(),
+        goals.rebalance() && moves.isEmpty() ? planner.conclusion() : Optional.empty(),
+        planner.blockers());
   }
 
   /**
@@ -158,11 +184,39 @@ public final class BalancePlanner {
                 .anyMatch(node ->
                     goals.leaving().contains(node)
                         || move.set.offline().contains(node)
-                        || goals.outages().downMs().getOrDefault(node, 0L) >= RECEIVER_DOWN_MS_MAX))
+                        || goals.outages().downMs().getOrDefault(node, 0L) >= RESTART_MS_MAX))
         .flatMap(move ->
             move.partitions.stream()
                 .map(each -> new ReplicaMove(each, move.set.replicas(), List.of())))
         .toList();
+  }
+
+  /** Decides whether a rebalance that has no further moves to start ends, pauses or waits. */
+  private Optional<MetadataCommand<MetadataReply.Done>> conclusion() {
+    if (automatic().anyMatch(this::isAdvancing) || isSettling()) {
+      return Optional.empty();
+    }
+    int requests = model.image.balance().rebalanceRequests();
+    List<Integer> awaited =
+        model.nodes(Role.UNAVAILABLE, Role.FAILING).stream().map(node -> node.id).toList();
+    if (awaited.isEmpty()) {
+      // A move that still waits for its source completes without the rebalance.
+      return Optional.of(new MetadataCommand.EndRebalance(requests));
+    }
+    return awaited.stream()
+            .allMatch(node -> goals.isAbsent(model.image, node) && !mayBeRestarting(node))
+        ? Optional.of(new MetadataCommand.PauseRebalance(requests, awaited))
+        : Optional.empty();
+  }
+
+  private boolean mayBeRestarting(int node) {
+    Long downMs = goals.outages().downMs().get(node);
+    return downMs != null && downMs < RESTART_MS_MAX;
+  }
+
+  /** Returns the nodes for which the rebalance is paused, or none if it is not paused. */
+  private List<Integer> pausedFor() {
+    return goals.rebalance() ? List.of() : model.image.balance().awaitedNodes();
   }
 
   /** Describes the temporary conditions that keep a rebalance from finishing. */
@@ -173,15 +227,19 @@ public final class BalancePlanner {
           "The rebalance is waiting for node %d, which %s"
               .formatted(node.id, model.unavailability(node.id)));
     }
-    boolean isCatchingUp =
-        model.image.replicaSets().values().stream()
-            .filter(set -> !set.isReassigning() && !model.image.isEmpty(set))
-            .filter(set -> set.leader() != ReplicaSetImage.NO_LEADER)
-            .anyMatch(set -> set.replicas().stream().anyMatch(node -> isCatchingUp(set, node)));
-    if (isCatchingUp || !model.isComplete()) {
+    if (isSettling()) {
       reasons.add("The rebalance is waiting for replicas to be in sync and to report their sizes");
     }
     return reasons;
+  }
+
+  /** Returns whether a live node has yet to catch up or to report its usage. */
+  private boolean isSettling() {
+    return !model.isComplete()
+        || model.image.replicaSets().values().stream()
+            .filter(set -> !set.isReassigning() && !model.image.isEmpty(set))
+            .filter(set -> set.leader() != ReplicaSetImage.NO_LEADER)
+            .anyMatch(set -> set.replicas().stream().anyMatch(node -> isCatchingUp(set, node)));
   }
 
   private boolean isCatchingUp(ReplicaSetImage set, int node) {
@@ -209,6 +267,11 @@ public final class BalancePlanner {
     if (goals.rebalance()) {
       blockers.addAll(awaited());
     }
+    for (int node : pausedFor()) {
+      blockers.add(
+          "The rebalance is paused for node %d, which %s. It continues when the node is available or is decommissioned"
+              .formatted(node, model.unavailability(node)));
+    }
     int percent = model.policy.diskMaxPercent() - Rebalancing.DISK_HEADROOM_PERCENT;
     List<NodeModel> available = model.nodes(Role.AVAILABLE);
     for (NodeModel node : available) {
@@ -232,7 +295,8 @@ public final class BalancePlanner {
             .max()
             .orElse(0);
     return new BalanceStatus(
-        model.image.balance().isRebalancing(),
+        goals.rebalance(),
+        pausedFor(),
         moving,
         moving + batches.plannedMoves(),
         nodes.stream().mapToLong(node -> node.incomingBytes).sum(),

@@ -8,7 +8,8 @@ import java.util.stream.Stream;
  * The progress of replica balancing. The figures for the remaining work are estimates, because the
  * plan is revised after every batch.
  *
- * @param rebalancing whether a rebalance is in progress
+ * @param rebalancing whether a rebalance is in progress and not paused
+ * @param pausedFor the unavailable nodes for which a rebalance is paused; otherwise empty
  * @param moving the number of partitions that Milena is moving now
  * @param movesLeft the number of partition moves that remain, including those in progress
  * @param bytesLeft the bytes that remain to be copied
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
  */
 public record BalanceStatus(
     boolean rebalancing,
+    List<Integer> pausedFor,
     int moving,
     int movesLeft,
     long bytesLeft,
@@ -58,6 +60,7 @@ public record BalanceStatus(
   public BalanceStatus with(boolean isRebalancing, List<String> moreBlockers) {
     return new BalanceStatus(
         isRebalancing,
+        pausedFor,
         moving,
         movesLeft,
         bytesLeft,

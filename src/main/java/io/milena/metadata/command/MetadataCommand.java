@@ -46,7 +46,7 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
           CreateDelegationToken _,
           ChangeDelegationToken _ ->
           MetadataRecordCodec.WITH_SECURITY;
-      case ChangeNodeMode _, StartRebalance _, EndRebalance _, MoveReplicas _ ->
+      case ChangeNodeMode _, StartRebalance _, PauseRebalance _, EndRebalance _, MoveReplicas _ ->
           MetadataRecordCodec.RELEASE_0_2;
       default -> MetadataRecordCodec.OLDEST_WRITTEN;
     };
@@ -180,6 +180,16 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
    *     that are being reassigned
    */
   record StartRebalance(boolean includesManual) implements MetadataCommand<MetadataReply.Done> {}
+
+  /**
+   * Pauses the rebalance until one of some nodes is available, or until the next request.
+   *
+   * @param requests the number of rebalance requests that the sender has seen. Nothing changes if
+   *     there has been another one since.
+   * @param awaitedNodes the IDs of those nodes, in ascending order
+   */
+  record PauseRebalance(int requests, List<Integer> awaitedNodes)
+      implements MetadataCommand<MetadataReply.Done> {}
 
   /**
    * Ends the rebalance. Moves in progress continue.

@@ -23,16 +23,20 @@ import org.pcollections.PSet;
  *     again
  * @param rebalanceRequests the number of requests that the current rebalance serves, or 0 if there
  *     is no rebalance
+ * @param awaitedNodes the nodes without which the rebalance could not finish, in ascending order.
+ *     It is paused for as long as all of them are unavailable.
  */
 public record BalanceImage(
     PMap<Integer, NodeMode> modes,
     PMap<Uuid, PMap<Integer, PlacementMark>> manual,
     PSet<Uuid> retiredDirectories,
-    int rebalanceRequests) {
+    int rebalanceRequests,
+    List<Integer> awaitedNodes) {
 
   /** The image before the first record. */
   public static final BalanceImage EMPTY =
-      new BalanceImage(HashTreePMap.empty(), HashTreePMap.empty(), HashTreePSet.empty(), 0);
+      new BalanceImage(
+          HashTreePMap.empty(), HashTreePMap.empty(), HashTreePSet.empty(), 0, List.of());
 
   public NodeMode mode(int nodeId) {
     return modes.getOrDefault(nodeId, NodeMode.ACTIVE);
@@ -42,6 +46,7 @@ public record BalanceImage(
     return mode(nodeId) == NodeMode.DECOMMISSIONING;
   }
 
+  /** Returns whether a rebalance is running or paused. */
   public boolean isRebalancing() {
     return rebalanceRequests > 0;
   }
@@ -72,7 +77,8 @@ public record BalanceImage(
               mode == NodeMode.ACTIVE ? modes.minus(nodeId) : modes.plus(nodeId, mode),
               manual,
               retiredDirectories,
-              rebalanceRequests);
+              rebalanceRequests,
+              awaitedNodes);
       case BalanceRecord.PlacementMarked(
               Uuid topicId,
               List<Integer> changed,
@@ -87,9 +93,10 @@ public record BalanceImage(
         yield withManual(topicId, marks);
       }
       case BalanceRecord.DirectoryRetired(Uuid directoryId) ->
-          new BalanceImage(modes, manual, retiredDirectories.plus(directoryId), rebalanceRequests);
-      case BalanceRecord.RebalanceChanged(int requests) ->
-          new BalanceImage(modes, manual, retiredDirectories, requests);
+          new BalanceImage(
+              modes, manual, retiredDirectories.plus(directoryId), rebalanceRequests, awaitedNodes);
+      case BalanceRecord.RebalanceChanged(int requests, List<Integer> awaited) ->
+          new BalanceImage(modes, manual, retiredDirectories, requests, awaited);
     };
   }
 
@@ -106,7 +113,8 @@ public record BalanceImage(
         modes,
         marks.isEmpty() ? manual.minus(topicId) : manual.plus(topicId, marks),
         retiredDirectories,
-        rebalanceRequests);
+        rebalanceRequests,
+        awaitedNodes);
   }
 
   /** Returns the records that rebuild this image from an empty one, in a deterministic order. */
@@ -127,7 +135,7 @@ public record BalanceImage(
         .map(BalanceRecord.DirectoryRetired::new)
         .forEach(records::add);
     if (isRebalancing()) {
-      records.add(new BalanceRecord.RebalanceChanged(rebalanceRequests));
+      records.add(new BalanceRecord.RebalanceChanged(rebalanceRequests, awaitedNodes));
     }
     return records;
   }

@@ -20,6 +20,10 @@ public sealed interface BalanceRecord {
   /** Records that a log directory belonged to a node that has been decommissioned. */
   record DirectoryRetired(Uuid directoryId) implements BalanceRecord {}
 
-  /** Sets {@link BalanceImage#rebalanceRequests}. */
-  record RebalanceChanged(int requests) implements BalanceRecord {}
+  /** Sets {@link BalanceImage#rebalanceRequests} and {@link BalanceImage#awaitedNodes}. */
+  record RebalanceChanged(int requests, List<Integer> awaitedNodes) implements BalanceRecord {
+    public RebalanceChanged {
+      awaitedNodes = List.copyOf(awaitedNodes);
+    }
+  }
 }

@@ -41,9 +41,10 @@ final class BalanceRecordCodec {
         out.u8(DIRECTORY_RETIRED);
         out.uuid(directoryId);
       }
-      case BalanceRecord.RebalanceChanged(int requests) -> {
+      case BalanceRecord.RebalanceChanged(int requests, List<Integer> awaitedNodes) -> {
         out.u8(REBALANCE_CHANGED);
         out.number(requests);
+        out.ints(awaitedNodes);
       }
     }
   }
@@ -57,7 +58,7 @@ final class BalanceRecordCodec {
           new BalanceRecord.PlacementMarked(
               in.uuid(), in.ints(), readOneOf(in, MARKS, "placement mark"));
       case DIRECTORY_RETIRED -> new BalanceRecord.DirectoryRetired(in.uuid());
-      case REBALANCE_CHANGED -> new BalanceRecord.RebalanceChanged(in.int32());
+      case REBALANCE_CHANGED -> new BalanceRecord.RebalanceChanged(in.int32(), in.ints());
       default -> throw new UnreadableBytesException("unknown balance record type " + type);
     };
   }

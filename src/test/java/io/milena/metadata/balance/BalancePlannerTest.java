@@ -12,6 +12,7 @@ import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Tests single situations with the planner and the metadata rules together. */
@@ -171,10 +172,97 @@ class BalancePlannerTest {
     cluster.kill(receiver);
     assertThat(cluster.round().blockers()).first().asString().contains("single-0", "down");
 
-    cluster.advance(BalancePlanner.RECEIVER_DOWN_MS_MAX);
+    cluster.advance(BalancePlanner.RESTART_MS_MAX);
     cluster.settle();
 
     assertThat(cluster.setOf("single", 0).replicas()).containsExactly(3 - receiver);
+  }
+
+  @Test
+  void aRebalancePausesWhileANodeIsDownAndContinuesWhenItReturns() {
+    SimulatedBalancing cluster = withOrders(3, 1);
+    cluster.kill(0);
+    cluster.join(3, "rack0", DISK, 0);
+    assertThat(cluster.settle().blockers())
+        .anyMatch(each -> each.contains("node 0, which is down"));
+    assertThat(cluster.forecast().status().rebalancing()).as("during a restart").isTrue();
+
+    cluster.advance(BalancePlanner.RESTART_MS_MAX);
+    cluster.round();
+    BalanceStatus paused = cluster.forecast().status();
+    assertThat(paused.rebalancing()).isFalse();
+    assertThat(paused.pausedFor()).containsExactly(0);
+    assertThat(paused.blockers()).singleElement().asString().contains("paused for node 0", "down");
+
+    cluster.revive(0);
+    cluster.settle();
+    assertThat(cluster.node(3).replicas()).isEqualTo(18);
+    assertThat(cluster.image().balance().isRebalancing()).isFalse();
+    assertThat(cluster.forecast().status().pausedFor()).isEmpty();
+  }
+
+  @Test
+  void aPausedRebalanceMovesNothingUntilTheNextRequest() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(3, 1, DISK);
+    cluster.mode(2, NodeMode.MAINTENANCE);
+    cluster.submit(new MetadataCommand.StartRebalance(false));
+    cluster.round();
+    // Every third partition has data, and the placement puts all of those on one node.
+    AtomicInteger next = new AtomicInteger();
+    cluster.create("skewed", 12, 1, () -> next.getAndIncrement() % 3 == 0 ? GIB : 0);
+    assertThat(cluster.round().moves()).isEmpty();
+
+    cluster.submit(new MetadataCommand.StartRebalance(false));
+    assertThat(cluster.round().moves()).isNotEmpty();
+    cluster.settle();
+    assertThat(cluster.forecast().status().pausedFor()).containsExactly(2);
+
+    cluster.submit(new MetadataCommand.EndRebalance(MetadataCommand.EndRebalance.ANY));
+    cluster.mode(2, NodeMode.ACTIVE);
+    assertThat(cluster.forecast().status().rebalancing()).as("after a cancellation").isFalse();
+  }
+
+  @Test
+  void aPausedRebalanceFinishesWithoutANodeThatIsGivenUp() {
+    SimulatedBalancing cluster = withOrders(3, 1);
+    cluster.configure(BalancePolicy.NODE_DOWN, "600000");
+    cluster.kill(0);
+    cluster.join(3, "rack0", DISK, 0);
+    cluster.round();
+    cluster.advance(BalancePlanner.RESTART_MS_MAX);
+    cluster.round();
+    assertThat(cluster.forecast().status().pausedFor()).containsExactly(0);
+
+    cluster.advance(600_000);
+    cluster.settle();
+    assertThat(cluster.image().balance().isRebalancing()).isFalse();
+  }
+
+  @Test
+  void aRebalanceEndsAlthoughAMoveWaitsForADeadNodeThatIsLeaving() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(2, 1, DISK);
+    cluster.create("single", 2, 1, () -> GIB);
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    cluster.round();
+    cluster.kill(0);
+
+    assertThat(cluster.settle().blockers()).singleElement().asString().contains("single-", "down");
+    assertThat(cluster.image().balance().isRebalancing()).isFalse();
+  }
+
+  @Test
+  void aCancelledDecommissioningReturnsItsShareToTheNode() {
+    SimulatedBalancing cluster = withOrders(4, 1);
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    while (cluster.node(0).replicas() > 9) {
+      assertThat(cluster.round().moves()).isNotEmpty();
+      cluster.replicate(1);
+    }
+
+    cluster.mode(0, NodeMode.ACTIVE);
+    cluster.settle();
+
+    assertThat(cluster.node(0).replicas()).isEqualTo(18);
   }
 
   @Test
@@ -221,7 +309,7 @@ class BalancePlannerTest {
     cluster.round();
     cluster.kill(1);
     cluster.round();
-    cluster.advance(BalancePlanner.RECEIVER_DOWN_MS_MAX);
+    cluster.advance(BalancePlanner.RESTART_MS_MAX);
     assertThat(cluster.round().moves()).hasSize(2).allMatch(move -> move.to().isEmpty());
 
     cluster.revive(1);

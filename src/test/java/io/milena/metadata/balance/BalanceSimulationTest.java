@@ -70,7 +70,15 @@ class BalanceSimulationTest {
       cluster.replicate(0.5);
       MetadataInvariants.check(cluster.image());
     }
+    checkThatNoRebalanceWaitsForever(cluster);
     checkConvergence(cluster);
+  }
+
+  /** Checks that a rebalance ends or pauses although some nodes stay down or in maintenance. */
+  private static void checkThatNoRebalanceWaitsForever(SimulatedBalancing cluster) {
+    cluster.advance(BalancePlanner.RESTART_MS_MAX);
+    BalancePlanner.Round last = cluster.settle();
+    assertThat(cluster.forecast().status().rebalancing()).as("%s", last.blockers()).isFalse();
   }
 
   private static void join(SimulatedBalancing cluster, int id, int racks, Random random) {

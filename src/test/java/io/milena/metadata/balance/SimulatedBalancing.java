@@ -228,8 +228,7 @@ final class SimulatedBalancing {
   }
 
   private BalancePlanner.Goals goals() {
-    return BalancePlanner.Goals.of(
-        image, policy(), observer.outages(image, nowMs), image.balance().isRebalancing());
+    return BalancePlanner.Goals.of(image, policy(), observer.outages(image, nowMs));
   }
 
   BalancePlanner.Forecast forecast() {
@@ -252,9 +251,7 @@ final class SimulatedBalancing {
     assertThat(submit(new MetadataCommand.MoveReplicas(round.moves())).results())
         .allMatch(each -> each.isDone());
     round.moves().stream().filter(move -> !move.to().isEmpty()).forEach(started::add);
-    if (round.isBalanced()) {
-      submit(new MetadataCommand.EndRebalance(image.balance().rebalanceRequests()));
-    }
+    round.conclusion().ifPresent(this::submit);
     return round;
   }
 

@@ -217,7 +217,7 @@ class MetadataRecordCodecTest {
           new BalanceRecord.PlacementMarked(new Uuid(7, 8), List.of(1), PlacementMark.ADJUSTED),
           new BalanceRecord.PlacementMarked(new Uuid(7, 8), List.of(0), PlacementMark.AUTOMATIC),
           new BalanceRecord.DirectoryRetired(new Uuid(5, 6)),
-          new BalanceRecord.RebalanceChanged(2));
+          new BalanceRecord.RebalanceChanged(2, List.of(3, 300)));
 
   private static final List<MetadataRecord> ONE_OF_EACH =
       Stream.of(
