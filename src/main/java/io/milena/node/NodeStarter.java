@@ -327,9 +327,15 @@ final class NodeStarter {
     apisOfNodes.add(jobs);
     SqlRelayApi sqlRelay = new SqlRelayApi();
     apisOfNodes.add(sqlRelay);
-    BalanceContext balance = balance(system, services);
+    ReplicaUsageApi usage =
+        new ReplicaUsageApi(
+            services.replicas(),
+            services.directories(),
+            services.transactions().peers(),
+            system.dispatchers().lookup(DispatcherSelector.blocking()));
+    BalanceContext balance = balance(services, usage);
     BalanceOperations balanceOperations = new BalanceOperations(balance);
-    apisOfNodes.addAll(List.of(balance.usage(), new BalanceApi(balanceOperations)));
+    apisOfNodes.addAll(List.of(usage, new BalanceApi(balanceOperations)));
     apisOfNodes.addAll(access.joinApis(config, metadata, clock, threads.io()));
     KafkaListeners kafka =
         KafkaListeners.bind(
@@ -496,15 +502,11 @@ final class NodeStarter {
     return new Coordinator(nodeId, kind, replicas, metadata, clock);
   }
 
-  private BalanceContext balance(ActorSystem<Void> system, Services services) {
+  private BalanceContext balance(Services services, ReplicaUsageApi usage) {
     return new BalanceContext(
         identity,
         services.metadata(),
-        new ReplicaUsageApi(
-            services.replicas(),
-            services.directories(),
-            services.transactions().peers(),
-            system.dispatchers().lookup(DispatcherSelector.blocking())),
+        usage,
         () -> services.member().status().thenApply(status -> status.membership().voters()),
         new BalanceObserver(),
         clock);

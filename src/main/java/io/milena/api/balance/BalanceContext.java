@@ -30,7 +30,7 @@ import org.apache.kafka.common.TopicPartition;
 public record BalanceContext(
     NodeIdentity identity,
     MetadataService metadata,
-    ReplicaUsageApi usage,
+    UsageSource usage,
     Supplier<CompletionStage<Set<Integer>>> voters,
     BalanceObserver observer,
     Clock clock) {

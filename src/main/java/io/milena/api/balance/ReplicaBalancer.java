@@ -10,12 +10,15 @@ import io.milena.metadata.balance.BalancePlanner;
 import io.milena.metadata.balance.ClusterUsage;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.BalanceImage;
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,7 +26,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -42,7 +44,7 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaBalancer.class);
 
-  /** The pause between rounds while replicas are moving. */
+  /** The shortest pause between two rounds, however many moves start and end. */
   private static final long ACTIVE_PAUSE_MS = 1_000;
 
   /** A pause is at least this many times as long as the planning before it. */
@@ -68,6 +70,7 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
   private boolean isInRound;
   private boolean isCheckDue;
   private long nextDiskCheckMs;
+  private long earliestCheckMs = Long.MIN_VALUE;
   private Set<String> loggedBlockers = Set.of();
 
   static Behavior<Command> create(BalanceContext node, Duration interval) {
@@ -85,20 +88,40 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     this.timers = timers;
     this.intervalMs = interval.toMillis();
     this.nextDiskCheckMs = node.nowMs() + DISK_CHECK_INTERVALS * intervalMs;
-    ActorRef<Command> self = context.getSelf();
-    AtomicReference<BalanceImage> seen = new AtomicReference<>(BalanceImage.EMPTY);
-    node.metadata()
-        .subscribe((delta, image) -> {
-          node.observer().onImage(image, node.nowMs());
-          BalanceImage now = image.balance();
-          BalanceImage before = seen.getAndSet(now);
-          if (!delta.nodes().isEmpty()
-              || now.rebalanceRequests() != before.rebalanceRequests()
-              || !now.modes().equals(before.modes())) {
-            self.tell(Internal.CHECK);
-          }
-        });
+    node.metadata().subscribe(new Trigger(node, context.getSelf()));
     checkIn(intervalMs);
+  }
+
+  /** Requests a check when a node or a goal changes, and when a move ends or fails. */
+  private static final class Trigger implements MetadataService.MetadataListener {
+    private final BalanceContext node;
+    private final ActorRef<Command> balancer;
+    private BalanceImage balance = BalanceImage.EMPTY;
+    private Set<Integer> copyingSets = Set.of();
+
+    Trigger(BalanceContext node, ActorRef<Command> balancer) {
+      this.node = node;
+      this.balancer = balancer;
+    }
+
+    @Override
+    public void onImage(MetadataDelta delta, MetadataImage image) {
+      node.observer().onImage(image, node.nowMs());
+      Set<Integer> copying =
+          image.replicaSets().values().stream()
+              .filter(set ->
+                  set.isReassigning() && Collections.disjoint(set.addingReplicas(), set.offline()))
+              .map(ReplicaSetImage::id)
+              .collect(Collectors.toSet());
+      if (!delta.nodes().isEmpty()
+          || image.balance().rebalanceRequests() != balance.rebalanceRequests()
+          || !image.balance().modes().equals(balance.modes())
+          || !copying.containsAll(copyingSets)) {
+        balancer.tell(Internal.CHECK);
+      }
+      balance = image.balance();
+      copyingSets = copying;
+    }
   }
 
   @Override
@@ -120,6 +143,11 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     if (isInRound) {
       return;
     }
+    long nowMs = node.nowMs();
+    if (nowMs < earliestCheckMs) {
+      checkIn(earliestCheckMs - nowMs);
+      return;
+    }
     MetadataImage image = node.metadata().image();
     // Every node observes, so that down times survive a failover.
     BalancePlanner.Goals goals = node.goals(image);
@@ -130,10 +158,10 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     unregisterDecommissioned(image);
     if (hasWork(image, goals)) {
       startRound(node.usage().collect(image, true, Collected::new));
-    } else if (node.nowMs() >= nextDiskCheckMs
+    } else if (nowMs >= nextDiskCheckMs
         && image.nodes().size() > 1
         && node.policy(image).isAutomatic()) {
-      nextDiskCheckMs = node.nowMs() + DISK_CHECK_INTERVALS * intervalMs;
+      nextDiskCheckMs = nowMs + DISK_CHECK_INTERVALS * intervalMs;
       startRound(checkDisks(image));
     }
   }
@@ -204,6 +232,7 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     logBlockers(round);
     long activePauseMs =
         Math.max(Math.min(intervalMs, ACTIVE_PAUSE_MS), PAUSE_FACTOR * (node.nowMs() - startMs));
+    earliestCheckMs = node.nowMs() + activePauseMs;
     if (!round.moves().isEmpty()) {
       nextDiskCheckMs = startMs; // The moves may not be enough for a disk that is filling up.
       return submit(round.moves())
@@ -219,8 +248,8 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
       }
       return node.metadata().submit(conclusion).thenApply(_ -> intervalMs);
     }
-    return CompletableFuture.completedStage(
-        round.bytesLeftBySet().isEmpty() ? intervalMs : activePauseMs);
+    // The end of a move triggers the next round, so a slow or stuck move needs no faster polling.
+    return CompletableFuture.completedStage(intervalMs);
   }
 
   private CompletionStage<Boolean> submit(List<MetadataCommand.ReplicaMove> moves) {

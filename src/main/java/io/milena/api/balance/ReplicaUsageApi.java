@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  *           · count · (topic ID, count · (partition, size in bytes, has long jobs bool)...)...
  * </pre>
  */
-public final class ReplicaUsageApi extends SingleVersionApi {
+public final class ReplicaUsageApi extends SingleVersionApi implements UsageSource {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaUsageApi.class);
   private static final short VERSION = 0;
@@ -127,13 +127,8 @@ public final class ReplicaUsageApi extends SingleVersionApi {
     return volumes.values();
   }
 
-  /**
-   * Queries all live nodes. A node that does not respond is missing from the result.
-   *
-   * @param withReplicas false to query only the volumes
-   * @param then processes the result, on a thread that it may occupy for a while
-   */
-  <T> CompletionStage<T> collect(
+  @Override
+  public <T> CompletionStage<T> collect(
       MetadataImage image, boolean withReplicas, Function<ClusterUsage, T> then) {
     Map<Integer, CompletableFuture<ByteBuffer>> responses = new TreeMap<>();
     for (int node : image.nodes().keySet()) {
