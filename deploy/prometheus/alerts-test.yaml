@@ -137,3 +137,15 @@ tests:
       - {series: 'milena_scrub_interval_seconds{instance="n2"}', values: 0x70}
     alert_rule_test: [{alertname: MilenaScrubOverdue, eval_time: 59m, exp_alerts: []}]
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaScrubOverdue", alertstate="firing"})', eval_time: 61m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_balance_stalled{instance="n1"}', values: 1x19 0x59}
+      - {series: 'milena_balance_blocked_nodes{instance="n1"}', values: 0x24 1x19 0x34}
+      - {series: 'milena_balance_failing_nodes{instance="n1"}', values: 0x49 1x29}
+    alert_rule_test:
+      - {alertname: MilenaBalancingStalled, eval_time: 14m, exp_alerts: []}
+      - {alertname: MilenaBalancingStalled, eval_time: 22m, exp_alerts: []}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="MilenaBalancingStalled", alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="MilenaBalancingStalled", alertstate="firing"})', eval_time: 41m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="MilenaBalancingStalled", alertstate="firing"})', eval_time: 66m, exp_samples: [{value: 1}]}

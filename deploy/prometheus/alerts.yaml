@@ -185,3 +185,11 @@ groups:
           summary: "{{ $labels.instance }} has not completed a scrub pass for twice its interval"
           description: "Raise milena.scrub.max-bytes-per-second."
           runbook_url: docs/operations/runbook.md#milenascruboverdue
+      - alert: MilenaBalancingStalled
+        expr: max(milena_balance_stalled + milena_balance_blocked_nodes + milena_balance_failing_nodes) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica move is stalled or keeps failing, or a node cannot be emptied"
+          description: "'bin/milena cluster rebalance --status' shows the cause and the remedy."
+          runbook_url: docs/operations/runbook.md#milenabalancingstalled

@@ -14,6 +14,7 @@ import io.milena.api.NodeIdentity;
 import io.milena.api.Policies;
 import io.milena.api.balance.BalanceApi;
 import io.milena.api.balance.BalanceContext;
+import io.milena.api.balance.BalanceMetrics;
 import io.milena.api.balance.BalanceOperations;
 import io.milena.api.balance.ReplicaUsageApi;
 import io.milena.api.nodes.QuarantinedLogsApi;
@@ -120,6 +121,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
@@ -509,6 +511,7 @@ final class NodeStarter {
         usage,
         () -> services.member().status().thenApply(status -> status.membership().voters()),
         new BalanceObserver(),
+        new AtomicReference<>(BalanceMetrics.NONE),
         clock);
   }
 

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -26,6 +27,7 @@ import org.apache.kafka.common.TopicPartition;
  * The services of a node that replica balancing uses.
  *
  * @param voters returns the voters of the metadata quorum
+ * @param metrics the figures that the balancer of this node last published
  */
 public record BalanceContext(
     NodeIdentity identity,
@@ -33,6 +35,7 @@ public record BalanceContext(
     UsageSource usage,
     Supplier<CompletionStage<Set<Integer>>> voters,
     BalanceObserver observer,
+    AtomicReference<BalanceMetrics> metrics,
     Clock clock) {
 
   /** The maximum number of moves in a command, which must fit into one message between nodes. */

@@ -16,6 +16,7 @@ import io.milena.metadata.image.NodeMode;
 import io.milena.network.handler.Caller;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
@@ -45,6 +46,11 @@ public final class BalanceOperations {
   Map<Integer, NodeMode> modes(Caller caller) {
     caller.requireOnCluster(AclOperation.DESCRIBE);
     return node.metadata().image().balance().modes();
+  }
+
+  /** Returns the metrics without querying any node. The caller must authorize the request. */
+  public BalanceMetrics metrics() {
+    return Objects.requireNonNull(node.metrics().get());
   }
 
   /** Returns the progress of the current work. */

@@ -53,6 +53,9 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
   /** Without other work, the disks are checked once in this many intervals. */
   private static final int DISK_CHECK_INTERVALS = 3;
 
+  /** The remaining bytes are estimated once in this many intervals, which takes a whole plan. */
+  private static final int FORECAST_INTERVALS = 3;
+
   sealed interface Command {}
 
   private enum Internal implements Command {
@@ -70,6 +73,8 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
   private boolean isInRound;
   private boolean isCheckDue;
   private long nextDiskCheckMs;
+  private long remainingBytes;
+  private long nextForecastMs = Long.MIN_VALUE;
   private long earliestCheckMs = Long.MIN_VALUE;
   private Set<String> loggedBlockers = Set.of();
 
@@ -153,14 +158,17 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     BalancePlanner.Goals goals = node.goals(image);
     checkIn(intervalMs);
     if (!isPlanner(image)) {
+      node.metrics().set(BalanceMetrics.NONE);
       return;
     }
     unregisterDecommissioned(image);
     if (hasWork(image, goals)) {
       startRound(node.usage().collect(image, true, Collected::new));
-    } else if (nowMs >= nextDiskCheckMs
-        && image.nodes().size() > 1
-        && node.policy(image).isAutomatic()) {
+      return;
+    }
+    remainingBytes = 0;
+    node.metrics().set(new BalanceMetrics(0, 0, false, 0, goals.outages().failing().size()));
+    if (nowMs >= nextDiskCheckMs && image.nodes().size() > 1 && node.policy(image).isAutomatic()) {
       nextDiskCheckMs = nowMs + DISK_CHECK_INTERVALS * intervalMs;
       startRound(checkDisks(image));
     }
@@ -228,8 +236,11 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     }
     long startMs = node.nowMs();
     MetadataImage image = usage.image();
-    BalancePlanner.Round round = BalancePlanner.next(usage, node.policy(image), node.goals(image));
-    logBlockers(round);
+    BalancePlanner.Goals goals = node.goals(image);
+    BalancePlanner.Round round = BalancePlanner.next(usage, node.policy(image), goals);
+    Optional<String> stall = node.observer().stall(round.bytesLeftBySet(), node.nowMs());
+    logBlockers(round, stall);
+    publishMetrics(usage, goals, round, stall.isPresent());
     long activePauseMs =
         Math.max(Math.min(intervalMs, ACTIVE_PAUSE_MS), PAUSE_FACTOR * (node.nowMs() - startMs));
     earliestCheckMs = node.nowMs() + activePauseMs;
@@ -250,6 +261,30 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     }
     // The end of a move triggers the next round, so a slow or stuck move needs no faster polling.
     return CompletableFuture.completedStage(intervalMs);
+  }
+
+  private void publishMetrics(
+      ClusterUsage usage,
+      BalancePlanner.Goals goals,
+      BalancePlanner.Round round,
+      boolean isStalled) {
+    if (round.moves().isEmpty() && round.moving() == 0) {
+      remainingBytes = 0;
+    } else if (node.nowMs() >= nextForecastMs) {
+      nextForecastMs = node.nowMs() + FORECAST_INTERVALS * intervalMs;
+      remainingBytes =
+          BalancePlanner.forecast(usage, node.policy(usage.image()), goals, Set.of())
+              .status()
+              .bytesLeft();
+    }
+    node.metrics()
+        .set(
+            new BalanceMetrics(
+                round.moving(),
+                remainingBytes,
+                isStalled,
+                round.blockedNodes().size(),
+                goals.outages().failing().size()));
   }
 
   private CompletionStage<Boolean> submit(List<MetadataCommand.ReplicaMove> moves) {
@@ -288,17 +323,11 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
   }
 
   /** Logs each blocker once, when it appears. */
-  private void logBlockers(BalancePlanner.Round round) {
+  private void logBlockers(BalancePlanner.Round round, Optional<String> stall) {
     Set<String> blockers = new LinkedHashSet<>(round.blockers());
     blockers.stream().filter(each -> !loggedBlockers.contains(each)).forEach(LOG::info);
-    node.observer()
-        .stall(round.bytesLeftBySet(), node.nowMs())
-        .ifPresent(stall -> {
-          blockers.add(stall);
-          if (!loggedBlockers.contains(stall)) {
-            LOG.warn(stall);
-          }
-        });
+    stall.filter(each -> !loggedBlockers.contains(each)).ifPresent(LOG::warn);
+    stall.ifPresent(blockers::add);
     loggedBlockers = blockers;
   }
 

@@ -75,6 +75,7 @@ public final class NodeMetrics implements RequestMeter {
     registry.getPrometheusRegistry().register(new ClusterCollector(node));
     registry.getPrometheusRegistry().register(new GroupCollector(node));
     registry.getPrometheusRegistry().register(new ScrubCollector(node));
+    registry.getPrometheusRegistry().register(new BalanceCollector(node));
     registry.getPrometheusRegistry().register(new BrokerCollector(broker));
     registry.getPrometheusRegistry().register(new ClientCollector(node.clientMetrics()));
     registry.getPrometheusRegistry().register(lags);

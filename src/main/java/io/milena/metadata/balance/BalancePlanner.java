@@ -112,12 +112,16 @@ public final class BalancePlanner {
    * @param moves the moves to start or cancel now
    * @param bytesLeftBySet the bytes that remain to be copied in each set that Milena is moving
    * @param conclusion the command that ends or pauses the rebalance, if it has nothing left to do
+   * @param moving the number of partitions that Milena was already moving
+   * @param blockedNodes the leaving nodes that have replicas which cannot move
    * @param blockers the reasons why replicas do not move
    */
   public record Round(
       List<ReplicaMove> moves,
       Map<Integer, Long> bytesLeftBySet,
       Optional<MetadataCommand<MetadataReply.Done>> conclusion,
+      int moving,
+      Set<Integer> blockedNodes,
       List<String> blockers) {}
 
   /** Plans the next batches. */
@@ -129,6 +133,8 @@ public final class BalancePlanner {
         moves,
         planner.bytesLeftBySet(),
         goals.rebalance() && moves.isEmpty() ? planner.conclusion() : Optional.empty(),
+        planner.moving(),
+        planner.blockedNodes(),
         planner.blockers());
   }
 
@@ -159,6 +165,20 @@ public final class BalancePlanner {
   /** Returns the reassignments in progress that no client requested. */
   private Stream<ClusterModel.Reassigning> automatic() {
     return model.reassigning().stream().filter(move -> !move.isManual);
+  }
+
+  private int moving() {
+    return automatic().mapToInt(move -> move.partitions.size()).sum();
+  }
+
+  private Set<Integer> blockedNodes() {
+    Set<Integer> blocked = new TreeSet<>(evacuation.blockedNodes());
+    model.reassigning().stream()
+        .filter(move -> move.isManual && !isAdvancing(move))
+        .flatMap(move -> move.set.replicas().stream())
+        .filter(goals.leaving()::contains)
+        .forEach(blocked::add);
+    return blocked;
   }
 
   private boolean isAdvancing(ClusterModel.Reassigning move) {
@@ -288,7 +308,7 @@ public final class BalancePlanner {
 
   private BalanceStatus status(Set<Integer> voters) {
     List<NodeModel> nodes = model.nodes(Role.values());
-    int moving = automatic().mapToInt(move -> move.partitions.size()).sum();
+    int moving = moving();
     long busiest =
         nodes.stream()
             .mapToLong(node -> Math.max(node.incomingBytes, node.outgoingBytes))

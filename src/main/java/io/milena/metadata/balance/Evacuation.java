@@ -18,6 +18,7 @@ final class Evacuation {
   private final Batches batches;
   private final Set<String> blockers = new LinkedHashSet<>();
   private final Set<Integer> withoutRoom = new HashSet<>();
+  private final Set<Integer> blockedNodes = new HashSet<>();
   private boolean isPostponed;
 
   Evacuation(ClusterModel model, Batches batches) {
@@ -48,6 +49,11 @@ final class Evacuation {
     return blockers;
   }
 
+  /** Returns the leaving nodes that have replicas which cannot move. */
+  Set<Integer> blockedNodes() {
+    return blockedNodes;
+  }
+
   /** Returns whether the other nodes are live, but too full for the replicas of a node. */
   boolean lacksRoomFor(int nodeId) {
     return withoutRoom.contains(nodeId);
@@ -56,6 +62,7 @@ final class Evacuation {
   private boolean planBatch(PartitionGroup group, NodeModel from) {
     if (group.leader == ReplicaSetImage.NO_LEADER) {
       RemovalCheck.leaderlessPartitions(model.image, from.id).ifPresent(blockers::add);
+      blockedNodes.add(from.id);
       return false;
     }
     List<NodeModel> candidates = candidates(group, from);
@@ -65,6 +72,7 @@ final class Evacuation {
             .toList();
     if (receivers.isEmpty()) {
       explain(from, candidates);
+      blockedNodes.add(from.id);
       return false;
     }
     NodeModel to = Collections.min(receivers, preference(group, from));

@@ -12,6 +12,7 @@ import io.milena.metadata.balance.Volume;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.network.ManualClock;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
@@ -72,6 +74,7 @@ class ReplicaBalancerTest {
               sizes,
               () -> CompletableFuture.completedStage(Set.of(1)),
               new BalanceObserver(),
+              new AtomicReference<>(BalanceMetrics.NONE),
               clock);
       actor = BehaviorTestKit.create(ReplicaBalancer.create(context, Duration.ofSeconds(10)));
     }
@@ -173,6 +176,41 @@ class ReplicaBalancerTest {
 
     assertThat(moving()).isEmpty();
     assertThat(observer.context.outages(metadata.image()).failing()).containsExactly(2);
+  }
+
+  @Test
+  void theMetricsShowTheRemainingWorkAStallAndAFailure() {
+    metadata.startNode(2);
+    runFor(5);
+    assertThat(metrics()).isEqualTo(new BalanceMetrics(2, 4 * GIB, false, 0, 0));
+
+    runFor(130);
+    assertThat(metrics()).isEqualTo(new BalanceMetrics(2, 4 * GIB, true, 0, 0));
+
+    failNewReplicasOn(2);
+    runFor(30);
+    assertThat(metrics()).isEqualTo(new BalanceMetrics(0, 0, false, 0, 1));
+
+    metadata.fenceNode(1);
+    runFor(2);
+    assertThat(metrics()).as("on a node that does not plan").isEqualTo(BalanceMetrics.NONE);
+  }
+
+  @Test
+  void theMetricsShowABlockedDecommissioning() {
+    metadata.startNode(2);
+    metadata.fenceNode(2);
+    var _ = metadata.submit(new MetadataCommand.ChangeNodeMode(1, NodeMode.DECOMMISSIONING));
+    runFor(1);
+    assertThat(metrics().blockedNodes()).isEqualTo(1);
+
+    var _ = metadata.submit(new MetadataCommand.UnfenceNode(2, metadata.nodeEpoch(2)));
+    runFor(2);
+    assertThat(metrics().blockedNodes()).isZero();
+  }
+
+  private BalanceMetrics metrics() {
+    return new BalanceOperations(balancer.context).metrics();
   }
 
   private void failNewReplicasOn(int node) {

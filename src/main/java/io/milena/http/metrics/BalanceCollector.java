@@ -1,0 +1,45 @@
+package io.milena.http.metrics;
+
+import io.milena.api.balance.BalanceMetrics;
+import io.milena.http.HttpNode;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+
+/** Collects the progress of replica balancing. All nodes but the one that plans report zeros. */
+final class BalanceCollector implements MultiCollector {
+
+  private final HttpNode node;
+
+  BalanceCollector(HttpNode node) {
+    this.node = node;
+  }
+
+  @Override
+  public MetricSnapshots collect() {
+    BalanceMetrics metrics = node.balance().metrics();
+    return MetricSnapshots.of(
+        new Samples(
+                "milena_balance_moving_partitions",
+                "Partitions that the cluster is moving, without manual reassignments")
+            .add(metrics.movingPartitions())
+            .gauge(),
+        new Samples(
+                "milena_balance_remaining_bytes",
+                "Bytes that the current and planned moves have yet to copy")
+            .add(metrics.remainingBytes())
+            .gauge(),
+        new Samples("milena_balance_stalled", "1 if a move has made no progress for two minutes")
+            .add(metrics.isStalled() ? 1 : 0)
+            .gauge(),
+        new Samples(
+                "milena_balance_blocked_nodes",
+                "Nodes that are being emptied, but have replicas that cannot move")
+            .add(metrics.blockedNodes())
+            .gauge(),
+        new Samples(
+                "milena_balance_failing_nodes",
+                "Nodes that receive no replicas because a new replica went offline")
+            .add(metrics.failingNodes())
+            .gauge());
+  }
+}
