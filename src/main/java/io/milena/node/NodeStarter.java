@@ -16,6 +16,7 @@ import io.milena.api.balance.BalanceApi;
 import io.milena.api.balance.BalanceContext;
 import io.milena.api.balance.BalanceMetrics;
 import io.milena.api.balance.BalanceOperations;
+import io.milena.api.balance.DirectoryBalancer;
 import io.milena.api.balance.ReplicaUsageApi;
 import io.milena.api.nodes.QuarantinedLogsApi;
 import io.milena.api.nodes.QuotaUtilizationApi;
@@ -388,7 +389,7 @@ final class NodeStarter {
       metrics.start();
       CompletableFuture<String> givenUp = watchSelf(system, services);
       ReplicaSetLeaders leaders = joinSharding(system, services, kafka);
-      balance.startBalancer(system, config.cluster().balance().interval());
+      startBalancers(system, services, balance);
       return new Node.Parts(
           self,
           services.registration().nodeEpoch(),
@@ -513,6 +514,15 @@ final class NodeStarter {
         new BalanceObserver(),
         new AtomicReference<>(BalanceMetrics.NONE),
         clock);
+  }
+
+  private void startBalancers(ActorSystem<Void> system, Services services, BalanceContext balance) {
+    Duration interval = config.cluster().balance().interval();
+    balance.startBalancer(system, interval);
+    if (directories.paths().size() > 1) {
+      new DirectoryBalancer(balance, services.replicas(), services.directories())
+          .start(system, interval);
+    }
   }
 
   private PeerDiscovery peerDiscovery(ActorSystem<Void> system, Services services) {

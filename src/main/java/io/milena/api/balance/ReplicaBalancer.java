@@ -51,7 +51,7 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
   private static final int PAUSE_FACTOR = 5;
 
   /** Without other work, the disks are checked once in this many intervals. */
-  private static final int DISK_CHECK_INTERVALS = 3;
+  static final int DISK_CHECK_INTERVALS = 3;
 
   /** The remaining bytes are estimated once in this many intervals, which takes a whole plan. */
   private static final int FORECAST_INTERVALS = 3;

@@ -62,7 +62,10 @@ public final class AlterReplicaLogDirsHandler implements ApiHandler {
                       .setPartitionIndex(partition)
                       .setErrorCode(
                           directories
-                              .move(new TopicPartition(topic.name(), partition), directory.path())
+                              .move(
+                                  new TopicPartition(topic.name(), partition),
+                                  directory.path(),
+                                  Long.MAX_VALUE)
                               .code()));
         }
       }

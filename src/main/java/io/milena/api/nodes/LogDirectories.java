@@ -24,14 +24,16 @@ public interface LogDirectories {
   @Nullable String pathOf(TopicPartition partition);
 
   /**
-   * Starts moving a replica to a directory.
+   * Starts moving a replica to a directory, or changes the rate limit of that move.
    *
+   * @param bytesPerSecondMax a positive limit that applies in addition to {@code
+   *     replica.alter.log.dirs.io.max.bytes.per.second}
    * @return NONE if the move has started or the replica is already there; LOG_DIR_NOT_FOUND or
    *     KAFKA_STORAGE_ERROR; INVALID_REPLICA_ASSIGNMENT if the directory is cordoned; or
    *     REPLICA_NOT_AVAILABLE if the replica does not exist yet, in which case it will be created
    *     in that directory
    */
-  Errors move(TopicPartition partition, String path);
+  Errors move(TopicPartition partition, String path, long bytesPerSecondMax);
 
   /**
    * The state of a log directory.

@@ -20,13 +20,6 @@ final class NodeModel {
     LEAVING
   }
 
-  /**
-   * The fraction of the space that other programs leave free which replicas may occupy regardless
-   * of the disk limit. Without it, a little data could not move on a disk that is full of other
-   * files, such as that of a workstation.
-   */
-  private static final double EXEMPT_FRACTION = 0.1;
-
   final int id;
   final String rack;
   final Role role;
@@ -78,13 +71,12 @@ final class NodeModel {
     // Only half of the exempt bytes are filled, so that the node does not have to pass them on
     // soon.
     double exempt =
-        EXEMPT_FRACTION / 2 * ((1 - fullest) * disk.totalBytes() + heldBytes) - heldBytes;
+        Volume.EXEMPT_FRACTION / 2 * ((1 - fullest) * disk.totalBytes() + heldBytes) - heldBytes;
     return Math.max(0, (long) Math.max(belowLimit, exempt) - incomingBytes);
   }
 
   /** Returns the bytes that must leave the node, after the planned moves, to meet a disk limit. */
   long bytesAbove(int percent) {
-    long exempt = (long) (EXEMPT_FRACTION * (disk.totalBytes() - disk.usedBytes() + heldBytes));
-    return Math.min(disk.bytesAbove(percent), heldBytes - exempt) - freedBytes;
+    return disk.excessBytes(percent, heldBytes) - freedBytes;
   }
 }

@@ -62,7 +62,7 @@ public record NodeLogDirectories(LogDirectories directories, LocalReplicas repli
   }
 
   @Override
-  public Errors move(TopicPartition partition, String path) {
-    return replicas.move(partition, path);
+  public Errors move(TopicPartition partition, String path, long bytesPerSecondMax) {
+    return replicas.move(partition, path, bytesPerSecondMax);
   }
 }

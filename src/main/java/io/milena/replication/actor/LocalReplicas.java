@@ -417,9 +417,10 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    * current directory cancels a move in progress.
    *
    * @param path the destination, which must be one of {@link LogDirectories#paths}
+   * @param bytesPerSecondMax a positive limit that applies in addition to that of the node
    * @return NONE if the move was started, otherwise the error
    */
-  public Errors move(TopicPartition partition, String path) {
+  public Errors move(TopicPartition partition, String path, long bytesPerSecondMax) {
     if (directories.paths().stream().noneMatch(known -> known.toString().equals(path))) {
       return Errors.LOG_DIR_NOT_FOUND;
     }
@@ -438,7 +439,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     if (handle.view().role() == ReplicaRole.OFFLINE) {
       return Errors.KAFKA_STORAGE_ERROR;
     }
-    moves.move(handle, target);
+    moves.move(handle, target, bytesPerSecondMax);
     return Errors.NONE;
   }
 

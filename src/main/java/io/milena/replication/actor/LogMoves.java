@@ -59,6 +59,9 @@ final class LogMoves {
     volatile @Nullable LogMove running;
     volatile boolean cancelled;
 
+    /** The limit of this move alone, guarded by the {@link LogMoves}. */
+    long bytesPerSecondMax;
+
     Move(ReplicaHandle handle, LogDirectory target, ByteRateCompactionThrottle pace) {
       this.handle = handle;
       this.target = target;
@@ -91,22 +94,33 @@ final class LogMoves {
   /** Sets the rate limit for current and future moves. */
   synchronized void bytesPerSecond(long newest) {
     bytesPerSecond = newest;
-    moves.values().forEach(move -> move.pace.bytesPerSecond((double) newest));
+    moves.values().forEach(move -> limit(move, move.bytesPerSecondMax));
   }
 
-  /** Queues a move without blocking. It replaces a move of the same log to another directory. */
-  synchronized void move(ReplicaHandle handle, LogDirectory target) {
+  private void limit(Move move, long bytesPerSecondMax) {
+    move.bytesPerSecondMax = bytesPerSecondMax;
+    move.pace.bytesPerSecond((double) Math.min(bytesPerSecond, bytesPerSecondMax));
+  }
+
+  /**
+   * Queues a move without blocking. It replaces a move of the same log to another directory.
+   *
+   * @param bytesPerSecondMax a limit for this move that applies in addition to the general one
+   */
+  synchronized void move(ReplicaHandle handle, LogDirectory target, long bytesPerSecondMax) {
     Move present = moves.get(handle.partition());
     if (present != null && present.handle == handle && present.target.equals(target)) {
+      limit(present, bytesPerSecondMax);
       return;
     }
     cancel(handle.partition());
     if (stopped || target.equals(handle.directory())) {
       return;
     }
-    moves.put(
-        handle.partition(),
-        new Move(handle, target, new ByteRateCompactionThrottle(clock, (double) bytesPerSecond)));
+    Move move =
+        new Move(handle, target, new ByteRateCompactionThrottle(clock, (double) bytesPerSecond));
+    limit(move, bytesPerSecondMax);
+    moves.put(handle.partition(), move);
     if (thread == null) {
       thread = Thread.ofPlatform().daemon().name("milena-log-mover").start(this::work);
     }
@@ -120,7 +134,7 @@ final class LogMoves {
             directory.removeFutures(each -> isOnline(replicas.find(each)))) {
           ReplicaHandle handle = replicas.find(partition);
           if (handle != null) {
-            move(handle, directory);
+            move(handle, directory, Long.MAX_VALUE);
           }
         }
       } catch (LogFailedException failure) {

@@ -1,5 +1,6 @@
 package io.milena.api.nodes;
 
+import static io.milena.api.Stubs.only;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.api.TestConnection;
@@ -8,7 +9,6 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -60,7 +60,7 @@ class DescribeLogDirsHandlerTest {
             }
 
             @Override
-            public Errors move(TopicPartition partition, String path) {
+            public Errors move(TopicPartition partition, String path, long bytesPerSecondMax) {
               throw new UnsupportedOperationException();
             }
 
@@ -88,24 +88,6 @@ class DescribeLogDirsHandlerTest {
     ReplicaView view =
         new ReplicaView(ReplicaRole.LEADER, 0, 1, log, highWatermark, highWatermark, highWatermark);
     replicas.put(name.toString(), only(Replica.class, Map.of("partition", name, "view", view)));
-  }
-
-  private static <T> T only(Class<T> type, Map<String, Object> values) {
-    return type.cast(
-        Proxy.newProxyInstance(
-            type.getClassLoader(),
-            new Class<?>[] {type},
-            (self, method, arguments) -> {
-              if (method.getName().equals("hashCode")) {
-                return System.identityHashCode(self);
-              }
-              if (method.getName().equals("equals")) {
-                return self == arguments[0];
-              }
-              Object value = values.get(method.getName());
-              assertThat(value).as(method.getName()).isNotNull();
-              return value;
-            }));
   }
 
   private static DescribeLogDirsRequestData requestFor(String topic, Integer... partitions) {
