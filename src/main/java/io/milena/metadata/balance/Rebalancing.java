@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Plans the moves that even out the available nodes. The goals are, in order of priority: no disk
- * above the limit, fair shares of bytes, of replicas, and of preferred leaders. Every move improves
- * one goal without harming an earlier one, so the moves end and never repeat.
+ * above the limit, partitions spread over racks, fair shares of bytes, of replicas, and of
+ * preferred leaders. Every move improves one goal without harming an earlier one, so the moves end
+ * and never repeat.
  */
 final class Rebalancing {
 
@@ -74,11 +75,46 @@ final class Rebalancing {
       before = batches.plannedMoves();
       spread(node -> node.bytes, size -> size, this::nextForBytes);
       spread(node -> node.replicas, _ -> 1, this::nextForReplicas);
+      spreadOverRacks();
       // Moving data also moves leaders, so they are corrected last.
       if (batches.areComplete()) {
         spread(node -> node.preferredLeaders, _ -> 1, Rebalancing::nextForLeaders);
       }
     } while (batches.plannedMoves() > before && !isPostponed);
+  }
+
+  /**
+   * Plans the moves that only spread a partition over more racks. They follow those for the shares,
+   * which prefer such partitions anyway. A node that is above its share receives nothing, so that a
+   * small rack does not get a replica of every partition.
+   */
+  private void spreadOverRacks() {
+    // A node without a rack may be in the same failure domain as any other node.
+    boolean isMoving = !isPostponed && available.stream().noneMatch(node -> node.rack.isEmpty());
+    while (isMoving) {
+      isMoving = add(findRackRoute(true).or(() -> findRackRoute(false)), this::nextForRacks);
+    }
+  }
+
+  private Optional<Route> findRackRoute(boolean isListInUse) {
+    List<NodeModel> senders =
+        byLoad(node -> node.replicas).reversed().stream()
+            .filter(from ->
+                from.groups.stream()
+                    .anyMatch(group -> model.replicasInRack(group.replicas, from) > 1))
+            .toList();
+    for (NodeModel to : receivers(node -> node.replicas)) {
+      for (NodeModel from : senders) {
+        Optional<Route> route =
+            from.rack.equals(to.rack)
+                ? Optional.empty()
+                : bestRoute(from, to, this::nextForRacks, isListInUse);
+        if (route.isPresent()) {
+          return route;
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -254,6 +290,15 @@ final class Rebalancing {
         fits(group, 0, to)
             && from.replicas.gain(to.replicas, 1) > 0
             && from.bytes.gain(to.bytes, group.sizeBytes(0)) >= 0;
+    return isUseful ? 0 : -1;
+  }
+
+  private int nextForRacks(PartitionGroup group, NodeModel from, NodeModel to) {
+    boolean isUseful =
+        fits(group, 0, to)
+            && model.rackGain(group.replicas, from, to) > 0
+            && !to.replicas.exceedsWith(0)
+            && !to.bytes.exceedsWith(0);
     return isUseful ? 0 : -1;
   }
 

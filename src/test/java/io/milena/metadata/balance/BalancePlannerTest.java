@@ -65,6 +65,27 @@ class BalancePlannerTest {
   }
 
   @Test
+  void everyPartitionReturnsToARackThatWasLost() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(4, 2, DISK);
+    cluster.create("orders", 600, 3, () -> 10 * MIB);
+    cluster.join(4, "rack2", DISK, 0);
+    cluster.join(5, "rack2", DISK, 0);
+    cluster.settle();
+    for (int partition = 0; partition < 600; partition++) {
+      assertThat(cluster.racks(cluster.setOf("orders", partition).replicas())).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void theOnlyNodeOfANewRackReceivesLittleMoreThanItsShare() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(9, 1, DISK);
+    cluster.create("orders", 200, 3, () -> 10 * MIB);
+    cluster.join(9, "rack1", DISK, 0);
+    cluster.settle();
+    assertThat(cluster.node(9).replicas()).isBetween(60, 64);
+  }
+
+  @Test
   void bytesAreSharedInProportionToDiskSize() {
     SimulatedBalancing cluster = SimulatedBalancing.withNodes(1, 1, DISK);
     cluster.create("orders", 40, 1, () -> GIB);
