@@ -11,8 +11,11 @@ import io.milena.metadata.balance.BalanceStatus.NodeStatus;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.settings.HostPort;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,6 +25,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -114,6 +118,15 @@ class ScalingTest {
     awaitWhileSending(producer, () -> status().moving() > 0, "the first moves have started");
     assertThat(run(ExitCode.OK, "cluster", "rebalance", "--status"))
         .contains("rebalancing", "left: about", "1.0 KiB/s");
+    assertThat(httpGet("/cluster/balance"))
+        .contains("\"rebalancing\":true")
+        .containsPattern("\"bytes_left\":[1-9]");
+    Await.until(
+        () ->
+            Pattern.compile("(?m)^milena_balance_remaining_bytes [1-9]")
+                .matcher(httpGet("/metrics"))
+                .find(),
+        "the planner exports the progress");
 
     nodes.remove(1).close();
     assertThat(status().rebalancing()).isTrue();
@@ -188,6 +201,9 @@ class ScalingTest {
     settings.put("milena.balance.load", "false");
     // A node must not be fenced because the machine is busy.
     settings.put("milena.cluster.session.timeout", "10s");
+    if (id == 1) {
+      settings.put("milena.http", "127.0.0.1:0");
+    }
     if (!nodes.isEmpty()) {
       settings.put("milena.cluster.join", nodes.values().iterator().next().bootstrap());
     }
@@ -271,6 +287,14 @@ class ScalingTest {
               new BalanceApi.GetStatus(),
               30_000)
           .orElseThrow();
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  private String httpGet(String path) {
+    try (InputStream body = URI.create(nodes.get(1).http() + path).toURL().openStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
