@@ -43,8 +43,8 @@ final class OfflineReports {
   private final Executor io;
 
   /**
-   * The unreported replicas, bounded by those of the node. Guarded by this, like the following
-   * fields.
+   * The replicas for the next request, bounded by those of the node. Guarded by this, like the
+   * following fields.
    */
   private final Set<ReplicaHandle> waiting = new LinkedHashSet<>();
 
@@ -64,7 +64,10 @@ final class OfflineReports {
     this.io = io;
   }
 
-  /** Queues a replica for the next report. */
+  /**
+   * Queues a replica for the next report, even if a report of it is in flight. The metadata may
+   * have applied that report already, and then a contrary one.
+   */
   synchronized void add(ReplicaHandle replica) {
     if (waiting.add(replica) && allReported.isDone()) {
       allReported = new CompletableFuture<>();
@@ -97,6 +100,7 @@ final class OfflineReports {
     }
     inFlight = true;
     List<ReplicaHandle> reported = List.copyOf(waiting);
+    waiting.clear();
     var _ =
         context
             .metadata()
@@ -122,10 +126,10 @@ final class OfflineReports {
       @Nullable Throwable failure) {
     inFlight = false;
     if (reply != null && reply.error() == Errors.NONE) {
-      waiting.removeAll(reported);
       next();
       return;
     }
+    waiting.addAll(reported);
     if (reply != null && reply.error() == Errors.STALE_BROKER_EPOCH) {
       // The node's next incarnation checks its logs itself. A waiting caller's next request fails
       // too.

@@ -64,7 +64,6 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -547,7 +546,6 @@ class LocalReplicasTest {
     return image.replicaSetOf(image.topic(TOPIC).partitions().get(0));
   }
 
-  @Disabled("The replica sometimes never becomes a follower; see docs/status.md")
   @Test
   void leaderWithCorruptRecordThatNoOtherNodeHasTruncatesAndFollows() throws Exception {
     for (int i = 0; i < 4; i++) {
