@@ -182,6 +182,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             flusher::forReplica,
             checkpoints::writeRecoveryPointsSoon,
             diskSpace,
+            failures::onOpened,
             failures::onOffline,
             handle -> new IsrActor.Reporter(handle, isrManager));
     opener.startActorsBy(

@@ -77,7 +77,11 @@ final class LogFailures {
     }
   }
 
-  /** Reports a replica as usable if its log was reopened after a failure. */
+  /**
+   * Reports a replica as usable if its log was reopened after a failure. The replica's new actor
+   * calls this after it has published a view, so that {@link #compare} always sees either the
+   * repair or the open log, and a new failure cannot precede the end of the previous repair.
+   */
   void onOpened(ReplicaHandle handle) {
     LogReports toGroup = reports;
     if (repairs.end(handle) && toGroup != null) {

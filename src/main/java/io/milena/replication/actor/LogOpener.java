@@ -182,7 +182,6 @@ final class LogOpener {
                 opened.log(),
                 config,
                 ownDirectory ? repairs.highWatermark(handle, checkpoints) : 0));
-    failures.onOpened(handle);
   }
 
   /** Calls {@link ReplicaRepairs#settle}, and closes the log if that throws. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
 import io.milena.common.Clock;
 import io.milena.log.LogDirectory;
@@ -85,6 +86,7 @@ class LocalReplicasTest {
   @TempDir Path directory;
   private ActorTestKit testKit;
   private ExecutorService threads;
+  private ExecutorService opener;
   private LogDirectory logs;
   private LocalReplicas replicas;
   private int incarnation;
@@ -96,6 +98,9 @@ class LocalReplicasTest {
   /** Keeps node 2 in the ISR however long a test takes, although that node never fetches. */
   private volatile boolean keepsIsr;
 
+  /** The actors of opened logs are started once this is complete. */
+  private volatile CompletableFuture<Void> mayStartActors = CompletableFuture.completedFuture(null);
+
   @BeforeEach
   void start() {
     testKit =
@@ -105,6 +110,7 @@ class LocalReplicasTest {
                         + " { type = Dispatcher, executor = thread-pool-executor }")
                 .withFallback(ConfigFactory.load()));
     threads = Executors.newCachedThreadPool();
+    opener = Executors.newSingleThreadExecutor();
     open();
     apply(
         new MetadataRecord.ReplicaSetChanged(set(0, List.of(1, 2), 1, 3, false)),
@@ -132,14 +138,15 @@ class LocalReplicasTest {
             new CleanerSettings(false, 1, Duration.ofHours(1), 1 << 20, 1e9),
             1_000_000_000,
             Clock.system(),
-            threads,
+            opener,
             threads,
             threads);
     replicas.start(
         new LocalReplicas.Spawner() {
           @Override
           public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
-            return testKit.spawn(behavior, name + "-" + incarnation);
+            ActorRef<T> actor = testKit.spawn(behavior, name + "-" + incarnation);
+            return name.equals("replicas") ? testKit.spawn(delayingStarts(actor)) : actor;
           }
         },
         new IsrProposalContext(new DecidingMetadata(), () -> 1, LAG_MAX),
@@ -149,6 +156,13 @@ class LocalReplicasTest {
             // The other node has the first two records, and has verified them.
             (_, _, _, _, _) -> new VerifiedBatches(0, 2, 2, false, ByteBuffer.allocate(0))));
     image = MetadataImage.EMPTY;
+  }
+
+  private <T> Behavior<T> delayingStarts(ActorRef<T> supervisor) {
+    return Behaviors.receiveMessage(start -> {
+      var _ = mayStartActors.thenRun(() -> supervisor.tell(start));
+      return Behaviors.same();
+    });
   }
 
   private void restart() throws IOException {
@@ -171,6 +185,7 @@ class LocalReplicasTest {
   void stop() {
     replicas.abandon();
     testKit.shutdownTestKit();
+    opener.close();
     threads.shutdownNow();
     threads.close(); // Waits for threads that still write to the directory.
   }
@@ -582,6 +597,27 @@ class LocalReplicasTest {
     assertThat(new DecidingMetadata().submit(late)).isCompleted();
     assertThat(image.appliedIndex()).isGreaterThan(before);
     awaitTrue(() -> setOfPartition().offline().isEmpty());
+  }
+
+  /** Until then the replica looks offline, so a delayed offline report would not be corrected. */
+  @Test
+  void reopenedReplicaIsNotReportedAsUsableBeforeItsActorRuns() throws Exception {
+    assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
+    replicas.allOpened().toCompletableFuture().get();
+    keepsIsr = true;
+    deciding = true;
+    replicas.reportOffline();
+    mayStartActors = new CompletableFuture<>();
+    Utils.delete(directory.resolve("t-0").toFile());
+    replicas.maintenance().checkpointHighWatermarks();
+    awaitTrue(() -> mayStartActors.getNumberOfDependents() > 0);
+    opener.submit(() -> {}).get();
+
+    assertThat(setOfPartition().offline()).containsExactly(NODE);
+
+    mayStartActors.complete(null);
+    awaitTrue(() -> hasRole(ReplicaRole.FOLLOWER, setOfPartition().leaderEpoch()));
+    assertThat(setOfPartition().offline()).isEmpty();
   }
 
   @Test

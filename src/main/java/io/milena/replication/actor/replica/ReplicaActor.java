@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
@@ -61,6 +62,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
    *     FlushRounds}
    * @param checkpoints stores a changed log start offset or recovery point
    * @param diskSpace is notified when an append fails on a full disk
+   * @param onOpened is notified once a replica has published the first view of its open log
    * @param onOffline is notified when a replica goes offline, with its log's failure if there is
    *     one
    * @param inSync returns the listener for a leader's reports about its followers
@@ -72,6 +74,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       Supplier<Executor> flushers,
       Checkpoints checkpoints,
       DiskSpace diskSpace,
+      Consumer<ReplicaHandle> onOpened,
       BiConsumer<ReplicaHandle, Optional<LogFailedException>> onOffline,
       Function<ReplicaHandle, IsrListener> inSync) {}
 
@@ -141,6 +144,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     this.flushes = new ReplicaFlushes(log, context.getSelf(), timers);
     this.expiredFiles = new ExpiredFiles(log, environment.clock(), environment.io(), timers);
     publish();
+    environment.onOpened().accept(handle);
     flushes.schedule(config.log().flushMs());
     if (log.recoveryPoint() < log.logEndOffset()) {
       settling = true;

@@ -117,6 +117,7 @@ class ReplicaActorTest {
                       return checkpoint;
                     },
                     new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
+                    _ -> {},
                     (_, _) -> {},
                     _ -> IsrListener.NONE)));
     handle.attach(actor);
