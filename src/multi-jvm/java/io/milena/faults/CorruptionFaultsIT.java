@@ -49,7 +49,7 @@ class CorruptionFaultsIT {
     }
   }
 
-  /** After a kill, unflushed data is validated at startup and truncated where it is corrupt. */
+  /** After a kill, unflushed data is validated at startup and repaired where it is corrupt. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aBitFlipsInTheActiveSegment(boolean ofLeader) throws Exception {

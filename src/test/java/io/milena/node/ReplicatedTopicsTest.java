@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.InvariantViolation;
 import io.milena.cli.Commands;
+import io.milena.log.segment.LogFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -295,6 +296,30 @@ class ReplicatedTopicsTest {
     Await.until(this::everyReplicaIsInSync, "every replica in sync again");
     awaitSameBytesEverywhere();
     assertEachOnce(3_600);
+  }
+
+  @Test
+  @Tag("extended")
+  void replicaFoundCorruptAtStartupKeepsTheOnlyValidCopyOfLaterRecords() throws Exception {
+    try (KafkaProducer<String, String> producer = producer()) {
+      acknowledged(send(producer, 0, 3_000));
+    }
+    awaitSameBytesEverywhere();
+    Map<String, byte[]> valid = segments(1);
+    nodes.remove(1).close();
+    LogFiles.requireRescan(log(1, 0).getParent(), 0);
+    long size = Files.size(log(1, 0));
+    flipBit(log(1, 0), size / 4);
+    flipBit(log(2, 0), size * 3 / 4);
+    flipBit(log(3, 0), size * 3 / 4);
+
+    start(1);
+
+    Await.until(this::everyReplicaIsInSync, "every replica in sync again");
+    assertThat(isSame(valid, segments(1))).as("node 1 is repaired").isTrue();
+    Commands.run(0, "scrub", "--start", "--wait", "--bootstrap", nodes.get(2).bootstrap());
+    awaitSameBytesEverywhere();
+    assertEachOnce(3_000);
   }
 
   /**

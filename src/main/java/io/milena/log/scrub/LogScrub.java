@@ -22,6 +22,9 @@ public final class LogScrub {
   private final RepairSources sources;
   private final BiConsumer<Corruption, RepairOutcome> listener;
 
+  /** Whether this is part of an {@link OfflineRepair}. */
+  private final boolean isOffline;
+
   /**
    * Creates an instance.
    *
@@ -31,9 +34,18 @@ public final class LogScrub {
       CleanableLog.Owner owner,
       RepairSources sources,
       BiConsumer<Corruption, RepairOutcome> listener) {
+    this(owner, sources, listener, false);
+  }
+
+  LogScrub(
+      CleanableLog.Owner owner,
+      RepairSources sources,
+      BiConsumer<Corruption, RepairOutcome> listener,
+      boolean isOffline) {
     this.owner = owner;
     this.sources = sources;
     this.listener = listener;
+    this.isOffline = isOffline;
   }
 
   /** Takes a snapshot of a log's segments on its owner thread. */
@@ -56,7 +68,7 @@ public final class LogScrub {
     for (int index = log.indexOf(offset); ; index++) {
       try (SegmentVerifier verifier = SegmentVerifier.cached(log, index)) {
         verifier.seek(offset);
-        SegmentRepair repair = new SegmentRepair(log, index, owner, sources, listener);
+        SegmentRepair repair = new SegmentRepair(log, index, owner, sources, listener, isOffline);
         BatchHeader batch;
         do {
           batch = repair.nextBatch(verifier, 0, offset);
@@ -86,7 +98,7 @@ public final class LogScrub {
     int index = log.indexOf(Math.max(offset, logStartOffset));
     OptionalLong next =
         log.isActive(index) ? OptionalLong.empty() : OptionalLong.of(log.endOffset(index));
-    SegmentRepair repair = new SegmentRepair(log, index, owner, sources, listener);
+    SegmentRepair repair = new SegmentRepair(log, index, owner, sources, listener, isOffline);
     try (SegmentVerifier verifier = SegmentVerifier.uncached(log, index)) {
       TransactionIndexCheck transactions =
           new TransactionIndexCheck(log.segment(index), log.view(), log.endOffset(index));

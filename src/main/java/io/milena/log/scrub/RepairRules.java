@@ -31,6 +31,40 @@ final class RepairRules {
    */
   static int replaceableBytes(
       Corruption corruption, ByteBuffer stored, VerifiedBatches offer, LongToIntFunction epochAt) {
+    int bytes = matchingBytes(corruption, stored, offer, epochAt, true);
+    return bytes > 0
+            && hidesProducerState(corruption, stored, BatchHeader.read(offer.bytes().slice(), 0))
+        ? 0
+        : bytes;
+  }
+
+  /**
+   * Like {@link #replaceableBytes}, for a log that has just been recovered and will be scanned
+   * again, which rebuilds its producer state.
+   *
+   * <p>If the epoch history was lost, recovery has guessed the leader epoch of the range. Only the
+   * valid batch after the range can confirm the guess: the leader that wrote it also wrote every
+   * earlier batch of its epoch. Without that confirmation, a batch must match the checksum.
+   */
+  static int replaceableBytesAfterRecovery(
+      Corruption corruption,
+      ByteBuffer stored,
+      VerifiedBatches offer,
+      LongToIntFunction epochAt,
+      int segmentBytes) {
+    boolean isEpochCertain =
+        corruption.endPosition() < segmentBytes
+            && epochAt.applyAsInt(corruption.firstOffset())
+                == epochAt.applyAsInt(corruption.nextOffset());
+    return matchingBytes(corruption, stored, offer, epochAt, isEpochCertain);
+  }
+
+  private static int matchingBytes(
+      Corruption corruption,
+      ByteBuffer stored,
+      VerifiedBatches offer,
+      LongToIntFunction epochAt,
+      boolean isEpochCertain) {
     ByteBuffer offered = offer.bytes().slice().limit(stored.limit());
     boolean isUnchanged =
         corruption.isOffsetCertain() && offer.compactedOffset() <= corruption.firstOffset();
@@ -41,11 +75,10 @@ final class RepairRules {
       int epoch = epochAt.applyAsInt(batch.lastOffset());
       if (batch.baseOffset() != offset
           || batch.nextOffset() > corruption.nextOffset()
-          || (epoch >= 0 && epoch != batch.leaderEpoch())
-          || (position == 0 && hidesProducerState(corruption, stored, batch))) {
+          || (epoch >= 0 && epoch != batch.leaderEpoch())) {
         break;
       }
-      if (!isUnchanged || epoch < 0) {
+      if (!isUnchanged || !isEpochCertain || epoch < 0) {
         return position == 0 && hasSameChecksum(stored, batch) ? batch.sizeBytes() : position;
       }
       position += batch.sizeBytes();

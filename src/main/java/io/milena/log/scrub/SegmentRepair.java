@@ -42,6 +42,9 @@ final class SegmentRepair {
   private final RepairSources sources;
   private final BiConsumer<Corruption, RepairOutcome> listener;
 
+  /** Whether this is part of an {@link OfflineRepair}. */
+  private final boolean isOffline;
+
   private RepairOutcome outcome = RepairOutcome.VALID;
   private boolean isComplete = true;
 
@@ -53,13 +56,15 @@ final class SegmentRepair {
       int index,
       CleanableLog.Owner owner,
       RepairSources sources,
-      BiConsumer<Corruption, RepairOutcome> listener) {
+      BiConsumer<Corruption, RepairOutcome> listener,
+      boolean isOffline) {
     this.log = log;
     this.index = index;
     this.segment = log.segment(index);
     this.owner = owner;
     this.sources = sources;
     this.listener = listener;
+    this.isOffline = isOffline;
   }
 
   /** Returns the outcome for the last corruption that was found. */
@@ -173,10 +178,12 @@ final class SegmentRepair {
             ? 0
             : Math.min(corruption.sizeBytes(), offer.bytes().remaining());
     ByteBuffer stored = SegmentReader.readFully(segment.channel(), corruption.position(), bytes);
-    return offer
-        .bytes()
-        .slice()
-        .limit(RepairRules.replaceableBytes(corruption, stored, offer, log.view()::epochAt));
+    int replaceable =
+        isOffline
+            ? RepairRules.replaceableBytesAfterRecovery(
+                corruption, stored, offer, log.view()::epochAt, segment.sizeBytes())
+            : RepairRules.replaceableBytes(corruption, stored, offer, log.view()::epochAt);
+    return offer.bytes().slice().limit(replaceable);
   }
 
   /** Writes on the owner thread, so that no truncation can intervene, and flushes on this one. */

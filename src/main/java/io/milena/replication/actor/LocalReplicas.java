@@ -185,8 +185,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             failures::onOpened,
             failures::onOffline,
             handle -> new IsrActor.Reporter(handle, isrManager));
-    opener.startActorsBy(
-        spawner.spawn(ReplicaSupervisor.create(maintenance, intervals, environment), "replicas"));
+    opener.start(
+        spawner.spawn(ReplicaSupervisor.create(maintenance, intervals, environment), "replicas"),
+        repairs);
   }
 
   ReplicaMaintenance maintenance() {

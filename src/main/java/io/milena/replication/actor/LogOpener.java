@@ -1,15 +1,19 @@
 package io.milena.replication.actor;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
 import io.milena.log.LogDirectory;
 import io.milena.log.PartitionLog;
 import io.milena.log.producer.ActiveProducer;
 import io.milena.log.recovery.OpenState;
+import io.milena.log.scrub.OfflineRepair;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.replication.actor.scrub.CorruptionRepairs;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -52,6 +56,7 @@ final class LogOpener {
 
   private final RecoverySummary recovery = new RecoverySummary();
   private @Nullable ActorRef<ReplicaSupervisor.Command> supervisor;
+  private @Nullable CorruptionRepairs corruptions;
 
   /**
    * Creates an opener.
@@ -78,10 +83,12 @@ final class LogOpener {
   }
 
   /**
-   * Sets the supervisor that starts the replica actors. Must be called before any log is opened.
+   * Sets the supervisor that starts the replica actors, and the service that repairs corrupt logs.
+   * Must be called before any log is opened.
    */
-  void startActorsBy(ActorRef<ReplicaSupervisor.Command> newSupervisor) {
+  void start(ActorRef<ReplicaSupervisor.Command> newSupervisor, CorruptionRepairs newCorruptions) {
     supervisor = newSupervisor;
+    corruptions = newCorruptions;
   }
 
   /** Sets the first producer ID that the metadata had not allocated when the node started. */
@@ -168,7 +175,9 @@ final class LogOpener {
     if (opened.report().truncatedBytes() > 0 || !opened.report().faults().isEmpty()) {
       LOG.warn("{}", opened.report().summary());
     }
-    settle(handle, opened);
+    if (!settle(handle, config, opened)) {
+      return;
+    }
     if (directories.isStarting()) {
       opened.log().activeProducers().stream()
           .map(ActiveProducer::producerId)
@@ -181,20 +190,54 @@ final class LogOpener {
                 handle,
                 opened.log(),
                 config,
-                ownDirectory ? repairs.highWatermark(handle, checkpoints) : 0));
+                ownDirectory ? repairs.highWatermark(handle, checkpoints) : 0,
+                ReplicaRepairs.rangesBefore(opened.log().logEndOffset(), opened)));
   }
 
-  /** Calls {@link ReplicaRepairs#settle}, and closes the log if that throws. */
-  private void settle(ReplicaHandle handle, PartitionLog.Opened opened) {
+  /**
+   * Handles any lost records, and closes the log if that throws.
+   *
+   * @return false if the log is being repaired, and will be opened again afterwards
+   */
+  private boolean settle(ReplicaHandle handle, ReplicaConfig config, PartitionLog.Opened opened) {
     try {
-      repairs.settle(handle, opened);
-    } catch (RuntimeException e) {
-      try {
-        opened.log().discard();
-      } catch (LogFailedException failure) {
-        e.addSuppressed(failure);
+      OfflineRepair repair = repairs.offlineRepair(handle, opened);
+      if (repair == null) {
+        repairs.settle(handle, opened);
+        return true;
       }
+      var _ =
+          requireNonNull(corruptions)
+              .repairOffline(handle, repair)
+              .whenCompleteAsync(
+                  (_, failure) -> reopen(handle, config, opened.log(), repair, failure), openers);
+      return false;
+    } catch (RuntimeException e) {
+      discard(opened.log());
       throw e;
+    }
+  }
+
+  private void reopen(
+      ReplicaHandle handle,
+      ReplicaConfig config,
+      PartitionLog log,
+      OfflineRepair repair,
+      @Nullable Throwable failure) {
+    discard(log);
+    if (failure == null) {
+      repairs.onOfflineRepair(handle, repair);
+      openNow(handle, config);
+    } else {
+      onFailure(handle, config, failure);
+    }
+  }
+
+  private static void discard(PartitionLog log) {
+    try {
+      log.discard();
+    } catch (LogFailedException failure) {
+      LOG.warn("{}", failure.getMessage());
     }
   }
 
@@ -206,7 +249,7 @@ final class LogOpener {
     return ref;
   }
 
-  private void onFailure(ReplicaHandle handle, ReplicaConfig config, Exception failure) {
+  private void onFailure(ReplicaHandle handle, ReplicaConfig config, Throwable failure) {
     Optional<LogFailedException> ofLog =
         failure instanceof LogFailedException log ? Optional.of(log) : Optional.empty();
     if (ofLog.isPresent() && ofLog.get().kind() == LogFailedException.Kind.SHORTAGE) {

@@ -3,6 +3,7 @@ package io.milena.replication.actor;
 import io.milena.log.PartitionLog;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.recovery.RecoveryReport;
+import io.milena.log.scrub.OfflineRepair;
 import io.milena.log.segment.LogFailedException;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.RepairSource;
@@ -20,7 +21,9 @@ import org.slf4j.LoggerFactory;
  * Tracks the replicas of this node that have lost records, and repairs them without a restart. A
  * log may only be truncated at the corruption while its replica is offline (see {@link
  * OfflineReports}), because nothing relies on the replica then. The log is reopened and reported as
- * usable, and the replica catches up. This class is thread-safe.
+ * usable, and the replica catches up. Corrupt batches alone are no reason to truncate, because the
+ * log may have the only valid copy of a later batch: an {@link OfflineRepair} decides that. This
+ * class is thread-safe.
  */
 final class ReplicaRepairs {
 
@@ -29,11 +32,13 @@ final class ReplicaRepairs {
   /**
    * The repair of a replica that has lost records.
    *
-   * @param firstLostOffset the first lost offset, or {@code Long.MAX_VALUE} if it is unknown until
-   *     the log is reopened
+   * @param firstLostOffset the offset from which the log is copied again, or {@code Long.MAX_VALUE}
+   *     if there is none so far
    * @param source where the lost records come from, or null until that is known
+   * @param hasTriedInPlace whether an {@link OfflineRepair} has ended
    */
-  private record Repair(long firstLostOffset, @Nullable RepairSource source) {}
+  private record Repair(
+      long firstLostOffset, @Nullable RepairSource source, boolean hasTriedInPlace) {}
 
   private final int nodeId;
   private final Map<ReplicaHandle, Repair> repairs = new ConcurrentHashMap<>();
@@ -48,7 +53,7 @@ final class ReplicaRepairs {
    */
   void onFailure(ReplicaHandle handle, Optional<LogFailedException> failure) {
     if (failure.isPresent() && handle.isRepairable(failure.get())) {
-      repairs.put(handle, new Repair(failure.get().firstLostOffset(), null));
+      repairs.put(handle, new Repair(failure.get().firstLostOffset(), null, false));
     } else {
       repairs.remove(handle);
     }
@@ -66,7 +71,7 @@ final class ReplicaRepairs {
     return repair != null
         && repair.source() == null
         && source != RepairSource.AWAITED
-        && repairs.replace(handle, repair, new Repair(repair.firstLostOffset(), source));
+        && repairs.replace(handle, repair, new Repair(repair.firstLostOffset(), source, false));
   }
 
   /**
@@ -94,7 +99,38 @@ final class ReplicaRepairs {
   }
 
   /**
-   * Handles any lost records in a log that has just been opened.
+   * Returns the repair that a log that has just been opened needs first, or null if it needs none.
+   */
+  @Nullable OfflineRepair offlineRepair(ReplicaHandle handle, PartitionLog.Opened opened) {
+    Repair repair = repairs.get(handle);
+    if (repair == null || repair.source() != RepairSource.LEADER || repair.hasTriedInPlace()) {
+      return null;
+    }
+    List<RecoveryReport.CorruptRange> ranges = rangesBefore(repair.firstLostOffset(), opened);
+    return ranges.isEmpty() ? null : new OfflineRepair(opened.log(), ranges);
+  }
+
+  /** Records the result of an {@link #offlineRepair}. The caller must then reopen the log. */
+  void onOfflineRepair(ReplicaHandle handle, OfflineRepair ended) {
+    repairs.computeIfPresent(
+        handle,
+        (_, repair) ->
+            new Repair(
+                Math.min(repair.firstLostOffset(), ended.truncationOffset()),
+                repair.source(),
+                true));
+  }
+
+  /** Returns the corrupt ranges that begin before an offset. */
+  static List<RecoveryReport.CorruptRange> rangesBefore(long offset, PartitionLog.Opened opened) {
+    return opened.report().corruptRanges().stream()
+        .filter(range -> range.firstOffset() < offset)
+        .toList();
+  }
+
+  /**
+   * Handles any lost records in a log that has just been opened, and needs no {@link
+   * #offlineRepair}.
    *
    * @throws LogFailedException if another replica may have the lost records; this replica then
    *     stays offline until the source of the repair is known
@@ -104,16 +140,17 @@ final class ReplicaRepairs {
     List<RecoveryReport.CorruptRange> corruptions = opened.report().corruptRanges();
     Repair repair = repairs.get(handle);
     if (repair != null && repair.source() == RepairSource.LEADER) {
-      long lost = corruptions.isEmpty() ? Long.MAX_VALUE : corruptions.getFirst().firstOffset();
-      long end = log.truncateTo(Math.min(lost, repair.firstLostOffset()));
+      long end = log.truncateTo(repair.firstLostOffset());
+      rangesBefore(end, opened).forEach(range -> logCorruption(range, handle.partition()));
       LOG.info(
           "Repairing {} by copying its lost records from offset {} on", handle.partition(), end);
       return;
     }
     boolean mayBeElsewhere = handle.hasOthers() && repair == null;
     if (mayBeElsewhere && !corruptions.isEmpty()) {
+      OfflineRepair.requireRescan(log, corruptions.getFirst());
       throw LogFailedException.lostRecords(
-          log.directory(), corruptions.getFirst().toString(), corruptions.getFirst().firstOffset());
+          log.directory(), corruptions.getFirst().toString(), Long.MAX_VALUE);
     }
     corruptions.forEach(corruption -> logCorruption(corruption, handle.partition()));
     ReplicaHandle.Offsets known = handle.offsets();

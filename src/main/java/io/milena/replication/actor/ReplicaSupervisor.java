@@ -8,11 +8,13 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.log.PartitionLog;
+import io.milena.log.recovery.RecoveryReport.CorruptRange;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaActor;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * The parent of a node's replica actors, which also schedules their periodic maintenance. {@link
@@ -27,8 +29,17 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
 
   sealed interface Command {}
 
-  /** Starts the actor for a log that has been opened. */
-  record Start(ReplicaHandle handle, PartitionLog log, ReplicaConfig config, long highWatermark)
+  /**
+   * Starts the actor for a log that has been opened.
+   *
+   * @param corruptRanges the corruption that recovery has found, and that is still in the log
+   */
+  record Start(
+      ReplicaHandle handle,
+      PartitionLog log,
+      ReplicaConfig config,
+      long highWatermark,
+      List<CorruptRange> corruptRanges)
       implements Command {}
 
   /** A timer message for a maintenance task. */
@@ -88,6 +99,12 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
     started++;
     handle.recoveryPoint(start.log()::recoveryPoint);
     handle.attach(getContext().spawn(actor, handle.partition() + "-" + started, ON_DISPATCHER));
+    if (handle.hasOthers()) {
+      for (CorruptRange range : start.corruptRanges()) {
+        // The repair is retried until a replica that has the records is available.
+        var _ = handle.onCorruptRead(range.firstOffset());
+      }
+    }
   }
 
   private void onMaintenanceTask(MaintenanceTask task) {

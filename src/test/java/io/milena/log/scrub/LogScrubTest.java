@@ -10,13 +10,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.log.Batches;
 import io.milena.log.LogFixtures;
+import io.milena.log.LogLoader;
+import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.LogView;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
@@ -195,6 +200,74 @@ class LogScrubTest {
     assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
     allowsRecopy = true;
     assertThat(local.scrub(sources)).containsExactly(RECOPYING);
+  }
+
+  /** Recovers the local log, and repairs it. Returns the offset at which it must be truncated. */
+  private long repairOffline() throws InterruptedException {
+    local.recover();
+    OfflineRepair repair = new OfflineRepair(local.log, local.corruptRanges);
+    assertThat(repair.attempt(sources, (_, _) -> {})).isTrue();
+    // With this state, only the repair's marker file makes recovery scan the log.
+    local.reopen(new OpenState(local.log.logEndOffset(), 0, false));
+    return repair.truncationOffset();
+  }
+
+  private static void zero(ScrubbedReplica replica, int from, int to) throws IOException {
+    Path file = replica.files().firstKey();
+    byte[] bytes = Files.readAllBytes(file);
+    Arrays.fill(bytes, from, to, (byte) 0);
+    ScrubbedReplica.overwrite(file, bytes);
+  }
+
+  @Test
+  void offlineRepairRestoresTransactionAlthoughTheSourceIsCorruptLater() throws Exception {
+    allowsRecopy = true;
+    appendAbortedTransaction();
+    int markerEnd = (int) local.log.view().sizeBytes();
+    appendToBoth(BATCH, 3);
+    TreeMap<Path, ByteBuffer> original = local.files();
+    zero(local, BATCH_BYTES + 10, markerEnd - 1);
+    flipBit(peer.files().firstKey(), markerEnd + 2 * BATCH_BYTES - 1);
+
+    assertThat(repairOffline()).isEqualTo(Long.MAX_VALUE);
+
+    assertThat(local.files()).isEqualTo(original);
+    assertThat(local.log.view().abortedTransactions(0, 7))
+        .containsExactly(new LogView.AbortedTransaction(7, 1));
+  }
+
+  @Test
+  void offlineRepairRestoresRangeThatIsLargerThanOneResponse() throws Exception {
+    appendToBoth(LogFixtures.batch(1, 1, 300_001), 12);
+    TreeMap<Path, ByteBuffer> original = local.files();
+    zero(local, 400_000, 1_600_000);
+    assertThat(repairOffline()).isEqualTo(Long.MAX_VALUE);
+    assertThat(local.files()).isEqualTo(original);
+  }
+
+  @Test
+  void offlineRepairKeepsTheLogIfTheSourceIsCorruptInTheSamePlace() throws Exception {
+    allowsRecopy = true;
+    appendToBoth(BATCH, 4);
+    corruptBatch(local, 1);
+    corruptBatch(peer, 1);
+    assertThat(repairOffline()).isEqualTo(Long.MAX_VALUE);
+    assertThat(local.corruptRanges).hasSize(1);
+    assertThat(local.log.logEndOffset()).isEqualTo(4);
+  }
+
+  /** Recovery assumes that the lost batch has epoch 1, as the other replica's batch does. */
+  @Test
+  void offlineRepairDoesNotTrustGuessedLeaderEpoch() throws Exception {
+    allowsRecopy = true;
+    appendToBoth(BATCH, 1);
+    peer.append(LogFixtures.batch(2, 1, 100), 1);
+    local.append(BATCH, 2);
+    local.append(BATCH, 2);
+    zero(local, BATCH_BYTES, 2 * BATCH_BYTES);
+    Files.deleteIfExists(root.resolve("local").resolve(LogLoader.EPOCHS_FILE));
+    assertThat(repairOffline()).isEqualTo(1);
+    assertThat(local.corruptRanges).hasSize(1);
   }
 
   @Test

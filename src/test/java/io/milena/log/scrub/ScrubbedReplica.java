@@ -11,6 +11,7 @@ import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.BatchLayout;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.recovery.OpenState;
+import io.milena.log.recovery.RecoveryReport.CorruptRange;
 import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.RepairOutcome;
 import java.io.IOException;
@@ -36,6 +37,9 @@ final class ScrubbedReplica implements CleanableLog.Owner {
   private final LogConfig config;
   PartitionLog log;
 
+  /** The corruption that was found when the log was last opened. */
+  List<CorruptRange> corruptRanges = List.of();
+
   /** The outcome for each corruption that has been reported. */
   final List<RepairOutcome> outcomes = new ArrayList<>();
 
@@ -45,24 +49,26 @@ final class ScrubbedReplica implements CleanableLog.Owner {
   ScrubbedReplica(Path directory, Map<String, String> config) {
     this.directory = directory;
     this.config = LogConfig.of(config);
-    this.log = open();
+    this.log = open(OpenState.UNKNOWN);
   }
 
-  private PartitionLog open() {
-    return PartitionLog.open(
-            directory,
-            new TopicPartition("t", 0),
-            Optional.empty(),
-            config,
-            Clock.system(),
-            OpenState.UNKNOWN)
-        .log();
+  private PartitionLog open(OpenState state) {
+    PartitionLog.Opened opened =
+        PartitionLog.open(
+            directory, new TopicPartition("t", 0), Optional.empty(), config, Clock.system(), state);
+    corruptRanges = opened.report().corruptRanges();
+    return opened.log();
   }
 
   /** Reopens the log with a recovery of all segments. */
   void recover() {
+    reopen(OpenState.UNKNOWN);
+  }
+
+  /** Reopens the log without closing it cleanly. */
+  void reopen(OpenState state) {
     log.discard();
-    log = open();
+    log = open(state);
     failure = null;
   }
 

@@ -15,6 +15,7 @@ import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.scrub.VerifiedBatches;
+import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.RepairOutcome;
 import io.milena.metadata.Decision;
 import io.milena.metadata.DecisionContext;
@@ -34,6 +35,7 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.replication.actor.scrub.PeerReader;
 import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.replication.actor.scrub.ScrubSettings;
 import io.milena.replication.actor.scrub.ScrubStatus;
@@ -81,6 +83,7 @@ class LocalReplicasTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
   private static final ConfigResource TOPIC_CONFIG =
       new ConfigResource(ConfigResource.Type.TOPIC, "t");
+  private static final String LOG_FILE = "t-0/00000000000000000000.log";
   private static final String MINIMUM = "min.insync.replicas";
 
   @TempDir Path directory;
@@ -100,6 +103,10 @@ class LocalReplicasTest {
 
   /** The actors of opened logs are started once this is complete. */
   private volatile CompletableFuture<Void> mayStartActors = CompletableFuture.completedFuture(null);
+
+  /** By default, the other node has the first two records, and has verified them. */
+  private volatile PeerReader peer =
+      (_, _, _, _, _) -> new VerifiedBatches(0, 2, 2, false, ByteBuffer.allocate(0));
 
   @BeforeEach
   void start() {
@@ -153,8 +160,8 @@ class LocalReplicasTest {
         new ScrubContext(
             new ScrubSettings(Duration.ZERO, 1L << 30),
             directory.resolve("scrub-cursor"),
-            // The other node has the first two records, and has verified them.
-            (_, _, _, _, _) -> new VerifiedBatches(0, 2, 2, false, ByteBuffer.allocate(0))));
+            (node, topicId, partition, offset, withBytes) ->
+                peer.read(node, topicId, partition, offset, withBytes)));
     image = MetadataImage.EMPTY;
   }
 
@@ -599,7 +606,105 @@ class LocalReplicasTest {
     awaitTrue(() -> setOfPartition().offline().isEmpty());
   }
 
-  /** Until then the replica looks offline, so a delayed offline report would not be corrected. */
+  /** Appends four batches of the same size, and returns the contents of the log file. */
+  private byte[] appendFourBatches() throws IOException {
+    for (int i = 0; i < 4; i++) {
+      assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
+    }
+    return Files.readAllBytes(directory.resolve(LOG_FILE));
+  }
+
+  /** Restarts the node with a recovery that finds the second of four batches corrupt. */
+  private void recoverCorruptLog(ReplicaSetImage set) throws IOException {
+    Path log = directory.resolve(LOG_FILE);
+    byte[] bytes = Files.readAllBytes(log);
+    bytes[bytes.length / 2 - 1] ^= 1;
+    restart(() -> {
+      Files.write(log, bytes);
+      LogFiles.requireRescan(log.getParent(), 0);
+    });
+    keepsIsr = true;
+    deciding = true;
+    apply(
+        new MetadataRecord.ReplicaSetChanged(set),
+        new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
+    replicas.reportOffline();
+  }
+
+  private void awaitFollower() {
+    awaitTrue(() -> hasRole(ReplicaRole.FOLLOWER, setOfPartition().leaderEpoch()));
+  }
+
+  /** Returns a replica of four batches whose third batch is corrupt. */
+  private static PeerReader corruptInThirdBatch(byte[] log) {
+    int batchBytes = log.length / 4;
+    return (_, _, _, offset, _) ->
+        new VerifiedBatches(
+            0,
+            4,
+            2,
+            true,
+            ByteBuffer.wrap(log, (int) offset * batchBytes, (2 - (int) offset) * batchBytes));
+  }
+
+  @Test
+  void recoveredLogIsRepairedInPlaceOnceTheLeaderResponds() throws Exception {
+    byte[] original = appendFourBatches();
+    peer =
+        (_, _, _, _, _) -> {
+          peer = corruptInThirdBatch(original);
+          throw new IOException("the log is not open yet");
+        };
+
+    recoverCorruptLog(set(0, List.of(1, 2), 2, 4, false));
+
+    awaitFollower();
+    assertThat(directory.resolve(LOG_FILE)).hasBinaryContent(original);
+  }
+
+  @Test
+  void recoveredLogIsTruncatedIfTheLeaderHasOtherValidBatches() throws Exception {
+    appendFourBatches();
+    recoverCorruptLog(set(0, List.of(1, 2), 2, 4, false));
+    awaitFollower();
+    assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(1);
+  }
+
+  @Test
+  void recoveredLogKeepsItsRecordsIfTheLeaderIsCorruptToo() throws Exception {
+    appendFourBatches();
+    peer = (_, _, _, _, _) -> new VerifiedBatches(0, 4, 1, true, ByteBuffer.allocate(0));
+    recoverCorruptLog(set(0, List.of(1, 2), 2, 4, false));
+    awaitFollower();
+    assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(4);
+    awaitTrue(() -> replicas.scrubber().status().unrepaired() == 1);
+  }
+
+  @Test
+  void recoveredLogOfTheLastInSyncReplicaIsRepairedWhileItLeads() throws Exception {
+    byte[] original = appendFourBatches();
+    peer = corruptInThirdBatch(original);
+
+    recoverCorruptLog(
+        new ReplicaSetImage(
+            0,
+            List.of(1, 2),
+            List.of(),
+            List.of(),
+            1,
+            4,
+            List.of(1),
+            List.of(),
+            List.of(),
+            4,
+            false));
+
+    awaitTrue(() -> replicas.scrubber().status().repairsTotal() == 1);
+    awaitTrue(() -> hasRole(ReplicaRole.LEADER, setOfPartition().leaderEpoch()));
+    assertThat(directory.resolve(LOG_FILE)).hasBinaryContent(original);
+  }
+
+  /** Until then its view is OFFLINE, so a delayed offline report would not be corrected. */
   @Test
   void reopenedReplicaIsNotReportedAsUsableBeforeItsActorRuns() throws Exception {
     assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);

@@ -4,6 +4,7 @@ import io.milena.common.Clock;
 import io.milena.log.compaction.CompactionThrottle;
 import io.milena.log.scrub.Corruption;
 import io.milena.log.scrub.LogScrub;
+import io.milena.log.scrub.OfflineRepair;
 import io.milena.log.scrub.VerifiedBatches;
 import io.milena.log.segment.RepairOutcome;
 import io.milena.metadata.image.MetadataImage;
@@ -45,6 +46,9 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   private static final Duration RETRY_MIN = Duration.ofSeconds(5);
 
   private static final Duration RETRY_MAX = Duration.ofHours(1);
+
+  /** The delay before an {@link OfflineRepair} is repeated. Its replica is offline meanwhile. */
+  private static final Duration OFFLINE_RETRY = Duration.ofSeconds(1);
 
   private record Location(ReplicaHandle replica, long offset) {}
 
@@ -105,6 +109,48 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   public synchronized boolean onCorruptRead(ReplicaHandle replica, long offset) {
     Attempt attempt = attempt(new Request(new Location(replica, offset), false));
     return replica.hasOthers() && attempt.lastOutcome != RepairOutcome.UNREPAIRABLE;
+  }
+
+  /**
+   * Runs the repair of a log that is not in service, and repeats it while an in-sync replica does
+   * not respond.
+   *
+   * @return a stage that completes when the repair has ended, unless this instance is stopped first
+   */
+  public CompletionStage<Void> repairOffline(ReplicaHandle replica, OfflineRepair repair) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    schedule(() -> attemptOffline(replica, repair, done, true), Duration.ZERO);
+    return done;
+  }
+
+  private void attemptOffline(
+      ReplicaHandle replica, OfflineRepair repair, CompletableFuture<Void> done, boolean isFirst) {
+    try {
+      boolean hasEnded =
+          repair.attempt(
+              sourcesOf(replica, true),
+              (corruption, outcome) -> {
+                // Corruption that remains is tracked once the replica is in service.
+                if (!outcome.isUnresolved()) {
+                  onCorruption(replica, corruption, outcome);
+                }
+              });
+      if (hasEnded) {
+        done.complete(null);
+        return;
+      }
+      if (isFirst) {
+        LOG.warn(
+            "Replica {} stays offline until its corruption can be repaired: an in-sync replica is"
+                + " unavailable or runs a release before 0.2.0",
+            replica.partition());
+      }
+      schedule(() -> attemptOffline(replica, repair, done, false), OFFLINE_RETRY);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException failure) {
+      done.completeExceptionally(failure);
+    }
   }
 
   /**
@@ -200,8 +246,12 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   LogScrub scrubOf(ReplicaHandle replica, boolean isUrgent) {
     return new LogScrub(
         replica::onActor,
-        new ReplicaSources(nodeId, replica, isUrgent, images, this::readUnlessStopped),
+        sourcesOf(replica, isUrgent),
         (corruption, outcome) -> onCorruption(replica, corruption, outcome));
+  }
+
+  private ReplicaSources sourcesOf(ReplicaHandle replica, boolean isUrgent) {
+    return new ReplicaSources(nodeId, replica, isUrgent, images, this::readUnlessStopped);
   }
 
   private VerifiedBatches readUnlessStopped(
@@ -253,11 +303,13 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     return isNew;
   }
 
-  private synchronized void scheduleRetry(Location location, boolean isInIndex, Duration delay) {
+  private void scheduleRetry(Location location, boolean isInIndex, Duration delay) {
+    schedule(() -> retry(location, isInIndex, delay), delay);
+  }
+
+  private synchronized void schedule(Runnable task, Duration delay) {
     if (!threads.isShutdown()) {
-      var _ =
-          threads.schedule(
-              () -> retry(location, isInIndex, delay), delay.toMillis(), TimeUnit.MILLISECONDS);
+      var _ = threads.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 
