@@ -3,11 +3,11 @@ package io.milena.metadata;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LeaderPlacement;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.IntPredicate;
-import java.util.stream.Stream;
 
 /**
  * The state transitions of a replica set's leader, ISR and eligible leader replicas (ELR, KIP-966),
@@ -102,14 +102,15 @@ public final class Leadership {
 
   /**
    * Elects the first live replica in assignment order, even though it may lack committed records.
-   * Replicas that a reassignment is adding come last, because they have the least data. Returns
-   * empty if no replica is live.
+   * Replicas that a reassignment is adding come last, because they have the least data. Apart from
+   * that, replicas that may have been reset come after the others. Returns empty if no replica is
+   * live.
    */
   static Optional<ReplicaSetImage> electUnclean(ReplicaSetImage set, IntPredicate canLead) {
-    return Stream.of(
-            set.replicas().stream().filter(node -> !set.addingReplicas().contains(node)).toList(),
-            set.replicas())
-        .flatMap(List::stream)
+    return set.replicas().stream()
+        .sorted(
+            Comparator.<Integer, Boolean>comparing(set.addingReplicas()::contains)
+                .thenComparing(set.resetReplicas()::contains))
         .filter(canLead::test)
         .filter(node -> !set.offline().contains(node))
         .findFirst()
@@ -144,7 +145,9 @@ public final class Leadership {
             among(from.lastKnownElr(), replicas),
             0,
             true,
-            among(from.offline(), replicas));
+            among(from.offline(), replicas),
+            ReplicaSetImage.NO_LEADER,
+            among(from.resetReplicas(), replicas));
     return samePartitionEpoch(elect(moved, 1, canLead), 0);
   }
 
@@ -171,7 +174,9 @@ public final class Leadership {
             List.of(),
             set.partitionEpoch() + 1,
             true,
-            among(set.offline(), target));
+            among(set.offline(), target),
+            ReplicaSetImage.NO_LEADER,
+            among(set.resetReplicas(), target));
     return Optional.of(samePartitionEpoch(elect(done, 1, canLead), done.partitionEpoch()));
   }
 
@@ -189,7 +194,9 @@ public final class Leadership {
         set.lastKnownElr(),
         set.partitionEpoch() + 1,
         false,
-        set.offline());
+        set.offline(),
+        ReplicaSetImage.NO_LEADER,
+        set.resetReplicas());
   }
 
   /**
@@ -268,7 +275,7 @@ public final class Leadership {
   }
 
   private static ReplicaSetImage withOffline(ReplicaSetImage set, List<Integer> offline) {
-    return changed(set, set.partitionEpoch() + 1, offline);
+    return changed(set, set.partitionEpoch() + 1, offline, set.resetReplicas());
   }
 
   /**
@@ -308,7 +315,15 @@ public final class Leadership {
         set.partitionEpoch() + 1,
         set.detached(),
         set.offline(),
-        set.placedLeader());
+        set.placedLeader(),
+        set.resetReplicas());
+  }
+
+  /** Marks a replica outside the ISR as possibly empty, until it joins the ISR again. */
+  static ReplicaSetImage withResetReplica(ReplicaSetImage set, int node) {
+    return set.resetReplicas().contains(node)
+        ? set
+        : changed(set, set.partitionEpoch() + 1, set.offline(), with(set.resetReplicas(), node));
   }
 
   /**
@@ -354,7 +369,8 @@ public final class Leadership {
         set.partitionEpoch() + 1,
         set.detached(),
         set.offline(),
-        set.placedLeader());
+        set.placedLeader(),
+        set.resetReplicas().stream().filter(node -> !isr.contains(node)).toList());
   }
 
   /**
@@ -376,7 +392,8 @@ public final class Leadership {
         set.partitionEpoch() + 1,
         set.detached(),
         set.offline(),
-        node == set.replicas().getFirst() ? ReplicaSetImage.NO_LEADER : node);
+        node == set.replicas().getFirst() ? ReplicaSetImage.NO_LEADER : node,
+        set.resetReplicas());
   }
 
   /**
@@ -394,16 +411,16 @@ public final class Leadership {
 
   /** Increments the partition epoch to invalidate pending ISR proposals. */
   static ReplicaSetImage withNextPartitionEpoch(ReplicaSetImage set) {
-    return changed(set, set.partitionEpoch() + 1, set.offline());
+    return changed(set, set.partitionEpoch() + 1, set.offline(), set.resetReplicas());
   }
 
   /** Overrides the partition epoch, so that two steps of one decision count as a single change. */
   private static ReplicaSetImage samePartitionEpoch(ReplicaSetImage set, int partitionEpoch) {
-    return changed(set, partitionEpoch, set.offline());
+    return changed(set, partitionEpoch, set.offline(), set.resetReplicas());
   }
 
   private static ReplicaSetImage changed(
-      ReplicaSetImage set, int partitionEpoch, List<Integer> offline) {
+      ReplicaSetImage set, int partitionEpoch, List<Integer> offline, List<Integer> reset) {
     return new ReplicaSetImage(
         set.id(),
         set.replicas(),
@@ -417,7 +434,8 @@ public final class Leadership {
         partitionEpoch,
         set.detached(),
         offline,
-        set.placedLeader());
+        set.placedLeader(),
+        reset);
   }
 
   private static List<Integer> among(List<Integer> nodes, List<Integer> allowed) {

@@ -67,6 +67,9 @@ final class NodeRules {
     } else if (known == null || command.recordsMayBeLost()) {
       removeFromElrs(draft, command, known);
     }
+    if (known == null || command.hasLostDirectory()) {
+      markReset(draft, command.nodeId());
+    }
     OfflineRules.clearOffline(draft, command.nodeId());
     if (known == null) {
       BalanceRules.onNewNode(draft, command.nodeId(), context.nodeConfig());
@@ -132,6 +135,18 @@ final class NodeRules {
         boolean remainsKnown =
             before != null && (!command.hasLostDirectory() || set.replicas().size() == 1);
         change(draft, set, Leadership.withoutRecords(set, nodeId, remainsKnown));
+      }
+    }
+  }
+
+  /**
+   * Marks all replicas of a node as possibly empty, because the metadata does not record which of
+   * them were on the disk that was lost.
+   */
+  private static void markReset(Draft draft, int nodeId) {
+    if (ClusterFeatures.formats(draft.image()) >= MetadataRecordCodec.RELEASE_0_2) {
+      for (ReplicaSetImage set : setsOf(draft.image(), nodeId)) {
+        change(draft, set, Leadership.withResetReplica(set, nodeId));
       }
     }
   }

@@ -95,7 +95,8 @@ public final class MetadataFixture {
                 set.partitionEpoch() + 1,
                 set.detached(),
                 set.offline(),
-                set.placedLeader())));
+                set.placedLeader(),
+                set.resetReplicas().stream().filter(node -> !isr.contains(node)).toList())));
     ReplicaSets.reviewEligibility(draft, context.nodeConfig());
     MetadataReply.Done _ =
         apply(

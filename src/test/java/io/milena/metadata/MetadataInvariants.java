@@ -157,6 +157,10 @@ public final class MetadataInvariants {
     require(replicas.containsAll(set.isr()), "ISR member is not a replica of " + set);
     require(replicas.containsAll(set.elr()), "ELR member is not a replica of " + set);
     require(replicas.containsAll(set.offline()), "offline node is not a replica of " + set);
+    require(replicas.containsAll(set.resetReplicas()), "reset node is not a replica of " + set);
+    require(
+        set.isr().stream().noneMatch(set.resetReplicas()::contains),
+        "reset replica in the ISR of " + set);
     require(set.detached() || set.offline().isEmpty(), "offline replica in shared set " + set);
     require(
         set.isr().stream().noneMatch(set.offline()::contains),

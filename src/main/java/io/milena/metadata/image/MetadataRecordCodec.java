@@ -231,7 +231,7 @@ public final class MetadataRecordCodec {
       }
       case MetadataRecord.ReplicaSetChanged(ReplicaSetImage set) -> {
         out.u8(REPLICA_SET_CHANGED);
-        writeSet(out, set);
+        writeSet(out, set, version);
       }
       case MetadataRecord.ReplicaSetRemoved(int id) -> {
         out.u8(REPLICA_SET_REMOVED);
@@ -368,7 +368,7 @@ public final class MetadataRecordCodec {
     return features;
   }
 
-  private static void writeSet(BytesWriter out, ReplicaSetImage set) {
+  private static void writeSet(BytesWriter out, ReplicaSetImage set, short version) {
     out.number(set.id());
     out.ints(set.replicas());
     out.number(set.leader());
@@ -382,6 +382,9 @@ public final class MetadataRecordCodec {
     out.ints(set.removingReplicas());
     out.ints(set.offline());
     out.number(set.placedLeader());
+    if (version >= RELEASE_0_2) {
+      out.ints(set.resetReplicas());
+    }
   }
 
   private static ReplicaSetImage readSet(BytesReader in) {
@@ -408,7 +411,8 @@ public final class MetadataRecordCodec {
         partitionEpoch,
         detached,
         in.version() >= 3 ? in.ints() : List.of(),
-        in.version() >= 4 ? in.int32() : ReplicaSetImage.NO_LEADER);
+        in.version() >= 4 ? in.int32() : ReplicaSetImage.NO_LEADER,
+        in.version() >= RELEASE_0_2 ? in.ints() : List.of());
   }
 
   private static MetadataRecord readMoves(BytesReader in) {

@@ -28,6 +28,8 @@ import java.util.stream.Stream;
  *     the logs as usable.
  * @param placedLeader the replica that should lead instead of the preferred one to balance the load
  *     (see {@code LoadBalance}), or {@link #NO_LEADER}; never the first replica
+ * @param resetReplicas the replicas that may have restarted with empty logs because their disk or
+ *     node was replaced, and that have not been in the ISR since; always empty below format level 8
  */
 public record ReplicaSetImage(
     int id,
@@ -42,7 +44,8 @@ public record ReplicaSetImage(
     int partitionEpoch,
     boolean detached,
     List<Integer> offline,
-    int placedLeader) {
+    int placedLeader,
+    List<Integer> resetReplicas) {
 
   /** The node ID that means that there is no leader. */
   public static final int NO_LEADER = -1;
@@ -55,9 +58,10 @@ public record ReplicaSetImage(
     elr = List.copyOf(elr);
     lastKnownElr = List.copyOf(lastKnownElr);
     offline = List.copyOf(offline);
+    resetReplicas = List.copyOf(resetReplicas);
   }
 
-  /** Creates a set without a placed leader. */
+  /** Creates a set without a placed leader or reset replicas. */
   public ReplicaSetImage(
       int id,
       List<Integer> replicas,
@@ -84,7 +88,8 @@ public record ReplicaSetImage(
         partitionEpoch,
         detached,
         offline,
-        NO_LEADER);
+        NO_LEADER,
+        List.of());
   }
 
   /** Creates a set without offline replicas or a placed leader. */

@@ -124,7 +124,27 @@ class MetadataRecordCodecTest {
               2,
               false,
               List.of(),
-              200));
+              200,
+              List.of()));
+
+  /** A record with a reset replica, which version 7 cannot represent. */
+  private static final MetadataRecord RESET =
+      new MetadataRecord.ReplicaSetChanged(
+          new ReplicaSetImage(
+              7,
+              List.of(3, 200),
+              List.of(),
+              List.of(),
+              3,
+              1,
+              List.of(3),
+              List.of(),
+              List.of(),
+              2,
+              false,
+              List.of(),
+              -1,
+              List.of(200)));
 
   /** A record that version 4 cannot represent. */
   private static final MetadataRecord SINCE_VERSION_5 =
@@ -223,7 +243,7 @@ class MetadataRecordCodecTest {
       Stream.of(
               VERSION_1,
               SINCE_VERSION_2,
-              List.of(SINCE_VERSION_3, SINCE_VERSION_4, SINCE_VERSION_5, HEAP),
+              List.of(SINCE_VERSION_3, SINCE_VERSION_4, SINCE_VERSION_5, HEAP, RESET),
               SINCE_VERSION_6,
               BALANCE.stream().<MetadataRecord>map(MetadataRecord.BalanceChanged::new).toList())
           .flatMap(List::stream)
@@ -256,7 +276,7 @@ class MetadataRecordCodecTest {
   @Test
   void setsOfVersion2HaveNoOfflineReplicas() {
     List<MetadataRecord> set = List.of(SINCE_VERSION_2.getFirst());
-    byte[] bytes = encode(set);
+    byte[] bytes = MetadataRecordCodec.encode(set, (short) 7);
     byte[] asBefore = Arrays.copyOf(bytes, bytes.length - 2);
     asBefore[0] = 2;
     assertThat(MetadataRecordCodec.decode(asBefore)).isEqualTo(set);
@@ -265,7 +285,7 @@ class MetadataRecordCodecTest {
   @Test
   void setsOfVersion3HaveNoPlacedLeader() {
     List<MetadataRecord> set = List.of(SINCE_VERSION_3);
-    byte[] bytes = encode(set);
+    byte[] bytes = MetadataRecordCodec.encode(set, (short) 7);
     byte[] asBefore = Arrays.copyOf(bytes, bytes.length - 1);
     asBefore[0] = 3;
     assertThat(MetadataRecordCodec.decode(asBefore)).isEqualTo(set);
