@@ -18,6 +18,7 @@ public final class SegmentSnapshot {
   private final int truncations;
   private final long recoveryPoint;
   private final boolean isCompacted;
+  private final int indexIntervalBytes;
 
   /** Takes a snapshot. Must be called on the log's owner thread. */
   public SegmentSnapshot(PartitionLog log) {
@@ -26,6 +27,7 @@ public final class SegmentSnapshot {
     this.truncations = log.truncations();
     this.recoveryPoint = log.recoveryPoint();
     this.isCompacted = log.config().compact() || view.compaction().compactedOffset() > 0;
+    this.indexIntervalBytes = log.config().indexIntervalBytes();
   }
 
   public LogView view() {
@@ -40,6 +42,11 @@ public final class SegmentSnapshot {
   /** Returns whether the topic is compacted, or was compacted in the past. */
   public boolean isCompacted() {
     return isCompacted;
+  }
+
+  /** Returns the value of {@code index.interval.bytes}. */
+  public int indexIntervalBytes() {
+    return indexIntervalBytes;
   }
 
   /** Returns the index of the segment that contains an offset, or of the nearest segment. */

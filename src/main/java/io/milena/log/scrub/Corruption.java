@@ -10,7 +10,7 @@ package io.milena.log.scrub;
  * @param nextOffset the first offset after the range
  * @param isOffsetCertain whether the range must have held the batches from {@code firstOffset} on,
  *     exactly as their leader wrote them. This is not known if compaction may have changed them.
- * @param isInIndex whether the batches are valid, and only the transaction index is corrupt
+ * @param isInIndex whether the batches are valid, and only an index is corrupt
  * @param description the file and the problem, for the operator
  */
 public record Corruption(

@@ -83,8 +83,8 @@ public final class LogScrub {
   }
 
   /**
-   * Verifies and repairs the segment that contains an offset, including its transaction index. If
-   * the segment is deleted, truncated or compacted meanwhile, the rest of it may be left out.
+   * Verifies and repairs the segment that contains an offset, including its indexes. If the segment
+   * is deleted, truncated or compacted meanwhile, the rest of it may be left out.
    *
    * @param pace receives the number of bytes read; if it returns false, the rest is left out
    * @return the base offset of the next segment, or empty if this was the active segment
@@ -102,12 +102,17 @@ public final class LogScrub {
     try (SegmentVerifier verifier = SegmentVerifier.uncached(log, index)) {
       TransactionIndexCheck transactions =
           new TransactionIndexCheck(log.segment(index), log.view(), log.endOffset(index));
-      String fault =
-          verifyBatches(verifier, repair, transactions, logStartOffset, pace)
-              ? transactions.fault()
-              : null;
-      if (fault != null) {
-        repair.rebuildTransactionIndex(fault);
+      IndexCheck indexes = new IndexCheck(log.reader(index));
+      if (verifyBatches(verifier, repair, indexes, transactions, logStartOffset, pace)) {
+        // The indexes of the active segment are incomplete. They are checked once it is sealed.
+        String indexFault = log.isActive(index) ? null : indexes.fault();
+        if (indexFault != null) {
+          repair.rebuildIndexes(indexFault);
+        }
+        String transactionFault = transactions.fault();
+        if (transactionFault != null) {
+          repair.rebuildTransactionIndex(transactionFault);
+        }
       }
     } catch (IOException failure) {
       if (repair.isCurrent()) {
@@ -121,6 +126,7 @@ public final class LogScrub {
   private static boolean verifyBatches(
       SegmentVerifier verifier,
       SegmentRepair repair,
+      IndexCheck indexes,
       TransactionIndexCheck transactions,
       long logStartOffset,
       CompactionThrottle pace)
@@ -129,7 +135,9 @@ public final class LogScrub {
     for (BatchHeader batch = repair.nextBatch(verifier, logStartOffset, Long.MAX_VALUE);
         batch != null;
         batch = repair.nextBatch(verifier, logStartOffset, Long.MAX_VALUE)) {
-      transactions.onBatch(batch, verifier.position() - batch.sizeBytes());
+      int position = verifier.position() - batch.sizeBytes();
+      indexes.onBatch(batch, position);
+      transactions.onBatch(batch, position);
       if (verifier.position() - pacedTo >= PACED_BYTES) {
         if (!pace.proceed(verifier.position() - pacedTo)) {
           return false;

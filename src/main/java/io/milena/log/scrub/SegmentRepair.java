@@ -114,6 +114,16 @@ final class SegmentRepair {
     }
   }
 
+  /** Rebuilds the offset index and the time index of a sealed segment whose batches are valid. */
+  void rebuildIndexes(String fault) throws IOException, InterruptedException {
+    Segment reindexed = segment.reindexed(log.indexIntervalBytes());
+    if (writeIfCurrent(() -> segment.replaceIndexes(reindexed))) {
+      listener.accept(
+          inIndex("the indexes of %s (%s)".formatted(segment.file(), fault)),
+          RepairOutcome.REPAIRED);
+    }
+  }
+
   /**
    * Marks the segment for a rescan, which rebuilds its indexes when the log is next opened, and
    * reopens the log now if another replica can take over.
@@ -124,16 +134,15 @@ final class SegmentRepair {
     }
     LogFiles.requireRescan(requireNonNull(segment.file().getParent()), segment.baseOffset());
     Corruption corruption =
-        new Corruption(
-            0,
-            0,
-            segment.baseOffset(),
-            log.endOffset(index),
-            false,
-            true,
+        inIndex(
             "the transaction index of %s (%s), which is rebuilt when the log is next opened"
                 .formatted(segment.file(), fault));
     listener.accept(corruption, repair(corruption));
+  }
+
+  private Corruption inIndex(String description) {
+    return new Corruption(
+        0, 0, segment.baseOffset(), log.endOffset(index), false, true, description);
   }
 
   private RepairOutcome repair(Corruption corruption) throws IOException, InterruptedException {
@@ -189,19 +198,7 @@ final class SegmentRepair {
   /** Writes on the owner thread, so that no truncation can intervene, and flushes on this one. */
   private RepairOutcome overwrite(int position, ByteBuffer batches)
       throws IOException, InterruptedException {
-    IOException[] failure = new IOException[1];
-    boolean isWritten =
-        ifCurrent(_ -> {
-          try {
-            segment.overwrite(position, batches);
-          } catch (IOException e) {
-            failure[0] = e; // The range was corrupt already, so the replica can stay in service.
-          }
-        });
-    if (failure[0] != null) {
-      throw failure[0];
-    }
-    if (!isWritten) {
+    if (!writeIfCurrent(() -> segment.overwrite(position, batches))) {
       return RepairOutcome.POSTPONED;
     }
     overwritten = position;
@@ -253,6 +250,27 @@ final class SegmentRepair {
   /** Returns whether the segment is still part of an open log, and has not been truncated. */
   boolean isCurrent() throws InterruptedException {
     return ifCurrent(_ -> {});
+  }
+
+  private interface Write {
+    void run() throws IOException;
+  }
+
+  /** Like {@link #ifCurrent}, but a failed write does not take the replica offline. */
+  private boolean writeIfCurrent(Write write) throws IOException, InterruptedException {
+    IOException[] failure = new IOException[1];
+    boolean isWritten =
+        ifCurrent(_ -> {
+          try {
+            write.run();
+          } catch (IOException e) {
+            failure[0] = e; // The data was corrupt already, so the replica can stay in service.
+          }
+        });
+    if (failure[0] != null) {
+      throw failure[0];
+    }
+    return isWritten;
   }
 
   /** Runs a change on the owner thread if the segment is current. Returns whether it completed. */

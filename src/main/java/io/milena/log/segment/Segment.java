@@ -226,6 +226,34 @@ public final class Segment {
         && SegmentIndex.read(SegmentIndex.Kind.TIME, path(LogFiles.TIME_INDEX)).fault() == null;
   }
 
+  /** Returns whether an index file that has been written is missing or invalid. */
+  public synchronized boolean hasCorruptIndexFile() throws IOException {
+    try {
+      return !indexesDirty && sizeBytes > 0 && !hasValidIndexes();
+    } catch (NoSuchFileException e) {
+      return true;
+    }
+  }
+
+  /**
+   * Indexes the batches of a sealed segment again, without changing it. Any thread may call this.
+   *
+   * @return a copy of the segment that is only to be passed to {@link #replaceIndexes}
+   */
+  public Segment reindexed(int indexIntervalBytes) throws IOException {
+    Segment copy = new Segment(directory, baseOffset, fileId, 0, createdMs);
+    copy.resetIndexes();
+    BatchScanner scanner = BatchScanner.headers(channel(), 0, sizeBytes);
+    for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
+      copy.indexBatch(batch, indexIntervalBytes);
+    }
+    if (scanner.fault() != null) {
+      throw new CorruptSegmentException(this, scanner.fault());
+    }
+    copy.seal();
+    return copy;
+  }
+
   private Indexes read() throws IOException {
     Indexes present = read;
     int now = written;
@@ -256,8 +284,8 @@ public final class Segment {
     if (!corruptionLogged) {
       corruptionLogged = true;
       LOG.warn(
-          "Index {} is corrupt ({}). Reads continue without it, but are slower. To rebuild it,"
-              + " stop the node and run 'milena log repair' for this partition",
+          "Index {} is corrupt ({}). Reads continue without it, but are slower. The next scrub pass"
+              + " rebuilds it; to start one, run 'bin/milena scrub --start'",
           file,
           fault);
     }
@@ -319,6 +347,17 @@ public final class Segment {
       at += target.write(batches, at);
     }
     clearPositionCaches(); // A corrupt base offset may have produced a wrong hint.
+  }
+
+  /** Replaces the indexes of a sealed segment with those of {@link #reindexed}, and syncs them. */
+  public synchronized void replaceIndexes(Segment reindexed) throws IOException {
+    offsetIndex = reindexed.offsetIndex;
+    timeIndex = reindexed.timeIndex;
+    maxTimestamp = reindexed.maxTimestamp;
+    offsetOfMaxTimestamp = reindexed.offsetOfMaxTimestamp;
+    clearPositionCaches();
+    deleteIndexFiles(); // Readers may have mapped the old files, so these must not be truncated.
+    writeIndexes(true);
   }
 
   /** Truncates any bytes that a failed write left after the end of the segment. */
@@ -587,7 +626,7 @@ public final class Segment {
     return indexesDirty;
   }
 
-  /** Deletes the active segment's offset and time index files, until a flush writes them again. */
+  /** Deletes the offset and time index files, until {@link #writeIndexes} writes them again. */
   public synchronized void deleteIndexFiles() throws IOException {
     indexesDirty = true;
     Files.deleteIfExists(path(LogFiles.OFFSET_INDEX));

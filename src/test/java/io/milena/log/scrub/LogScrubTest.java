@@ -184,6 +184,44 @@ class LogScrubTest {
             UnreadableSegmentException.class, e -> assertThat(e.nextOffset()).hasValue(4));
   }
 
+  /** Writes a sealed segment that has several entries in each index, and closes the log. */
+  private void writeIndexedSegment() {
+    for (int i = 0; i < 6; i++) {
+      local.append(LogFixtures.batch(1_000 + 10 * i, 1, 3_000), 1);
+    }
+    local.log.roll(1);
+    local.log.close();
+  }
+
+  private Path indexFile(String suffix) {
+    return LogFiles.file(root.resolve("local"), 0, suffix);
+  }
+
+  private void assertRebuilt(Path index, byte[] corrupt) throws Exception {
+    byte[] original = Files.readAllBytes(index);
+    Files.write(index, corrupt);
+    local.reopen(new OpenState(6, 0, true));
+    assertThat(local.scrub(sources)).containsExactly(REPAIRED);
+    assertThat(index).hasBinaryContent(original);
+    assertThat(local.scrub(sources)).isEmpty();
+  }
+
+  @Test
+  void corruptOffsetAndTimeIndexesAreRebuilt() throws Exception {
+    writeIndexedSegment();
+    for (Path index : List.of(indexFile(LogFiles.OFFSET_INDEX), indexFile(LogFiles.TIME_INDEX))) {
+      byte[] original = Files.readAllBytes(index);
+      // The first flip breaks the order of the entries, and the others leave them plausible.
+      for (int position : List.of(0, 7, original.length - 1)) {
+        byte[] corrupt = original.clone();
+        corrupt[position] ^= 1;
+        assertRebuilt(index, corrupt);
+      }
+    }
+    Path times = indexFile(LogFiles.TIME_INDEX);
+    assertRebuilt(times, Arrays.copyOf(Files.readAllBytes(times), 12));
+  }
+
   private void appendAbortedTransaction() {
     appendToBoth(BATCH, 1);
     appendToBoth(Batches.batch().by(7, 0, 0).transactional().ofCount(1), 1);

@@ -267,7 +267,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     boolean isNew = track(new Location(replica, corruption.firstOffset()), corruption, outcome);
     if (outcome == RepairOutcome.REPAIRED) {
       LOG.warn(
-          "Repaired corruption in {} at offset {} from another replica; check the disk: {}",
+          "Repaired corruption in {} at offset {}; check the disk: {}",
           replica.partition(),
           corruption.firstOffset(),
           corruption.description());
