@@ -212,9 +212,10 @@ final class PublishedView implements LogView {
     return Optional.empty();
   }
 
+  /** Returns an upper bound of the timestamps. There is none if the index is missing or corrupt. */
   private static long newestIndexed(SegmentReader sealed) {
     SegmentIndex times = sealed.times();
-    return times.count() == 0 ? -1 : times.timestamp(times.count() - 1);
+    return times.count() == 0 ? Long.MAX_VALUE : times.timestamp(times.count() - 1);
   }
 
   @Override

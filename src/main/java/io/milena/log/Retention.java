@@ -36,14 +36,24 @@ public final class Retention {
         break;
       }
       excess -= size;
-      boolean expired =
-          config.retentionMs() >= 0
-              && nowMs - segments[i].largestTimestamp() > config.retentionMs();
-      if (i >= byStart && excess < 0 && !expired) {
+      if (i >= byStart && excess < 0 && !isExpired(view, i, config.retentionMs(), nowMs)) {
         break;
       }
       count = Math.max(count, i + 1);
     }
     return count;
+  }
+
+  /**
+   * The largest timestamp may come from the time index, which has no checksum. If the batch does
+   * not confirm it, the file must be old enough too.
+   */
+  private static boolean isExpired(PublishedView view, int index, long retentionMs, long nowMs)
+      throws IOException {
+    Segment segment = view.segments()[index];
+    return retentionMs >= 0
+        && nowMs - segment.largestTimestamp() > retentionMs
+        && (nowMs - segment.modifiedMs() > retentionMs
+            || view.reader(index).isLastTimeEntryValid());
   }
 }

@@ -29,6 +29,7 @@ class CorruptIndexTest {
   private static final LogConfig CONFIG =
       LogConfig.of(Map.of("segment.bytes", "20000", "index.interval.bytes", "200"));
   private static final long NOW_MS = Clock.system().wallClockMs();
+  private static final String FIRST_TIME_INDEX = "00000000000000000000.timeindex";
 
   @TempDir Path directory;
 
@@ -87,6 +88,19 @@ class CorruptIndexTest {
     Files.write(index, corrupt);
     open(new OpenState(endOffset, 0, false)).close();
     assertThat(Files.readAllBytes(index)).isEqualTo(valid);
+  }
+
+  @Test
+  void lookupByTimestampDoesNotSkipSegmentWithoutTimeIndex() throws Exception {
+    Files.write(directory.resolve(FIRST_TIME_INDEX), new byte[0]);
+    assertThat(open().view().offsetForTimestamp(NOW_MS, endOffset))
+        .hasValueSatisfying(found -> assertThat(found.offset()).isZero());
+  }
+
+  @Test
+  void retentionDoesNotDeleteSegmentBecauseOfWrongTimeIndex() throws Exception {
+    Files.write(directory.resolve(FIRST_TIME_INDEX), new byte[12]); // One entry, with timestamp 0.
+    assertThat(open().enforceRetention(NOW_MS, endOffset)).isZero();
   }
 
   private void assertEverythingIsFound(String description) throws Exception {

@@ -552,9 +552,12 @@ public final class Segment {
       SegmentIndex times = timeIndex();
       maxTimestamp = times.count() == 0 ? maxTimestamp : times.timestamp(times.count() - 1);
     }
-    return maxTimestamp >= 0
-        ? maxTimestamp
-        : Files.getLastModifiedTime(path(LogFiles.LOG)).toMillis();
+    return maxTimestamp >= 0 ? maxTimestamp : modifiedMs();
+  }
+
+  /** Returns the modification time of the log file. */
+  public long modifiedMs() throws IOException {
+    return Files.getLastModifiedTime(path(LogFiles.LOG)).toMillis();
   }
 
   // ---- flushing, closing, deleting

@@ -62,6 +62,23 @@ public record SegmentReader(
   }
 
   /**
+   * Returns whether the last entry of the time index, if there is one, has the timestamp of the
+   * batch to which it points.
+   */
+  public boolean isLastTimeEntryValid() throws IOException {
+    int entry = times.count() - 1;
+    if (entry < 0) {
+      return true;
+    }
+    try {
+      Located batch = find(segment.baseOffset() + times.relativeOffset(entry));
+      return batch != null && batch.header().maxTimestamp() == times.timestamp(entry);
+    } catch (CorruptSegmentException e) {
+      return false;
+    }
+  }
+
+  /**
    * Returns the position of the first batch that ends at or after an offset, or the segment's size.
    */
   public int positionOf(long offset) throws IOException {
