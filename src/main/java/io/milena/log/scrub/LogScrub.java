@@ -83,11 +83,11 @@ public final class LogScrub {
   }
 
   /**
-   * Verifies and repairs the segment that contains an offset, including its indexes. If the segment
-   * is deleted, truncated or compacted meanwhile, the rest of it may be left out.
+   * Verifies and repairs the segment that contains an offset, including its indexes.
    *
    * @param pace receives the number of bytes read; if it returns false, the rest is left out
-   * @return the base offset of the next segment, or empty if this was the active segment
+   * @return the base offset of the next segment, or empty if this was the active segment. If the
+   *     log has changed so that a fault may be only apparent, the given offset is returned instead.
    * @throws UnreadableSegmentException if the segment's files cannot be read
    * @throws IOException if the log is no longer available
    */
@@ -113,11 +113,14 @@ public final class LogScrub {
         if (transactionFault != null) {
           repair.rebuildTransactionIndex(transactionFault);
         }
+      } else if (repair.outcome() == RepairOutcome.POSTPONED && !repair.isCurrent()) {
+        return OptionalLong.of(offset);
       }
     } catch (IOException failure) {
       if (repair.isCurrent()) {
         throw new UnreadableSegmentException(log.segment(index).file(), next, failure);
       }
+      return OptionalLong.of(offset);
     }
     return next;
   }

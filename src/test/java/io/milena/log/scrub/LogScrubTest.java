@@ -184,6 +184,38 @@ class LogScrubTest {
             UnreadableSegmentException.class, e -> assertThat(e.nextOffset()).hasValue(4));
   }
 
+  /** Returns a scrub of the local log that is truncated right after the snapshot was taken. */
+  private LogScrub scrubDuringTruncation() {
+    appendToBoth(BATCH, 4);
+    local.log.roll(1);
+    appendToBoth(BATCH, 1);
+    return new LogScrub(
+        change -> {
+          local.run(change);
+          local.log.truncateTo(4);
+        },
+        sources,
+        (_, outcome) -> local.outcomes.add(outcome));
+  }
+
+  @Test
+  void truncationOfLaterSegmentDoesNotHideReadError() throws Exception {
+    LogScrub scrub = scrubDuringTruncation();
+    Files.write(local.files().firstKey(), new byte[0]);
+    assertThat(scrub.verifySegment(0, _ -> true)).hasValue(0);
+    assertThatThrownBy(() -> scrub.verifySegment(0, _ -> true))
+        .isInstanceOf(UnreadableSegmentException.class);
+  }
+
+  @Test
+  void truncationOfLaterSegmentDoesNotHideCorruption() throws Exception {
+    LogScrub scrub = scrubDuringTruncation();
+    corruptBatch(local, 1);
+    assertThat(scrub.verifySegment(0, _ -> true)).hasValue(0);
+    assertThat(scrub.verifySegment(0, _ -> true)).hasValue(4);
+    assertThat(local.outcomes).containsExactly(REPAIRED);
+  }
+
   /** Writes a sealed segment that has several entries in each index, and closes the log. */
   private void writeIndexedSegment() {
     for (int i = 0; i < 6; i++) {
