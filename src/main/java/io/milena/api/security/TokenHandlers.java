@@ -240,6 +240,11 @@ public final class TokenHandlers {
     return token.owner().equals(principal) || token.renewers().contains(principal);
   }
 
+  /** As in Kafka, the requester can describe a token, but cannot renew or expire it. */
+  private static boolean isParticipant(DelegationToken token, KafkaPrincipal principal) {
+    return isOfOwnerOrRenewer(token, principal) || token.requester().equals(principal);
+  }
+
   private CompletionStage<? extends ApiMessage> describe(
       RequestContext context, ApiMessage message) {
     DescribeDelegationTokenRequestData request = (DescribeDelegationTokenRequestData) message;
@@ -259,8 +264,7 @@ public final class TokenHandlers {
             : metadata.image().security().delegationTokens().values().stream()
                 .filter(it -> it.expiresMs() >= clock.wallClockMs())
                 .filter(it ->
-                    owners == null
-                        || owners.stream().anyMatch(each -> isOfOwnerOrRenewer(it, each)))
+                    owners == null || owners.stream().anyMatch(each -> isParticipant(it, each)))
                 .filter(it -> mayDescribe(context, it))
                 .map(this::toKafka)
                 .toList();
@@ -273,7 +277,7 @@ public final class TokenHandlers {
       // Anyone who can see a join token can use it to join the cluster as a node.
       return context.allowsOnCluster(AclOperation.CLUSTER_ACTION);
     }
-    return isOfOwnerOrRenewer(token, Principals.base(context.principal()))
+    return isParticipant(token, Principals.base(context.principal()))
         || context.allows(AclOperation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token.id())
         || context.allows(
             AclOperation.DESCRIBE_TOKENS, ResourceType.USER, token.owner().toString());

@@ -6,8 +6,11 @@ import io.milena.api.DirectMetadata;
 import io.milena.api.TestConnection;
 import io.milena.common.Clock;
 import io.milena.network.handler.ApiHandler;
+import io.milena.security.Authorizer;
 import io.milena.security.TokenSecret;
+import java.net.InetAddress;
 import java.util.List;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
 import org.apache.kafka.common.message.CreateDelegationTokenRequestData.CreatableRenewers;
 import org.apache.kafka.common.message.CreateDelegationTokenResponseData;
@@ -20,6 +23,7 @@ import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
 import org.apache.kafka.common.message.RenewDelegationTokenResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +32,25 @@ class TokenHandlersTest {
   private static final KafkaPrincipal ANA = new KafkaPrincipal("User", "ana");
   private static final KafkaPrincipal BEN = new KafkaPrincipal("User", "ben");
   private static final KafkaPrincipal CEM = new KafkaPrincipal("User", "cem");
+
+  private static final Authorizer DENY_ALL =
+      new Authorizer() {
+        @Override
+        public boolean allows(
+            KafkaPrincipal user,
+            InetAddress host,
+            AclOperation action,
+            ResourceType type,
+            String name) {
+          return false;
+        }
+
+        @Override
+        public boolean allowsAny(
+            KafkaPrincipal user, InetAddress host, AclOperation action, ResourceType type) {
+          return false;
+        }
+      };
 
   private final DirectMetadata metadata = DirectMetadata.withNodes(1);
   private final TestConnection connection = TestConnection.onInsideListener();
@@ -127,6 +150,28 @@ class TokenHandlersTest {
     assertThat(renew(BEN, token.hmac()).errorCode())
         .isEqualTo(Errors.DELEGATION_TOKEN_EXPIRED.code());
     assertThat(describe(ANA, ANA).tokens()).isEmpty();
+  }
+
+  @Test
+  void requesterCanDescribeButNotRenewOrExpireTokenOfAnotherOwner() {
+    CreateDelegationTokenResponseData token =
+        connection
+            .as(BEN)
+            .send(
+                of(handlers, ApiKeys.CREATE_DELEGATION_TOKEN),
+                3,
+                new CreateDelegationTokenRequestData()
+                    .setOwnerPrincipalType("User")
+                    .setOwnerPrincipalName("ana"));
+    connection.with(DENY_ALL);
+
+    assertThat(describe(BEN, ANA).tokens()).hasSize(1);
+    assertThat(describe(ANA, BEN).tokens()).as("filtered by the requester").hasSize(1);
+    assertThat(describe(CEM, ANA).tokens()).isEmpty();
+    assertThat(renew(BEN, token.hmac()).errorCode())
+        .isEqualTo(Errors.DELEGATION_TOKEN_OWNER_MISMATCH.code());
+    assertThat(expire(BEN, token.hmac(), -1).errorCode())
+        .isEqualTo(Errors.DELEGATION_TOKEN_OWNER_MISMATCH.code());
   }
 
   @Test
