@@ -1,7 +1,7 @@
 package io.milena.common;
 
 /** Thrown if bytes are not in the expected format, or are in a newer version of it. */
-public final class UnreadableBytesException extends RuntimeException {
+public class UnreadableBytesException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   public UnreadableBytesException(String message) {

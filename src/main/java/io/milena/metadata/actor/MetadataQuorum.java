@@ -13,6 +13,7 @@ import akka.actor.typed.javadsl.StashBuffer;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
 import io.milena.common.ClusterMessage;
+import io.milena.common.UnreadableBytesException;
 import io.milena.journal.JournalFailed;
 import io.milena.metadata.DecisionContext;
 import io.milena.metadata.command.MetadataCommand;
@@ -212,7 +213,8 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
 
   /**
    * Creates the member. It restarts from its journal after any failure, whether a journal error or
-   * an invariant violation.
+   * an invariant violation. If committed metadata is missing or unreadable, it stops and publishes
+   * {@link JournalFailed} instead.
    *
    * @param publisher receives every image that this node applies
    */
@@ -310,6 +312,15 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   }
 
   private Behavior<Command> onMessage(Command command) {
+    try {
+      return process(command);
+    } catch (LostEntriesException | UnreadableBytesException permanent) {
+      // A restart would read the same journal and fail again.
+      return endNode(permanent);
+    }
+  }
+
+  private Behavior<Command> process(Command command) {
     if (command instanceof Recovered(var from, DurableState state)) {
       return from.equals(journal) ? onRecovered(state) : this;
     }
@@ -317,13 +328,9 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
       bufferDuringRecovery(command);
       return this;
     }
-    try {
-      handle(command);
-      carryOut();
-      return this;
-    } catch (LostEntriesException lost) {
-      return endNode(lost);
-    }
+    handle(command);
+    carryOut();
+    return this;
   }
 
   /**
@@ -337,10 +344,10 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   }
 
   /** Publishes a journal failure, which makes the journal's supervisor stop the node. */
-  private Behavior<Command> endNode(LostEntriesException lost) {
+  private Behavior<Command> endNode(RuntimeException cause) {
     var system = Adapter.toClassic(getContext().getSystem());
     Path directory = Path.of(system.settings().config().getString("milena.journal.dir"));
-    system.eventStream().publish(new JournalFailed(directory, lost));
+    system.eventStream().publish(new JournalFailed(directory, cause));
     return Behaviors.stopped();
   }
 

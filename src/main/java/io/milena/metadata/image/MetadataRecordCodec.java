@@ -180,14 +180,11 @@ public final class MetadataRecordCodec {
       throw new UnreadableBytesException("empty " + description);
     }
     int version = in.u8();
-    if (version > NEWEST || version == 0) {
-      throw new UnreadableBytesException(
-          description
-              + " has version "
-              + version
-              + ", but this node supports only versions up to "
-              + NEWEST
-              + ": start it with the release that wrote it, or a later one");
+    if (version == 0) {
+      throw new UnreadableBytesException(description + " has the invalid version 0");
+    }
+    if (version > NEWEST) {
+      throw new UnsupportedFormatException(version);
     }
     in.version(version);
     return in;

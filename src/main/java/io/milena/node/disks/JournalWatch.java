@@ -6,8 +6,10 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
+import io.milena.common.UnreadableBytesException;
 import io.milena.journal.JournalCorruptedException;
 import io.milena.journal.JournalFailed;
+import io.milena.metadata.image.UnsupportedFormatException;
 import io.milena.raft.LostEntriesException;
 import java.util.concurrent.CompletableFuture;
 
@@ -52,6 +54,9 @@ public final class JournalWatch {
     return switch (event.cause()) {
       case JournalCorruptedException corrupt -> corrupt.getMessage() + RESTORE;
       case LostEntriesException lost -> lost.getMessage() + RESTORE;
+      case UnsupportedFormatException tooOld -> String.valueOf(tooOld.getMessage());
+      case UnreadableBytesException corrupt ->
+          "the metadata in " + event.directory() + " is corrupt: " + corrupt.getMessage() + RESTORE;
       default ->
           "the metadata journal "
               + event.directory()

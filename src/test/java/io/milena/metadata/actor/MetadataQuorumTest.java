@@ -19,9 +19,14 @@ import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.membership.PeerActivityTracker;
+import io.milena.node.disks.JournalWatch;
+import io.milena.raft.Entry;
+import io.milena.raft.EntryPayload;
 import io.milena.raft.HardState;
+import io.milena.raft.LogPosition;
 import io.milena.raft.Membership;
 import io.milena.raft.Message;
 import io.milena.raft.RaftConfig;
@@ -552,6 +557,24 @@ class MetadataQuorumTest {
     assertThat(leader.status().leaderId()).isEqualTo(1);
     PersistenceTestKit.create(leader.testKit.system()).failNextPersisted();
     assertRetries(leader.metadata.submit(registration(1, new Uuid(1, 1))).toCompletableFuture());
+  }
+
+  @Test
+  void committedEntryInNewerFormatStopsNodeWithRemedy() throws Exception {
+    Node node = new Node(0);
+    CompletableFuture<String> reason = JournalWatch.start(node.testKit.system());
+    node.start(ofTwo(0), Peers.none());
+    assertThat(node.status().leaderId()).as("it is up").isEqualTo(HardState.NO_NODE);
+    byte[] newer = {MetadataRecordCodec.NEWEST + 1, 0};
+    List<Entry> entries = List.of(new Entry(1, 1, new EntryPayload.Command(newer)));
+
+    node.group.tell(
+        new MetadataQuorum.Receive(1, new Message.AppendRequest(1, LogPosition.START, entries, 1)));
+
+    assertThat(reason.get(DEADLINE.toSeconds(), TimeUnit.SECONDS))
+        .startsWith("this release is too old for the cluster")
+        .doesNotContain("backup", "disk");
+    node.testKit.createTestProbe().expectTerminated(node.group, DEADLINE);
   }
 
   private static void assertRetries(CompletableFuture<?> reply) {

@@ -357,14 +357,12 @@ class MetadataRecordCodecTest {
     byte[] bytes = encode(ONE_OF_EACH);
     bytes[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decode(bytes))
-        .isInstanceOf(UnreadableBytesException.class)
-        .hasMessageContaining("version 9")
-        .hasMessageContaining("versions up to 8");
+        .isInstanceOf(UnsupportedFormatException.class)
+        .hasMessageContaining("milena.formats.version 9 (this release supports up to 8)");
     byte[] image = MetadataRecordCodec.encodeImage(MetadataImage.EMPTY);
     image[0] = 9;
     assertThatThrownBy(() -> MetadataRecordCodec.decodeImage(image))
-        .isInstanceOf(UnreadableBytesException.class)
-        .hasMessageContaining("snapshot has version 9");
+        .isInstanceOf(UnsupportedFormatException.class);
   }
 
   @Test
