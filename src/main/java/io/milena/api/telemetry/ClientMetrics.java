@@ -12,8 +12,13 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ClientMetrics {
 
-  /** The limit for the samples of all clients. Each client also counts as one sample. */
-  static final int SAMPLES_MAX = 10_000;
+  /**
+   * The capacity for all clients. Each client takes one slot, and each sample takes one for every
+   * {@link #SLOT_BYTES} of heap, which is one slot unless it has many or long labels.
+   */
+  private static final int SLOTS_MAX = 10_000;
+
+  private static final int SLOT_BYTES = 1024;
 
   static final int SAMPLES_PER_CLIENT_MAX = 1_000;
 
@@ -21,15 +26,11 @@ public final class ClientMetrics {
   private static final long RETENTION_MS_MIN = 60_000;
 
   private record Entry(
-      List<ClientSample> samples, long pushedMs, int subscriptionId, long expiresMs) {
-    int size() {
-      return samples.size() + 1;
-    }
-  }
+      List<ClientSample> samples, int slots, long pushedMs, int subscriptionId, long expiresMs) {}
 
   private final Clock clock;
   private final Map<ClientInstance, Entry> clients = new HashMap<>();
-  private int size;
+  private int usedSlots;
   private long dropped;
 
   public ClientMetrics(Clock clock) {
@@ -53,23 +54,36 @@ public final class ClientMetrics {
   synchronized void put(
       ClientInstance client, int subscriptionId, int intervalMs, ClientSample.Push push) {
     Entry previous = clients.remove(client);
-    size -= previous == null ? 0 : previous.size();
-    if (size + push.samples().size() >= SAMPLES_MAX) {
+    usedSlots -= previous == null ? 0 : previous.slots();
+    if (usedSlots + push.samples().stream().mapToInt(ClientMetrics::slotsOf).sum() >= SLOTS_MAX) {
       removeExpired();
     }
-    int kept = Math.clamp(SAMPLES_MAX - size - 1, 0, push.samples().size());
+    int slots = 1;
+    int kept = 0;
+    for (ClientSample sample : push.samples()) {
+      if (usedSlots + slots + slotsOf(sample) > SLOTS_MAX) {
+        break;
+      }
+      slots += slotsOf(sample);
+      kept++;
+    }
     dropped += push.dropped() + push.samples().size() - kept;
-    if (size < SAMPLES_MAX) {
+    if (usedSlots < SLOTS_MAX) {
       long nowMs = nowMs();
       Entry entry =
           new Entry(
               List.copyOf(push.samples().subList(0, kept)),
+              slots,
               nowMs,
               subscriptionId,
               nowMs + Math.max(RETENTION_MS_MIN, 3L * intervalMs));
       clients.put(client, entry);
-      size += entry.size();
+      usedSlots += slots;
     }
+  }
+
+  private static int slotsOf(ClientSample sample) {
+    return Math.ceilDiv(sample.heapBytes(), SLOT_BYTES);
   }
 
   /** Returns the current samples of each client. */
@@ -88,7 +102,7 @@ public final class ClientMetrics {
   private void removeExpired() {
     long nowMs = nowMs();
     clients.values().removeIf(entry -> entry.expiresMs() <= nowMs);
-    size = clients.values().stream().mapToInt(Entry::size).sum();
+    usedSlots = clients.values().stream().mapToInt(Entry::slots).sum();
   }
 
   private long nowMs() {

@@ -112,7 +112,7 @@ public final class PushTelemetryHandler implements ApiHandler {
       PushTelemetryRequestData request, ClientInstance client, Subscriptions.Requested requested) {
     try {
       ClientSample.Push push =
-          ClientSample.decode(
+          PushDecoder.decode(
               Utils.toArray(request.metrics()),
               requested::includes,
               ClientMetrics.SAMPLES_PER_CLIENT_MAX);
