@@ -96,9 +96,15 @@ class DebugBundleIT {
     Files.write(
         data.resolve("milena.conf"),
         settings.stream().map(each -> each.replaceFirst("=(.*)", " = \"\"\"$1\"\"\"")).toList());
+    Files.move(log, log.resolveSibling("milena.log.1"));
+    Files.writeString(log, "after the rotation\n");
+    Files.writeString(log.resolveSibling("milena.out"), "a crash near plantedForAPlugin\n");
     Map<String, String> stopped = bundle("stopped.zip", data);
 
-    assertThat(stopped).containsOnlyKeys("README.txt", "node/settings.txt", "node/milena.log");
+    assertThat(stopped)
+        .containsOnlyKeys("README.txt", "node/settings.txt", "node/milena.log", "node/milena.out");
+    assertThat(stopped.get("node/milena.log"))
+        .containsSubsequence("is ready", "after the rotation");
     assertThat(stopped.get("README.txt")).contains("node/threads.txt: the node is not running");
     assertThat(stopped.values()).allSatisfy(text -> assertThat(text).doesNotContain(secrets));
   }

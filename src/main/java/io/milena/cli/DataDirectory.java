@@ -72,6 +72,14 @@ public final class DataDirectory {
     return directory.resolve("logs").resolve("milena.log");
   }
 
+  /**
+   * Returns the file that receives what the JVM itself prints in daemon mode, such as an invalid
+   * flag, an exhausted heap or a crash.
+   */
+  public Path jvmOutput() {
+    return log().resolveSibling("milena.out");
+  }
+
   /** Returns the process of the node that is running on this directory, if any. */
   public Optional<ProcessHandle> runningNode() {
     return read("milena.pid")

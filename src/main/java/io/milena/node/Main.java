@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * arguments or configuration, and 5 if a port or the data directory is in use.
  *
  * <p>{@code milena start} passes the system property {@code milena.started} and, for a daemon,
- * {@code milena.log}, which names the output file. When the node is ready, it prints a banner and
+ * {@code milena.log}, which names the log file. When the node is ready, it prints a banner and
  * writes {@code DIR/milena.ready} (see {@link ProcessFiles}).
  */
 public final class Main {
@@ -42,6 +42,7 @@ public final class Main {
     Node node;
     Optional<FirstStart> first;
     try {
+      NodeLogging.openFile();
       NodeLogging.checkFormat();
       StartOptions options = StartOptions.parse(arguments);
       NodeConfig config = NodeConfig.load(options);
@@ -69,7 +70,7 @@ public final class Main {
                 },
                 "milena-stop"));
     Banner banner = Banner.of(node, millisSinceStart(startNanos));
-    print(banner.text(System.getProperty("milena.log", "")));
+    print(banner.text(NodeLogging.file()));
     if (Boolean.getBoolean("milena.container")) {
       print(Banner.kafkaStartupMessages(node.nodeId()));
     }

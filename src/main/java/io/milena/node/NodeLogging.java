@@ -10,8 +10,13 @@ import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
+import io.milena.files.RollingLog;
 import io.milena.node.monitoring.JsonLogLayout;
 import io.milena.node.settings.StartupException;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -22,11 +27,40 @@ import org.slf4j.LoggerFactory;
  * in normal operation. The configuration is in code because searching every jar for a configuration
  * file and parsing it costs a tenth of the startup time. {@code -Dlogback.configurationFile=FILE}
  * replaces it, and {@code -Dmilena.debug=true} ({@code start --debug}) enables debug logging.
- * {@code MILENA_LOG_FORMAT=json} writes each event as a JSON object.
+ * {@code MILENA_LOG_FORMAT=json} writes each event as a JSON object. For a daemon, {@code
+ * -Dmilena.log=FILE} redirects the standard output and error to a file that is rotated.
  */
 public final class NodeLogging extends LogbackServiceProvider {
 
   private static final String FORMAT_VARIABLE = "MILENA_LOG_FORMAT";
+
+  private static final long FILE_BYTES = 20 * 1024 * 1024;
+  private static final int ROTATED_FILES = 4;
+
+  /** Returns the path of the log file, or an empty string if the node is not a daemon. */
+  static String file() {
+    return System.getProperty("milena.log", "");
+  }
+
+  /**
+   * Redirects the standard output and error of a daemon to its log file. Unlike an appender, this
+   * also covers uncaught exceptions, the output of plugins and a custom logging configuration.
+   *
+   * @throws StartupException if the file cannot be opened
+   */
+  static void openFile() {
+    if (file().isEmpty()) {
+      return;
+    }
+    try {
+      RollingLog log = new RollingLog(Path.of(file()), FILE_BYTES, ROTATED_FILES);
+      PrintStream stream = new PrintStream(log.open(), false, StandardCharsets.UTF_8);
+      System.setOut(stream);
+      System.setErr(stream);
+    } catch (IOException failure) {
+      throw new StartupException(String.valueOf(failure.getMessage()), failure);
+    }
+  }
 
   /** Installs this logging provider. Must be called before the first logger is created. */
   static void use() {

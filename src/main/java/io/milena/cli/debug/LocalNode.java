@@ -3,13 +3,13 @@ package io.milena.cli.debug;
 import io.milena.cli.Connection;
 import io.milena.cli.DataDirectory;
 import io.milena.cli.Installation;
+import io.milena.files.LogTail;
 import io.milena.network.transport.TlsContext;
 import io.milena.node.Banner;
 import io.milena.node.certificates.ClientProperties;
 import io.milena.node.settings.ShareableSettings;
 import io.milena.node.settings.StartOptions;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -118,6 +118,9 @@ final class LocalNode {
     if (settings.isPresent()) {
       bundle.add(prefix + "settings.txt", () -> lines(settings.get().shown()));
       bundle.add(prefix + "milena.log", this::log);
+      if (Files.exists(data.jvmOutput())) {
+        bundle.add(prefix + "milena.out", () -> LogTail.read(data.jvmOutput(), LOG_BYTES_MAX));
+      }
     } else {
       bundle.skip(
           prefix + "settings.txt",
@@ -143,12 +146,7 @@ final class LocalNode {
           "the node logs to its standard output: attach the output of journalctl, docker logs or"
               + " kubectl logs");
     }
-    try (InputStream log = Files.newInputStream(data.log())) {
-      long skipped = log.skip(Math.max(0, Files.size(data.log()) - LOG_BYTES_MAX));
-      String text = new String(log.readNBytes(LOG_BYTES_MAX), StandardCharsets.UTF_8);
-      // A partial first line could begin within a secret, which would then not be recognized.
-      return skipped == 0 ? text : text.substring(text.indexOf('\n') + 1);
-    }
+    return LogTail.read(data.log(), LOG_BYTES_MAX);
   }
 
   private String jcmd(String command, Duration timeout) throws IOException, InterruptedException {

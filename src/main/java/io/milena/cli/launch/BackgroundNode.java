@@ -1,13 +1,13 @@
 package io.milena.cli.launch;
 
 import io.milena.cli.DataDirectory;
+import io.milena.files.LogTail;
 import io.milena.node.Banner;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +17,9 @@ import java.util.Optional;
  * A node that this process has started, and that outlives it.
  *
  * @param logOffset the size of the node's log file before the start, in bytes
+ * @param outputOffset the size of its {@link DataDirectory#jvmOutput} before the start, in bytes
  */
-record BackgroundNode(DataDirectory data, Process process, long logOffset) {
+record BackgroundNode(DataDirectory data, Process process, long logOffset, long outputOffset) {
 
   /** Runs its arguments so that they do not receive the terminal's signals. */
   private static final List<String> DETACH =
@@ -39,6 +40,8 @@ record BackgroundNode(DataDirectory data, Process process, long logOffset) {
     data.deleteStatusFiles();
     File log = data.log().toFile();
     long logOffset = log.length();
+    File output = data.jvmOutput().toFile();
+    long outputOffset = output.length();
     List<String> command = new ArrayList<>(DETACH);
     command.addAll(
         commands.withProperty("milena.log=".concat(log.getPath())).node(data.path(), options));
@@ -46,11 +49,11 @@ record BackgroundNode(DataDirectory data, Process process, long logOffset) {
         new ProcessBuilder(command)
             .redirectInput(new File("/dev/null"))
             .redirectErrorStream(true)
-            .redirectOutput(Redirect.appendTo(log));
+            .redirectOutput(Redirect.appendTo(output));
     builder.environment().putAll(environment);
     Process process = builder.start();
     data.writePid(process.pid());
-    return new BackgroundNode(data, process, logOffset);
+    return new BackgroundNode(data, process, logOffset, outputOffset);
   }
 
   /** Returns the node's banner, or empty if the node is not ready. */
@@ -58,12 +61,18 @@ record BackgroundNode(DataDirectory data, Process process, long logOffset) {
     return data.banner(process.toHandle());
   }
 
-  /** Returns the last lines that the node has logged since it was started. */
+  /** Returns the last lines that the node has logged since it was started, and then its JVM's. */
   List<String> logTail() throws IOException {
-    try (InputStream log = Files.newInputStream(data.log())) {
-      var _ = log.skip(Math.max(logOffset, Files.size(data.log()) - LOG_TAIL_BYTES));
-      List<String> lines = new String(log.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
-      return lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size());
-    }
+    List<String> lines = new ArrayList<>(linesSince(data.log(), logOffset));
+    lines.addAll(linesSince(data.jvmOutput(), outputOffset));
+    return lines;
+  }
+
+  private static List<String> linesSince(Path file, long offset) throws IOException {
+    long size = file.toFile().length();
+    long writtenBytes = size < offset ? size : size - offset; // a smaller file has been rotated
+    byte[] tail = LogTail.lastBytes(file, (int) Math.min(writtenBytes, LOG_TAIL_BYTES));
+    List<String> lines = new String(tail, StandardCharsets.UTF_8).lines().toList();
+    return lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size());
   }
 }

@@ -98,7 +98,7 @@ final class ReadinessWait {
     int exitCode = node.process().exitValue();
     return new CliException(
         exitCode == 0 || exitCode >= FIRST_SHELL_EXIT_CODE ? ExitCode.FAILURE : exitCode,
-        "the node on %s exited before it was ready: the end of its log is shown above, and the full log is in %s"
-            .formatted(node.data().path(), node.data().log()));
+        "the node on %s exited before it was ready: the end of its log is shown above, and the full output is in %s and %s"
+            .formatted(node.data().path(), node.data().log(), node.data().jvmOutput()));
   }
 }

@@ -146,7 +146,9 @@ final class TrainingRun implements AutoCloseable {
     // The JMX port in the environment belongs to the real node.
     arguments.addAll(List.of("-o", JmxSettings.PORT + "=off"));
     arguments.addAll(options);
-    ProcessBuilder builder = builder(commands.nodeWithoutDefaults(flags, arguments));
+    // The node logs as a daemon does, so that the cache includes the classes for that.
+    JavaCommands daemon = commands.withProperty("milena.log=" + log);
+    ProcessBuilder builder = builder(daemon.nodeWithoutDefaults(flags, arguments));
     builder.environment().putAll(environment);
     return start(builder);
   }

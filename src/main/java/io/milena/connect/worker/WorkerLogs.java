@@ -8,15 +8,12 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.Context;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
-import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
-import ch.qos.logback.core.rolling.RollingFileAppender;
-import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.sift.AbstractDiscriminator;
 import ch.qos.logback.core.spi.ContextAware;
 import ch.qos.logback.core.spi.LifeCycle;
-import ch.qos.logback.core.util.FileSize;
 import io.milena.connect.pipeline.UrlPasswords;
 import io.milena.connect.pipeline.WorkerDirectory;
+import io.milena.files.RollingLog;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -36,7 +33,7 @@ import org.slf4j.MDC;
 final class WorkerLogs {
 
   private static final String CONTEXT = "connector.context";
-  private static final FileSize FILE_SIZE = FileSize.valueOf("10MB");
+  private static final long FILE_BYTES = 10 * 1024 * 1024;
   private static final int OLD_FILES = 2;
 
   /**
@@ -117,23 +114,11 @@ final class WorkerLogs {
   }
 
   static Appender<ILoggingEvent> file(Context context, Path path) {
-    RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
-    file.setName(path.toString());
-    file.setFile(path.toString());
     PatternLayout layout = new WithoutPasswords();
     layout.setPattern("%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0}: %msg%n%ex{8}");
     LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
     encoder.setLayout(started(layout, context));
-    file.setEncoder(started(encoder, context));
-    FixedWindowRollingPolicy rolling = new FixedWindowRollingPolicy();
-    rolling.setParent(file);
-    rolling.setFileNamePattern(path + ".%i");
-    rolling.setMaxIndex(OLD_FILES);
-    file.setRollingPolicy(started(rolling, context));
-    SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
-    size.setMaxFileSize(FILE_SIZE);
-    file.setTriggeringPolicy(started(size, context));
-    return started(file, context);
+    return new RollingLog(path, FILE_BYTES, OLD_FILES).appender(context, started(encoder, context));
   }
 
   private static <T extends ContextAware & LifeCycle> T started(T part, Context context) {

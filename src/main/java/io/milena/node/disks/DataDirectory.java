@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
  * DIR/metadata/           the journal and snapshots of the metadata quorum
  * DIR/scrub-cursor        the progress of scrubbing
  * DIR/milena.conf         this node's own settings, see {@link io.milena.node.joining.FirstStart}
- * DIR/logs/milena.log     the output of a node that was started with --daemon
+ * DIR/logs/milena.log*    the log of a node that was started with --daemon, and its rotated files
+ * DIR/logs/milena.out     the output of that node's JVM, such as a crash report
  * DIR/milena.pid, DIR/milena.ready   exist while a node runs
  * </pre>
  */
