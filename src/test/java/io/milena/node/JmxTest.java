@@ -273,6 +273,17 @@ class JmxTest {
     }
 
     @Test
+    void beansIdentifyTheClusterAndTheStartOfTheNode() throws Exception {
+      assertThat(
+              beans.getAttribute(
+                  new ObjectName("kafka.server:type=KafkaServer,name=ClusterId"), "Value"))
+          .isEqualTo(admin.describeCluster().clusterId().get());
+      assertThat(read("kafka.server:type=app-info,id=" + node.node().nodeId(), "StartTimeMs"))
+          .isBetween(
+              ManagementFactory.getRuntimeMXBean().getStartTime(), System.currentTimeMillis());
+    }
+
+    @Test
     void failedAuthenticationsOfKafkaClientsAreCounted() throws Exception {
       try (var producer = node.producer(login("wrong"))) {
         assertThatThrownBy(() -> producer.partitionsFor("any"))

@@ -1,5 +1,6 @@
 package io.milena.monitor.jmx;
 
+import io.milena.common.BuildInfo;
 import io.milena.common.Clock;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -25,6 +26,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
@@ -57,6 +59,17 @@ final class KafkaBeans {
               Double.class,
               listener -> (double) listener.get().failedAuthentications());
 
+  private static final Shape<Uuid> CLUSTER_ID =
+      new Shape<Uuid>().with("Value", String.class, Uuid::toString);
+
+  private record AppInfo(BuildInfo build, long startTimeMs) {}
+
+  private static final Shape<AppInfo> APP_INFO =
+      new Shape<AppInfo>()
+          .with("Version", String.class, info -> info.build().version().orElse("unknown"))
+          .with("CommitId", String.class, info -> info.build().commit().orElse("unknown"))
+          .with("StartTimeMs", Long.class, AppInfo::startTimeMs);
+
   private final BrokerMetrics.Sources sources;
   private final Supplier<BrokerSnapshot> now;
   private final Clock clock;
@@ -76,6 +89,7 @@ final class KafkaBeans {
 
   /** Passes every bean to the sink: first those of the node, then of topics, then of partitions. */
   void list() {
+    identity();
     replication();
     controller();
     network();
@@ -83,6 +97,19 @@ final class KafkaBeans {
     storage();
     topics();
     sources.replicas().all().forEach(this::partition);
+  }
+
+  /** Datadog's check tags every metric with the cluster ID. */
+  private void identity() {
+    sources
+        .metadata()
+        .image()
+        .clusterId()
+        .ifPresent(id -> sink.add(SERVER + "ClusterId", id, () -> CLUSTER_ID.bean(id)));
+    sink.add(
+        "kafka.server:type=app-info,id=" + sources.node().nodeId(),
+        now,
+        () -> APP_INFO.bean(new AppInfo(BuildInfo.current(), clock.wallClockMs())));
   }
 
   private void replication() {
