@@ -19,7 +19,7 @@ import java.time.format.DateTimeFormatter;
  * input can never start a new line. The name of the actor system is masked, because nodes
  * authenticate each other with it.
  */
-public final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
+final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSX").withZone(ZoneOffset.UTC);

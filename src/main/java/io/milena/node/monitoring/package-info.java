@@ -1,4 +1,4 @@
-/** Connects a node to the operator's tools: JMX, log levels, and the format of its log. */
+/** Connects a node to the operator's tools: JMX, and the file, format and levels of its log. */
 @NullMarked
 package io.milena.node.monitoring;
 

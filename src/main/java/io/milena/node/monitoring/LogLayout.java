@@ -1,4 +1,4 @@
-package io.milena.node;
+package io.milena.node.monitoring;
 
 import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;

@@ -1,4 +1,4 @@
-package io.milena.node;
+package io.milena.node.monitoring;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
@@ -11,7 +11,6 @@ import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 import io.milena.files.RollingLog;
-import io.milena.node.monitoring.JsonLogLayout;
 import io.milena.node.settings.StartupException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -38,7 +37,7 @@ public final class NodeLogging extends LogbackServiceProvider {
   private static final int ROTATED_FILES = 4;
 
   /** Returns the path of the log file, or an empty string if the node is not a daemon. */
-  static String file() {
+  public static String file() {
     return System.getProperty("milena.log", "");
   }
 
@@ -48,7 +47,7 @@ public final class NodeLogging extends LogbackServiceProvider {
    *
    * @throws StartupException if the file cannot be opened
    */
-  static void openFile() {
+  public static void openFile() {
     if (file().isEmpty()) {
       return;
     }
@@ -63,7 +62,7 @@ public final class NodeLogging extends LogbackServiceProvider {
   }
 
   /** Installs this logging provider. Must be called before the first logger is created. */
-  static void use() {
+  public static void use() {
     if (System.getProperty("logback.configurationFile") == null) {
       System.setProperty("slf4j.provider", NodeLogging.class.getName());
       System.setProperty("slf4j.internal.verbosity", "WARN"); // suppresses the provider notice
@@ -71,7 +70,7 @@ public final class NodeLogging extends LogbackServiceProvider {
   }
 
   /** Returns whether every line of the standard output must be a JSON object. */
-  static boolean isJson() {
+  public static boolean isJson() {
     return "json".equals(System.getenv(FORMAT_VARIABLE));
   }
 
@@ -80,7 +79,7 @@ public final class NodeLogging extends LogbackServiceProvider {
    *
    * @throws StartupException if it is unknown
    */
-  static void checkFormat() {
+  public static void checkFormat() {
     String format = System.getenv(FORMAT_VARIABLE);
     if (format != null && !List.of("", "text", "json").contains(format)) {
       throw StartupException.wrongConfiguration(
@@ -91,12 +90,12 @@ public final class NodeLogging extends LogbackServiceProvider {
   /**
    * Moves writing to a separate thread. The startup logs directly, so its output stays in order.
    */
-  static void startBackgroundWriter() {
+  public static void startBackgroundWriter() {
     backgroundAppender().ifPresent(Appender::start);
   }
 
   /** Writes the events that are still queued. Later events are not logged. */
-  static void stopBackgroundWriter() {
+  public static void stopBackgroundWriter() {
     backgroundAppender().ifPresent(Appender::stop);
   }
 

@@ -1,4 +1,4 @@
-package io.milena.node;
+package io.milena.node.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,8 +7,6 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.milena.node.monitoring.JsonLogLayout;
-import io.milena.node.monitoring.LogbackLevels;
 import io.milena.security.ClusterSecret;
 import java.time.Instant;
 import org.apache.kafka.common.Uuid;
@@ -43,7 +41,7 @@ class LogLayoutTest {
     Throwable cause = new IllegalArgumentException("no topic zz\n" + FORGED);
     assertThat(logged("it failed", new IllegalStateException("a\r\n" + FORGED, cause)).lines())
         .noneMatch(line -> line.startsWith(FORGED))
-        .anyMatch(line -> line.startsWith("\tat io.milena.node.LogLayoutTest"))
+        .anyMatch(line -> line.startsWith("\tat io.milena.node.monitoring.LogLayoutTest"))
         .contains(
             "java.lang.IllegalStateException: a\\u000d\\n" + FORGED,
             "Caused by: java.lang.IllegalArgumentException: no topic zz\\n" + FORGED);
