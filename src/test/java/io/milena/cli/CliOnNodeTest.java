@@ -29,6 +29,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Tests the output and exit codes of the CLI against a running node. */
 @Timeout(120)
@@ -103,6 +105,22 @@ class CliOnNodeTest {
     assertThat(json.readTree(lines[0]).get("note").asText()).contains("neither");
     assertThat(json.readTree(lines[1]).get("error").asText()).contains("nowhere");
     assertThat(json.readTree(lines[1]).get("exitCode").asInt()).isEqualTo(ExitCode.NOT_FOUND);
+  }
+
+  @Test
+  void logLevelIsChangedListedAndReset() {
+    Logger logger = LoggerFactory.getLogger("log.level.command");
+
+    assertThat(run("debug log-level log.level.command trace")).isEqualTo(ExitCode.OK);
+    assertThat(logger.isTraceEnabled()).isTrue();
+    out.getBuffer().setLength(0);
+    assertThat(run("debug log-level")).isEqualTo(ExitCode.OK);
+    assertThat(out.toString()).containsPattern("log.level.command +TRACE");
+
+    assertThat(run("debug log-level log.level.command --reset")).isEqualTo(ExitCode.OK);
+    assertThat(logger.isTraceEnabled()).isFalse();
+    assertThat(run("debug log-level log.level.command trace --node 9"))
+        .isEqualTo(ExitCode.NOT_FOUND);
   }
 
   @Test

@@ -147,6 +147,26 @@ class HttpAuthenticationTest {
   }
 
   @Test
+  void metricsCountFailedAuthentications() throws Exception {
+    double before = failedAuthentications();
+
+    assertThat(send(HttpClients.as("ana", "wrong", http.request(BROKERS))).statusCode())
+        .isEqualTo(401);
+
+    assertThat(failedAuthentications()).isGreaterThan(before);
+  }
+
+  private static double failedAuthentications() throws Exception {
+    String series = "milena_failed_authentications_total{listener=\"HTTP\"} ";
+    return send(HttpClients.as("ana", "sécret", http.request("/metrics")))
+        .body()
+        .lines()
+        .filter(line -> line.startsWith(series))
+        .mapToDouble(line -> Double.parseDouble(line.substring(series.length())))
+        .sum();
+  }
+
+  @Test
   void aStreamEndsWithItsSession() throws Exception {
     // On a connection of its own, whose session has only just begun.
     try (HttpClients own = new HttpClients(node.http())) {

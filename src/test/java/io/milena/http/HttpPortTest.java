@@ -141,6 +141,9 @@ class HttpPortTest {
         .contains("milena_partition_in_sync_replicas{partition=\"0\",topic=\"measured\"} 1.0")
         .contains("milena_replicas{role=\"leader\"}")
         .contains("milena_under_replicated_partitions 0.0")
+        .contains("milena_under_min_isr_partitions 0.0")
+        .contains("milena_topic_records_in_total{topic=\"measured\"} 1.0")
+        .containsPattern("milena_log_dir_free_bytes\\{path=\"[^\"]+\"} [1-9]")
         // Other tests share the node, so the number of requests depends on their order.
         .containsPattern("milena_kafka_requests_total\\{api=\"Produce\"} [1-9]")
         .containsPattern("milena_kafka_request_seconds_count\\{api=\"Produce\"} [1-9]")
