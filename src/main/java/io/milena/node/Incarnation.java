@@ -1,0 +1,76 @@
+package io.milena.node;
+
+import io.milena.api.NodeIdentity;
+import io.milena.cluster.ClusterLoad;
+import io.milena.cluster.MemberIdentity;
+import io.milena.common.Clock;
+import io.milena.metadata.config.CordonedDirs;
+import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.node.disks.DataDirectory;
+import io.milena.node.disks.StartingFile;
+import io.milena.node.joining.ClusterIdentity;
+import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.NodeSettings;
+import io.milena.node.settings.StaticConfig;
+import io.milena.replication.actor.LogDirectories;
+import io.milena.security.ServerPlugins;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * The settings and resources that the components of one incarnation of a node share. Each start or
+ * restart of the node creates a new one.
+ *
+ * @param fixedValues the effective configuration of this node without dynamic overrides
+ * @param starting receives the progress of the startup
+ * @param disksFailed completes with a human-readable reason when this node can no longer use its
+ *     storage
+ */
+record Incarnation(
+    NodeConfig config,
+    DataDirectory data,
+    ClusterIdentity clusterIdentity,
+    MemberIdentity self,
+    NodeIdentity identity,
+    Map<String, String> fixedValues,
+    LogDirectories directories,
+    NodeThreads threads,
+    ServerPlugins plugins,
+    ClusterLoad clusterLoad,
+    StartingFile starting,
+    CompletableFuture<String> disksFailed,
+    Clock clock) {
+
+  /** Opens the log directories, loads the plugins and creates the thread pools. */
+  static Incarnation of(NodeConfig config, DataDirectory data, ClusterIdentity clusterIdentity) {
+    int nodeId = clusterIdentity.nodeId();
+    LogDirectories directories =
+        data.logDirectories(clusterIdentity.clusterId().toString(), nodeId);
+    NodeIdentity identity = new NodeIdentity(nodeId, StaticConfig.of(config, nodeId, directories));
+    Map<String, String> fixedValues =
+        EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, identity.staticConfig());
+    directories.cordon(CordonedDirs.parse(fixedValues.get(CordonedDirs.CONFIG)));
+    // Loading the plugins can fail, so it precedes the threads, which would have to be stopped.
+    ServerPlugins plugins = config.plugins();
+    return new Incarnation(
+        config,
+        data,
+        clusterIdentity,
+        new MemberIdentity(nodeId, Uuid.randomUuid()),
+        identity,
+        fixedValues,
+        directories,
+        NodeThreads.of(NodeSettings.recoveryThreads(fixedValues)),
+        plugins,
+        new ClusterLoad(),
+        new StartingFile(data.root()),
+        new CompletableFuture<>(),
+        Clock.system());
+  }
+
+  int nodeId() {
+    return clusterIdentity.nodeId();
+  }
+}
