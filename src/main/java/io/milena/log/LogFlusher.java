@@ -1,6 +1,8 @@
 package io.milena.log;
 
+import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.Segment;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
@@ -17,6 +19,7 @@ final class LogFlusher {
   static PartitionLog.PendingFlush prepare(LogState log, long upToOffset) {
     long offset = Math.min(upToOffset, log.logEndOffset);
     List<Segment> behind = new ArrayList<>();
+    List<Path> snapshots = new ArrayList<>();
     if (offset > log.recoveryPoint) {
       // A segment that ends at the recovery point may have been flushed before it was sealed, and
       // then its indexes are not written yet.
@@ -29,10 +32,15 @@ final class LogFlusher {
         if (segment.baseOffset() < offset) {
           behind.add(segment);
         }
+        // Recovery restores the producer state from the snapshot that was taken at the last roll.
+        if (segment.baseOffset() >= log.recoveryPoint && segment.baseOffset() <= offset) {
+          snapshots.add(
+              LogFiles.file(log.directory, segment.baseOffset(), LogFiles.PRODUCER_SNAPSHOT));
+        }
       }
       log.saveEpochs();
     }
-    return new PartitionLog.PendingFlush(log, behind, offset);
+    return new PartitionLog.PendingFlush(log, behind, snapshots, offset);
   }
 
   /** See {@link PartitionLog#completeFlush}. */

@@ -124,14 +124,21 @@ public final class LogLoader {
     }
   }
 
-  /** Deletes files that were marked for deletion, and temporary files left by a crash. */
+  /** Deletes files that were marked for deletion, and incomplete files left by a crash. */
   private void removeLeftovers(Set<String> files) throws IOException {
     for (String name : List.copyOf(files)) {
-      if (name.endsWith(LogFiles.DELETED) || name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)) {
+      if (name.endsWith(LogFiles.DELETED)
+          || name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)
+          || isEmptySnapshot(name)) {
         Files.delete(directory.resolve(name));
         files.remove(name);
       }
     }
+  }
+
+  /** A machine crash leaves a producer snapshot empty if it has not been flushed. */
+  private boolean isEmptySnapshot(String name) throws IOException {
+    return name.endsWith(LogFiles.PRODUCER_SNAPSHOT) && Files.size(directory.resolve(name)) == 0;
   }
 
   void load() throws IOException {

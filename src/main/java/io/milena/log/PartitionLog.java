@@ -323,12 +323,14 @@ public final class PartitionLog implements ReplicatedLog {
     private final boolean forceDirectory;
     private final LogState log;
     private final List<Segment> flushed;
+    private final List<Path> snapshots;
     private final int savedEpoch;
     private volatile long offset;
 
-    PendingFlush(LogState log, List<Segment> flushed, long offset) {
+    PendingFlush(LogState log, List<Segment> flushed, List<Path> snapshots, long offset) {
       this.log = log;
       this.flushed = flushed;
+      this.snapshots = snapshots;
       this.unsealed = flushed.contains(log.segments.active()) ? log.segments.active() : null;
       this.savedEpoch = log.epochs.latestEpoch();
       this.offset = offset;
@@ -352,6 +354,9 @@ public final class PartitionLog implements ReplicatedLog {
       try {
         for (Segment segment : flushed) {
           segment.flush();
+        }
+        for (Path snapshot : snapshots) {
+          LogFiles.force(snapshot);
         }
         if (forceDirectory) {
           log.forceDirectory();

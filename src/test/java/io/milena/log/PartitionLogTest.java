@@ -31,6 +31,8 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.protocol.Errors;
@@ -412,6 +414,23 @@ class PartitionLogTest {
     assertThat(log.recoveryPoint()).as("the rolled segment's indexes are not on disk").isZero();
     log.flush(log.logEndOffset());
     assertThat(log.recoveryPoint()).isEqualTo(log.logEndOffset());
+  }
+
+  @Test
+  void flushOfASealedSegmentSyncsTheProducerSnapshotAtItsEnd() throws Exception {
+    append(0);
+    log.roll(NOW_MS);
+    Path events = root.resolve("events.jfr");
+    try (Recording recording = new Recording()) {
+      recording.enable("jdk.FileForce").withoutThreshold();
+      recording.start();
+      log.flush(log.logEndOffset());
+      recording.dump(events);
+    }
+
+    assertThat(RecordingFile.readAllEvents(events))
+        .map(event -> event.getString("path"))
+        .contains(LogFiles.file(log.directory(), 3, LogFiles.PRODUCER_SNAPSHOT).toString());
   }
 
   @Test

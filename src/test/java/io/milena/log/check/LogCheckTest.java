@@ -307,6 +307,15 @@ class LogCheckTest {
   }
 
   @Test
+  void openingRemovesAnOlderProducerSnapshotThatAMachineCrashLeftEmpty() throws Exception {
+    Files.write(file(baseOffsets().get(1), LogFiles.PRODUCER_SNAPSHOT), new byte[0]);
+
+    reopen().close();
+
+    assertThat(LogCheck.check(directory).findings()).isEmpty();
+  }
+
+  @Test
   void removesCorruptProducerSnapshot() throws Exception {
     Path snapshot = directory.resolve(LogFiles.prefix(END) + LogFiles.PRODUCER_SNAPSHOT);
     flip(snapshot, 3);
