@@ -2,6 +2,7 @@ package io.milena.faults;
 
 import io.milena.InvariantViolation;
 import io.milena.node.Await;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,11 @@ final class ExactlyOnceCase implements AutoCloseable {
   private final CommittedReader reader;
 
   private ExactlyOnceCase(
-      String name, FaultCluster cluster, int leader, List<CopierProcess.Client> clients)
+      String name,
+      FaultCluster cluster,
+      int leader,
+      List<CopierProcess.Client> clients,
+      Duration pause)
       throws Exception {
     this.name = name;
     this.cluster = cluster;
@@ -47,7 +52,7 @@ final class ExactlyOnceCase implements AutoCloseable {
               "copier-" + i,
               FaultReport.DIRECTORY.resolve(input + "-copier-" + i + ".txt")));
     }
-    feed = new TransactionalFeed(cluster.access(), input, PARTITIONS);
+    feed = new TransactionalFeed(cluster.access(), input, PARTITIONS, pause);
     reader =
         new CommittedReader(
             cluster.access(), Stream.concat(partitions(input), partitions(output)).toList());
@@ -63,7 +68,18 @@ final class ExactlyOnceCase implements AutoCloseable {
   static ExactlyOnceCase begin(
       String name, FaultCluster cluster, int leader, List<CopierProcess.Client> clients)
       throws Exception {
-    ExactlyOnceCase started = new ExactlyOnceCase(name, cluster, leader, clients);
+    return begin(name, cluster, leader, clients, Duration.ofMillis(10));
+  }
+
+  /** Starts the clients with the given pause between two transactions of the input. */
+  static ExactlyOnceCase begin(
+      String name,
+      FaultCluster cluster,
+      int leader,
+      List<CopierProcess.Client> clients,
+      Duration pause)
+      throws Exception {
+    ExactlyOnceCase started = new ExactlyOnceCase(name, cluster, leader, clients, pause);
     try {
       started.feed.awaitAnother(WARM_UP_TRANSACTIONS);
       started.awaitProgress();
@@ -77,6 +93,10 @@ final class ExactlyOnceCase implements AutoCloseable {
 
   private static Stream<TopicPartition> partitions(String topic) {
     return IntStream.range(0, PARTITIONS).mapToObj(each -> new TopicPartition(topic, each));
+  }
+
+  String input() {
+    return input;
   }
 
   String output() {

@@ -113,6 +113,15 @@ final class FaultCase implements AutoCloseable {
     load.awaitAnotherInEach(100);
   }
 
+  /** Waits until the consumer has read what is acknowledged now, and checks what it has read. */
+  void awaitReader() {
+    long count = load.acknowledgedCount();
+    Await.until(
+        () -> reader.count() >= count || !reader.violations().isEmpty(),
+        "the reader has seen everything acknowledged");
+    InvariantViolation.assertNone(name, reader.violations());
+  }
+
   /** Reads the whole topic from the beginning with a new consumer. */
   void readAgain() throws Exception {
     long count = load.acknowledgedCount();
@@ -142,9 +151,7 @@ final class FaultCase implements AutoCloseable {
     load.close();
     Duration gap = load.longestGap();
     cluster.awaitHealed(topic);
-    Await.until(
-        () -> reader.count() >= load.acknowledgedCount() || !reader.violations().isEmpty(),
-        "the reader has seen everything acknowledged");
+    awaitReader();
     reader.close();
     probe.close();
     List<String> violations = load.violations(reader.seen());

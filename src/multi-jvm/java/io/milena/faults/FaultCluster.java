@@ -1,5 +1,7 @@
 package io.milena.faults;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+
 import io.milena.ClientAccess;
 import io.milena.FreePorts;
 import io.milena.NodeProcess;
@@ -47,8 +49,8 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * A cluster of real node processes, numbered from 1, that can be killed, paused, isolated and
- * restarted.
+ * A cluster of real node processes, numbered from 1, that can be killed, paused, isolated,
+ * restarted, added and removed.
  */
 final class FaultCluster implements AutoCloseable {
 
@@ -67,74 +69,94 @@ final class FaultCluster implements AutoCloseable {
     LOOP
   }
 
+  private final Path directory;
+  private final Path outputs;
   private final ClusterNetwork network;
+  private final Kind kind;
   private final Map<Integer, NodeProcess> nodes = new TreeMap<>();
+
+  /** The number of each node in the network. It is the node's ID, unless the node was added. */
+  private final Map<Integer, Integer> machines = new HashMap<>();
+
   private final Map<Integer, SmallDisk> disks = new HashMap<>();
-  private final List<LoopDisk> loopDisks = new ArrayList<>();
+  private final Map<Integer, LoopDisk> loopDisks = new HashMap<>();
   private String whyNoPowerCuts = "";
 
   /** The nodes in the order in which they joined the Akka cluster, oldest first. */
   private final List<Integer> oldestFirst = new ArrayList<>();
 
-  private final boolean isSecured;
   private ClientAccess access;
   private Admin admin;
 
   /**
    * The configuration of a test cluster.
    *
+   * @param size the initial number of nodes
+   * @param machines the highest number of nodes at any time
    * @param hasHttp whether nodes have an HTTP port
    * @param isSecured whether the cluster is secured as by {@code bin/milena start --secure}
    */
-  record Kind(int size, Disks disks, boolean hasHttp, boolean isSecured, int heapMegabytes) {}
+  record Kind(
+      int size, int machines, Disks disks, boolean hasHttp, boolean isSecured, int heapMegabytes) {}
 
   private FaultCluster(Path directory, Path outputs, ClusterNetwork network, Kind kind)
       throws Exception {
+    this.directory = directory;
+    this.outputs = outputs;
     this.network = network;
-    this.isSecured = kind.isSecured();
+    this.kind = kind;
     Files.createDirectories(outputs);
     for (int id = 1; id <= kind.size(); id++) {
-      Path data = directory.resolve("node-" + id);
-      Optional<SmallDisk> disk =
-          kind.disks() == Disks.SMALL ? SmallDisk.mount(data, DISK_SIZE) : Optional.empty();
-      if (disk.isPresent()) {
-        disks.put(id, disk.get());
-      }
-      if (kind.disks() == Disks.LOOP) {
-        try {
-          loopDisks.add(LoopDisk.mount(data));
-          data = data.resolve("data");
-        } catch (IOException notAllowed) {
-          whyNoPowerCuts = notAllowed.getMessage();
-        }
-      }
-      NodeProcess.Location location = network.locate(id);
-      List<String> settings = settings(id, kind.size());
-      if (kind.hasHttp()) {
-        // A fixed port keeps the address stable across restarts.
-        settings.add("milena.http=" + location.host() + ":" + FreePorts.next());
-      }
-      nodes.put(
-          id, new NodeProcess(data, location, outputs.resolve("node-" + id + ".txt"), settings));
-      node(id).heapMegabytes(kind.heapMegabytes());
+      createNode(id);
     }
+  }
+
+  /** Creates a node with an empty disk on the first unused machine. */
+  private void createNode(int id) throws Exception {
+    Path data = directory.resolve("node-" + id);
+    Optional<SmallDisk> disk =
+        kind.disks() == Disks.SMALL ? SmallDisk.mount(data, DISK_SIZE) : Optional.empty();
+    if (disk.isPresent()) {
+      disks.put(id, disk.get());
+    }
+    if (kind.disks() == Disks.LOOP) {
+      try {
+        loopDisks.put(id, LoopDisk.mount(data));
+        data = data.resolve("data");
+      } catch (IOException notAllowed) {
+        whyNoPowerCuts = notAllowed.getMessage();
+      }
+    }
+    int machine =
+        IntStream.rangeClosed(1, kind.machines())
+            .filter(each -> !machines.containsValue(each))
+            .findFirst()
+            .orElseThrow();
+    machines.put(id, machine);
+    NodeProcess.Location location = network.locate(machine);
+    List<String> settings = settings(id, kind.size());
+    if (kind.hasHttp()) {
+      // A fixed port keeps the address stable across restarts.
+      settings.add("milena.http=" + location.host() + ":" + FreePorts.next());
+    }
+    nodes.put(
+        id, new NodeProcess(data, location, outputs.resolve("node-" + id + ".txt"), settings));
+    node(id).heapMegabytes(kind.heapMegabytes());
   }
 
   /** Bootstraps the cluster on the first node, then joins the others one at a time. */
   private void bootstrapCluster() throws Exception {
     start(1);
     for (int id : others(1)) {
-      if (isSecured) {
-        node(id)
-            .setting(
-                "milena.cluster.token="
-                    + accessAt(node(1).bootstrap()).joinToken(Duration.ofHours(1)));
-      }
-      start(id);
+      join(id, accessAt(node(1).bootstrap()));
     }
-    access =
-        accessAt(
-            nodes.values().stream().map(NodeProcess::bootstrap).collect(Collectors.joining(",")));
+    // Clients also know the unused machines, because all original nodes may be removed.
+    List<String> addresses = new ArrayList<>();
+    for (int machine = 1; machine <= kind.machines(); machine++) {
+      NodeProcess.Location location = network.locate(machine);
+      addresses.add(location.host() + ":" + location.port());
+    }
+    access = accessAt(String.join(",", addresses));
     admin =
         Admin.create(
             access.with(
@@ -145,10 +167,23 @@ final class FaultCluster implements AutoCloseable {
     awaitMembers();
   }
 
+  private void join(int id, ClientAccess cluster) throws Exception {
+    if (kind.isSecured()) {
+      node(id).setting("milena.cluster.token=" + cluster.joinToken(Duration.ofHours(1)));
+    }
+    start(id);
+  }
+
   private ClientAccess accessAt(String bootstrap) throws IOException {
-    return isSecured
-        ? ClientAccess.administrator(bootstrap, node(1).data())
-        : ClientAccess.open(bootstrap);
+    if (!kind.isSecured()) {
+      return ClientAccess.open(bootstrap);
+    }
+    ClientAccess original = ClientAccess.administrator(bootstrap, node(1).data());
+    // New clients need the CA certificate even while the disk of node 1 is unavailable.
+    Path trusted = Files.copy(original.trusted(), directory.resolve("ca.pem"), REPLACE_EXISTING);
+    Map<String, String> settings = new HashMap<>(original.settings());
+    settings.put("ssl.truststore.location", trusted.toString());
+    return new ClientAccess(settings);
   }
 
   private List<String> settings(int id, int size) {
@@ -163,12 +198,12 @@ final class FaultCluster implements AutoCloseable {
     settings.add("group.consumer.min.session.timeout.ms=10000");
     settings.add("group.streams.min.session.timeout.ms=10000");
     settings.add("group.streams.session.timeout.ms=10000");
-    if (isSecured) {
+    if (kind.isSecured()) {
       settings.add("milena.secure=true");
       settings.add("sasl.enabled.mechanisms=SCRAM-SHA-512,PLAIN"); // The latter for copier.py.
     }
     if (id > 1) {
-      settings.add("milena.cluster.join=" + nodes.get(1).bootstrap());
+      settings.add("milena.cluster.join=" + node(ids().getFirst()).bootstrap());
     }
     return settings;
   }
@@ -222,6 +257,11 @@ final class FaultCluster implements AutoCloseable {
     return nodes.size();
   }
 
+  /** Returns the IDs of all nodes in ascending order. */
+  List<Integer> ids() {
+    return List.copyOf(nodes.keySet());
+  }
+
   List<Integer> others(int id) {
     return nodes.keySet().stream().filter(other -> other != id).toList();
   }
@@ -235,6 +275,30 @@ final class FaultCluster implements AutoCloseable {
   void start(int id) throws Exception {
     node(id).start();
     joinedNow(id);
+  }
+
+  /**
+   * Joins a new node to the cluster, and waits until it is ready. It may get the address of a node
+   * that was removed.
+   *
+   * @param preparation is applied to the node before its first start
+   */
+  void add(int id, Consumer<NodeProcess> preparation) throws Exception {
+    createNode(id);
+    preparation.accept(node(id));
+    join(id, access);
+  }
+
+  /** Releases the machine and the loop disk of a node that has stopped and will not return. */
+  void remove(int id) throws Exception {
+    nodes.remove(id).close();
+    machines.remove(id);
+    oldestFirst.remove((Integer) id);
+    LoopDisk disk = loopDisks.remove(id);
+    if (disk != null) {
+      disk.close();
+    }
+    network.heal();
   }
 
   /** Suspends a node with SIGSTOP for the given time. Its connections stay open. */
@@ -257,7 +321,7 @@ final class FaultCluster implements AutoCloseable {
     for (NodeProcess node : nodes.values()) {
       node.pause();
     }
-    for (LoopDisk disk : loopDisks) {
+    for (LoopDisk disk : loopDisks.values()) {
       disk.cutPower();
     }
     for (NodeProcess node : nodes.values()) {
@@ -265,15 +329,35 @@ final class FaultCluster implements AutoCloseable {
     }
   }
 
+  /**
+   * Stops one node, and discards everything that it has not flushed. If the network supports
+   * partitions, the node's connections are not reset, as in a real power failure.
+   */
+  void cutPower(int id) throws Exception {
+    node(id).pause();
+    if (network.whyNoCuts().isEmpty()) {
+      network.cutBothWays(machines.get(id), ClusterNetwork.CLIENTS);
+      for (int other : others(id)) {
+        network.cutBothWays(machines.get(id), machines.get(other));
+      }
+    }
+    loopDisks.get(id).cutPower();
+    node(id).kill();
+  }
+
   /** Mounts the disks again. The nodes are not started. */
   void restorePower() throws Exception {
-    for (LoopDisk disk : loopDisks) {
-      disk.restorePower();
+    for (int id : ids()) {
+      restorePower(id);
     }
-    for (NodeProcess node : nodes.values()) {
-      // A real power failure changes the kernel's boot ID, by which a node detects it.
-      Files.writeString(node.data().resolve("partitions/.boot-id"), "before the power failure");
-    }
+  }
+
+  /** Mounts the disk of a node again, and heals the network. The node is not started. */
+  void restorePower(int id) throws Exception {
+    loopDisks.get(id).restorePower();
+    // A real power failure changes the kernel's boot ID, by which a node detects it.
+    Files.writeString(node(id).data().resolve("partitions/.boot-id"), "before the power failure");
+    network.heal();
   }
 
   /**
@@ -433,6 +517,23 @@ final class FaultCluster implements AutoCloseable {
     return leader[0];
   }
 
+  /** Returns the nodes to which a partition is assigned. */
+  List<Integer> replicas(TopicPartition partition) throws Exception {
+    List<Integer> replicas = new ArrayList<>();
+    await(
+        () ->
+            replicas.addAll(
+                describe(partition.topic())
+                    .partitions()
+                    .get(partition.partition())
+                    .replicas()
+                    .stream()
+                    .map(Node::id)
+                    .toList()),
+        "the replicas of " + partition);
+    return replicas;
+  }
+
   private TopicDescription describe(String topic) throws Exception {
     return admin
         .describeTopics(List.of(topic))
@@ -552,7 +653,7 @@ final class FaultCluster implements AutoCloseable {
    */
   List<String> replicaDifferences(TopicPartition partition, long belowOffset) throws Exception {
     List<ReplicaFiles> replicas =
-        nodes.keySet().stream().map(id -> replica(id, partition)).toList();
+        replicas(partition).stream().map(id -> replica(id, partition)).toList();
     List<String> differences = new ArrayList<>();
     for (ReplicaFiles replica : replicas) {
       Await.until(
@@ -614,7 +715,7 @@ final class FaultCluster implements AutoCloseable {
   }
 
   /** Waits for a condition whose check may fail temporarily while nodes are down. */
-  private void await(Callable<Boolean> condition, String description) throws Exception {
+  void await(Callable<Boolean> condition, String description) throws Exception {
     Throwable[] last = {null};
     try {
       Await.until(
@@ -648,7 +749,7 @@ final class FaultCluster implements AutoCloseable {
       for (SmallDisk disk : disks.values()) {
         disk.close();
       }
-      for (LoopDisk disk : loopDisks) {
+      for (LoopDisk disk : loopDisks.values()) {
         disk.close();
       }
       network.close();

@@ -46,7 +46,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
    * @param http whether nodes have an HTTP port
    */
   FaultExtension(int size, Disks disks, boolean http) {
-    this(new Kind(size, disks, http, Boolean.getBoolean(SECURE), NodeProcess.HEAP_MEGABYTES));
+    this(new Kind(size, size, disks, http, Boolean.getBoolean(SECURE), NodeProcess.HEAP_MEGABYTES));
   }
 
   private FaultExtension(Kind kind) {
@@ -58,9 +58,15 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
    * set.
    */
   static FaultExtension secured(int size, Disks disks) {
+    return secured(size, size, disks);
+  }
+
+  /** Like {@link #secured(int, Disks)}, for a cluster that can grow to {@code sizeMax} nodes. */
+  static FaultExtension secured(int size, int sizeMax, Disks disks) {
     return new FaultExtension(
         new Kind(
             size,
+            sizeMax,
             disks,
             false,
             Boolean.parseBoolean(System.getProperty(SECURE, "true")),
@@ -70,7 +76,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
   /** Returns an extension whose nodes have a larger heap. */
   static FaultExtension large(int size, int heapMegabytes) {
     return new FaultExtension(
-        new Kind(size, Disks.REAL, false, Boolean.getBoolean(SECURE), heapMegabytes));
+        new Kind(size, size, Disks.REAL, false, Boolean.getBoolean(SECURE), heapMegabytes));
   }
 
   /** Applies an action to each node before its first start. */
@@ -115,7 +121,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
 
   private ClusterNetwork network() {
     try {
-      return NamespaceNetwork.create(kind.size());
+      return NamespaceNetwork.create(kind.machines());
     } catch (IOException failure) {
       return new LoopbackNetwork(
           "Network partitions require network namespaces (see docs/internals/faults.md): "

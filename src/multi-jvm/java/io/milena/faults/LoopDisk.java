@@ -13,6 +13,7 @@ import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 
 /**
  * An ext4 file system on a loop device that can lose power: it then discards everything that was
@@ -80,6 +81,11 @@ final class LoopDisk implements AutoCloseable {
   /** Mounts the file system again, which replays its journal. No process may have files open. */
   void restorePower() throws IOException, InterruptedException {
     run("umount", root.toString());
+    // Another mount namespace, such as that of a node, may still hold the file system that was shut
+    // down. Mounting the same file would return that file system again.
+    Path copy = Path.of(image + ".copy");
+    run("cp", "--sparse=always", image.toString(), copy.toString());
+    Files.move(copy, image, StandardCopyOption.REPLACE_EXISTING);
     run("mount", "-o", "loop", image.toString(), root.toString());
   }
 

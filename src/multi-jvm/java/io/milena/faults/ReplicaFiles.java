@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.TopicPartition;
@@ -51,21 +52,38 @@ final class ReplicaFiles {
    * offset range.
    */
   static CorruptedRange corrupt(Path segment) throws IOException {
+    long middle = Files.size(segment) / 2;
+    return corrupt(segment, batch -> batch.position() + batch.sizeInBytes() > middle);
+  }
+
+  /** Flips a bit in the last byte of the batch that starts at an offset. */
+  void corruptBatch(long baseOffset) throws IOException {
+    String name = "%020d.log".formatted(baseOffset);
+    List<Path> earlier =
+        segments().stream()
+            .filter(segment -> segment.getFileName().toString().compareTo(name) <= 0)
+            .toList();
+    corrupt(earlier.getLast(), batch -> batch.baseOffset() == baseOffset);
+  }
+
+  private static CorruptedRange corrupt(Path segment, Predicate<FileChannelRecordBatch> isChosen)
+      throws IOException {
     try (FileRecords records = FileRecords.open(segment.toFile(), false);
         FileChannel channel =
             FileChannel.open(segment, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       for (FileChannelRecordBatch batch : records.batches()) {
-        if (batch.position() + batch.sizeInBytes() > channel.size() / 2) {
+        if (isChosen.test(batch)) {
           long position = batch.position() + batch.sizeInBytes() - 1L;
           ByteBuffer last = ByteBuffer.allocate(1);
           channel.read(last, position);
           last.put(0, (byte) (last.get(0) ^ 1));
           channel.write(last.flip(), position);
+          channel.force(false); // The corruption must survive a power failure.
           return new CorruptedRange(batch.baseOffset(), batch.nextOffset());
         }
       }
     }
-    throw new IOException("no batch in " + segment);
+    throw new IOException("no such batch in " + segment);
   }
 
   /**
@@ -78,6 +96,11 @@ final class ReplicaFiles {
   @Override
   public String toString() {
     return directory.toString();
+  }
+
+  /** Returns the base offsets of the batches that start below an offset. */
+  List<Long> baseOffsets(long belowOffset) throws IOException {
+    return List.copyOf(batches(belowOffset).keySet());
   }
 
   /** Returns the offset after the last complete batch, or 0 if there is none. */

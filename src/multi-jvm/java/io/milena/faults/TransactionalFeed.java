@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -25,11 +24,11 @@ final class TransactionalFeed implements AutoCloseable {
 
   private static final int RECORDS = 3;
   private static final int ABORTED_EVERY = 5;
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final Map<String, Object> settings;
   private final String topic;
   private final int partitions;
+  private final Duration pause;
   private final Set<Integer> committed = new ConcurrentSkipListSet<>();
   private final Set<Integer> aborted = new ConcurrentSkipListSet<>();
   private final Thread thread = new Thread(this::feed, "feed");
@@ -38,7 +37,11 @@ final class TransactionalFeed implements AutoCloseable {
   private long lastEndNanos = System.nanoTime();
   private volatile int restarts;
 
-  TransactionalFeed(ClientAccess access, String topic, int partitions) {
+  /**
+   * @param pause the time between two transactions
+   */
+  TransactionalFeed(ClientAccess access, String topic, int partitions, Duration pause) {
+    this.pause = pause;
     this.topic = topic;
     this.partitions = partitions;
     settings =
@@ -62,7 +65,7 @@ final class TransactionalFeed implements AutoCloseable {
         while (!stopped) {
           number++;
           write(producer, number);
-          LockSupport.parkNanos(PAUSE_NANOS);
+          LockSupport.parkNanos(pause.toNanos());
         }
       } catch (KafkaException failure) {
         restarts++;

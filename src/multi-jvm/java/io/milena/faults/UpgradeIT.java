@@ -11,7 +11,6 @@ import io.milena.faults.JobWorker.Protocol;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.node.Await;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated
 class UpgradeIT {
 
-  private static final String PREVIOUS_VERSION = "0.1.0";
   private static final Optional<Path> THIS_BUILD = Optional.empty();
   private static Optional<Path> previous;
 
@@ -46,19 +44,13 @@ class UpgradeIT {
 
   @BeforeAll
   static void buildPreviousRelease() throws IOException, InterruptedException {
-    Process build =
-        new ProcessBuilder("src/release/build-release", PREVIOUS_VERSION)
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
-    String directory = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(build.waitFor()).as("the exit code of build-release").isZero();
-    previous = Optional.of(Path.of(directory.strip()));
+    previous = Optional.of(PreviousRelease.build());
   }
 
   @Test
   void upgradesAndRollsBackUnderLoad() throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
-    String name = "upgrade from " + PREVIOUS_VERSION + ", rollback and upgrade";
+    String name = "upgrade from " + PreviousRelease.VERSION + ", rollback and upgrade";
     try (ExactlyOnceCase chain = ExactlyOnceCase.begin(name, cluster, 1, List.of(Client.JAVA));
         JobCase jobs = new JobCase(name, cluster)) {
       jobs.start(Protocol.SHARE);
