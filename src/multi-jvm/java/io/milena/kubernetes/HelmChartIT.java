@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cli.sql.SqlLibraries;
 import io.milena.connect.Scripts;
 import io.milena.faults.NamespaceNetwork;
 import io.milena.node.Await;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -100,6 +102,58 @@ class HelmChartIT {
   }
 
   @Test
+  void podMonitorMatchesTheNodesAndRulesContainTheAlerts() throws Exception {
+    createNamespace("monitored");
+    defineResource("PodMonitor");
+    defineResource("PrometheusRule");
+    helm(
+        0,
+        "monitored",
+        SECURED
+            + ",monitoring.podMonitor.enabled=true,monitoring.podMonitor.existingSecret=scraper"
+            + " --set-file monitoring.rules=deploy/prometheus/alerts.yaml");
+
+    JsonNode pod = api.get("monitored", "statefulset/m").at("/spec/template");
+    JsonNode labels = pod.at("/metadata/labels");
+    JsonNode monitor = api.get("monitored", "podmonitor/m").path("spec");
+    assertThat(labels.properties()).containsAll(monitor.at("/selector/matchLabels").properties());
+    assertThat(labels.path(monitor.path("jobLabel").asText()).asText()).isEqualTo("milena");
+    JsonNode endpoint = monitor.at("/podMetricsEndpoints/0");
+    assertThat(pod.at("/spec/containers/0/ports").findValues("name"))
+        .contains(endpoint.path("port"));
+    assertThat(endpoint.path("scheme").asText()).isEqualTo("https");
+    assertThat(endpoint.at("/basicAuth/password/name").asText()).isEqualTo("scraper");
+    assertThat(api.get("monitored", "prometheusrule/m").at("/spec/groups").findValues("alert"))
+        .isNotEmpty();
+  }
+
+  /** Defines a resource of the Prometheus Operator, without its schema. */
+  private void defineResource(String kind) throws Exception {
+    String plural = kind.toLowerCase(Locale.ROOT) + "s";
+    Path file =
+        Files.writeString(
+            directory.resolve(plural + ".yaml"),
+            """
+            apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata: {name: %1$s.monitoring.coreos.com}
+            spec:
+              group: monitoring.coreos.com
+              scope: Namespaced
+              names: {plural: %1$s, kind: %2$s}
+              versions:
+                - name: v1
+                  served: true
+                  storage: true
+                  schema:
+                    openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}
+            """
+                .formatted(plural, kind));
+    tools.run(0, "kubectl create -f " + file);
+    tools.run(0, "kubectl wait --for=condition=Established -f " + file);
+  }
+
+  @Test
   void rejectsDangerousAndMisspelledValues() throws Exception {
     createNamespace("checks");
     assertThat(helm(1, "checks", "--set replicas=4")).contains("certs init --export");
@@ -172,6 +226,15 @@ class HelmChartIT {
         () -> worker.output().contains("ready"),
         "the Connect worker is ready",
         TimeUnit.MINUTES.toNanos(4));
+    worker.close();
+
+    // The pod has no access to a Maven repository, so its volume already contains the libraries.
+    Path libraries = Files.createDirectories(directory.resolve("m-sql-0/volumes/data/libraries"));
+    tools.run(0, "cp -r " + SqlLibraries.install() + " " + libraries);
+    helm(0, "run", "--reuse-values --set sql.enabled=true");
+    SimulatedPod sql = startPod("m-sql", 0, 4);
+    sql.awaitReadinessCommand();
+    assertThat(first.exec("milena sql -e 'SHOW TOPICS;'")).contains("orders");
   }
 
   private SimulatedPod startPod(String statefulSet, int ordinal, int address) throws Exception {

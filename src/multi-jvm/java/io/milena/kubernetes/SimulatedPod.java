@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Does for one pod of a StatefulSet what a kubelet would do. It creates the volumes, runs the first
@@ -140,6 +141,26 @@ final class SimulatedPod implements AutoCloseable {
           probe + " of " + fields.get("metadata.name"),
           TimeUnit.MINUTES.toNanos(4));
     }
+  }
+
+  /** Waits until the command of the readiness probe succeeds. */
+  void awaitReadinessCommand() {
+    String command =
+        container
+            .at("/readinessProbe/exec/command")
+            .valueStream()
+            .map(JsonNode::asText)
+            .collect(Collectors.joining(" "));
+    Await.until(
+        () -> {
+          assertThat(process.isAlive()).as(this::output).isTrue();
+          // Before the first output, the container's file system may not be mounted yet.
+          return !output().isEmpty()
+              && exec("if %s; then echo passed; else sleep 1; fi".formatted(command))
+                  .contains("passed");
+        },
+        "readinessProbe of " + fields.get("metadata.name"),
+        TimeUnit.MINUTES.toNanos(4));
   }
 
   private boolean succeeds(JsonNode httpGet) throws Exception {
