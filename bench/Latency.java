@@ -27,10 +27,11 @@ import org.apache.kafka.common.utils.Utils;
  *   single  sends one record, waits for its acknowledgement, polls it, then sends the next
  *   paced   sends at a fixed rate over --producers connections, and measures from each record's scheduled time (so a stall
  *           counts for every record that it delays) to its acknowledgement and, with --read true, to its arrival
+ *   intervals  sends like paced until standard input is closed, and reports on the acknowledgements since the previous line of input
  *   transactions  commits transactions of --records each, sequentially, for --seconds after --warmup, and measures the commits
  * </pre>
  *
- * Prints one line of JSON.
+ * Prints each report as one line of JSON.
  */
 public final class Latency {
 
@@ -54,6 +55,7 @@ public final class Latency {
     switch (arguments[0]) {
       case "single" -> latency.single();
       case "paced" -> latency.paced();
+      case "intervals" -> latency.intervals();
       case "transactions" -> latency.transactions();
       default -> throw new IllegalArgumentException(arguments[0]);
     }
@@ -164,22 +166,7 @@ public final class Latency {
     long begun = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50);
     for (int i = 0; i < total; i++) {
       long due = begun + i * TimeUnit.SECONDS.toNanos(1) / rate;
-      for (long left; (left = due - System.nanoTime()) > 0; ) {
-        LockSupport.parkNanos(left);
-      }
-      int number = i;
-      int partition = (i / producers.size() + i) % partitions;
-      producers
-          .get(i % producers.size())
-          .send(
-              new ProducerRecord<>(topic, partition, null, payload(number, due)),
-              (metadata, failure) -> {
-                if (failure != null) {
-                  failed.incrementAndGet();
-                } else if (number >= skipped) {
-                  acknowledged.recordValue(Math.min(LONGEST_NS, System.nanoTime() - due));
-                }
-              });
+      sendWhenDue(producers.get(i % producers.size()), (i / producers.size() + i) % partitions, i, due, i >= skipped);
     }
     producers.forEach(KafkaProducer::flush);
     double tookS = (System.nanoTime() - begun) / 1e9;
@@ -189,6 +176,37 @@ public final class Latency {
     producers.forEach(producer -> producer.close(Duration.ofSeconds(5)));
     print(total, reads ? total - read.get() : 0, Map.of("records_per_s", total / tookS));
     System.exit(0); // a reader that is still waiting must not keep the process alive
+  }
+
+  private void sendWhenDue(KafkaProducer<byte[], byte[]> producer, int partition, int number, long dueNs, boolean isMeasured) {
+    for (long left; (left = dueNs - System.nanoTime()) > 0; ) {
+      LockSupport.parkNanos(left);
+    }
+    producer.send(
+        new ProducerRecord<>(options.get("topic"), partition, null, payload(number, dueNs)),
+        (metadata, failure) -> {
+          if (failure != null) {
+            failed.incrementAndGet();
+          } else if (isMeasured) {
+            acknowledged.recordValue(Math.min(LONGEST_NS, System.nanoTime() - dueNs));
+          }
+        });
+  }
+
+  private void intervals() {
+    KafkaProducer<byte[], byte[]> producer = producer();
+    int partitions = producer.partitionsFor(options.get("topic")).size();
+    int rate = number("rate");
+    long begun = System.nanoTime();
+    Thread.ofPlatform().daemon().start(() -> {
+      for (int i = 0; ; i++) {
+        sendWhenDue(producer, i % partitions, i, begun + i * TimeUnit.SECONDS.toNanos(1) / rate, true);
+      }
+    });
+    while (IO.readln() != null) {
+      print((int) acknowledged.getTotalCount(), 0, Map.of());
+      acknowledged.reset();
+    }
   }
 
   private void transactions() {

@@ -20,16 +20,17 @@ import failover
 import groups
 import lifecycle
 import machine
+import operations
 import report
 import sql
 import wire
 from machine import progress
-from sides import Kafka, Milena, PreviousRelease, RabbitMq, SideFailed
+from sides import Kafka, Milena, Monitored, PreviousRelease, RabbitMq, SideFailed, Unmonitored
 from tools import HOME, ToolFailed, Tools
 from workloads import http_workloads, secured_workloads, workloads
 
 QUICK_SCALE, QUICK_RECOVERY_GIB = 0.1, 0.5
-PREVIOUS_RELEASE_WORKLOADS = '^(1k|100b|read-100b)-6p-all$|^requests-100b-1p-all$'
+SELF_COMPARISON_WORKLOADS = '^(1k|100b|read-100b)-6p-all$|^requests-100b-1p-all$'
 DEBIAN_RABBITMQ = '/usr/lib/rabbitmq/bin/rabbitmq-server'  # the script in /usr/sbin would switch to the user of the service
 WARM_PASS = 3  # results count as warm from this pass on, because all workloads have run twice
 
@@ -41,11 +42,12 @@ def partition_counts(text):
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups", "sql" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups", "operations", "sql" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1); the failover workloads require 3')
     parser.add_argument('--partitions', type=partition_counts, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
     parser.add_argument('--previous', metavar='VERSION', help='compare with an earlier release of Milena instead of Kafka, by default in four workloads')
+    parser.add_argument('--monitored', action='store_true', help='compare Milena with JMX and scrubbing to Milena without them, by default in four workloads')
     parser.add_argument('--scale', type=float, help='length factor for the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
     parser.add_argument('--passes', type=int, default=WARM_PASS, help='number of passes over the workloads: the first is cold, the third and later are warm (default 3)')
     parser.add_argument('--sides', default='milena,kafka,rabbitmq', help='systems to measure (default milena,kafka,rabbitmq; only %s uses RabbitMQ)' % groups.SINGLE_JOBS)
@@ -66,10 +68,12 @@ def arguments():
     options.recovery_gib = with_default(options.recovery_gib, QUICK_RECOVERY_GIB, 5.0)
     options.fill_gib = with_default(options.fill_gib, 2.0, min(8.0, free_gib() / 2))
     options.sides = options.sides.split(',')
-    if options.previous:
-        if re.search('http|groups|sql|failover|partitions', options.only):
-            parser.error('--previous supports only the workloads that produce and consume over the Kafka protocol')
-        options.sides, options.only = ['milena', 'previous'], options.only or PREVIOUS_RELEASE_WORKLOADS
+    if options.monitored and (options.previous or options.secure or options.nodes > 1):
+        parser.error('--monitored cannot be combined with --previous, --secure or --nodes 3')
+    if options.previous or options.monitored:
+        if re.search('http|groups|operations|sql|failover|partitions', options.only):
+            parser.error('--previous and --monitored support only the workloads that produce and consume over the Kafka protocol')
+        options.sides, options.only = ['milena', 'previous' if options.previous else 'unmonitored'], options.only or SELF_COMPARISON_WORKLOADS
     elif not set(options.sides) <= {'milena', 'kafka', 'rabbitmq'}:
         parser.error('--sides must be one or more of milena, kafka and rabbitmq, separated by commas')
     options.http = 'http' in options.only
@@ -84,6 +88,10 @@ def arguments():
     options.groups = [name for name in groups.NAMES if 'groups' in options.only and re.search(options.only, name)]
     if options.groups and (options.nodes > 1 or options.secure):
         parser.error('the groups workloads cannot be combined with --nodes 3 or --secure')
+    if 'operations' in options.only:
+        if options.only != 'operations' or options.nodes > 1:
+            parser.error('the operations workloads start their own cluster: use "--only operations" without --nodes')
+        options.sides, options.nodes = ['milena'], operations.NODES
     options.sql = [name for name in sql.NAMES if 'sql' in options.only and re.search(options.only, name)]
     if options.sql and (options.nodes > 1 or options.secure or 'milena' not in options.sides):
         parser.error('the SQL workloads run on one Milena node: omit --nodes 3, --secure and --sides')
@@ -114,9 +122,9 @@ class Bench:
         os.makedirs(self.directory, exist_ok=True)
         self.tools = Tools(self.directory)
         peer_port = options.port + max(2, options.nodes)
-        ports = {'milena': options.port, 'kafka': peer_port, 'previous': peer_port}
-        kinds = {'milena': Milena, 'kafka': Kafka, 'previous': functools.partial(PreviousRelease, options.previous)}
-        self.sides = [kinds[name](os.path.join(self.directory, 'data', name), self.tools, ports[name], options.secure, options.nodes)
+        kinds = {'milena': Monitored if options.monitored else Milena, 'kafka': Kafka, 'unmonitored': Unmonitored,
+                 'previous': functools.partial(PreviousRelease, options.previous)}
+        self.sides = [kinds[name](os.path.join(self.directory, 'data', name), self.tools, options.port if name == 'milena' else peer_port, options.secure, options.nodes)
                       for name in options.sides if name in kinds]
         self.all_sides = list(self.sides)  # RabbitMQ takes part only in the groups workloads
         if options.rabbitmq:
@@ -135,7 +143,7 @@ class Bench:
             if isinstance(side, Milena):
                 side.build()
         self._write({'kind': 'run', 'at': time.strftime('%Y-%m-%dT%H:%M:%S%z'), 'arguments': sys.argv[1:], 'scale': self.options.scale,
-                     'nodes': self.options.nodes, 'secure': self.options.secure, 'previous': self.options.previous,
+                     'nodes': self.options.nodes, 'secure': self.options.secure, 'previous': self.options.previous, 'monitored': self.options.monitored,
                      'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
         try:
             if self.options.fill_gib > 0:
@@ -154,6 +162,8 @@ class Bench:
             if 'failover' in self.options.only:
                 self._failovers()
             self._groups()
+            if self.options.only == 'operations':
+                self._operations(self.sides[0])
             if self.options.sql:
                 self._sql(next(side for side in self.sides if isinstance(side, Milena)))
             if 'partitions' in self.options.only:
@@ -288,6 +298,14 @@ class Bench:
                 finally:
                     side.pause()
 
+    def _operations(self, cluster):
+        with self._locked():
+            cluster.wipe()
+            cluster.start('first')
+            for name, number, figures in operations.measure(cluster, self.options.passes):
+                self._write({'kind': 'operations', 'pass': number, 'side': cluster.name, 'workload': name, **figures})
+                progress('bench: pass %d  %-22s %s' % (number, name, ', '.join('%s %s' % pair for pair in figures.items())))
+
     def _sql(self, node):
         """Runs the SQL workloads against one node. Each makes its own passes."""
         server = sql.Server(node)
@@ -416,7 +434,7 @@ def main():
     if options.list:
         known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
         print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery',
-                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *sql.NAMES]))
+                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *operations.NAMES, *sql.NAMES]))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)

@@ -5,6 +5,7 @@ import statistics
 from dataclasses import dataclass
 
 import groups
+import operations
 import sql
 
 WARM_PASS = 3
@@ -73,6 +74,12 @@ PREVIOUS_RELEASE_TARGETS = [
     Target(r'^start$', 'first_record_s', 'start to first acknowledged record', 's', 1.15),
 ]
 
+MONITORED_TARGETS = [
+    Target(r'^(read|1k|100b)-', 'cpu_s_per_gb', 'broker CPU', 's/GB', 1.03),
+    Target(r'^(requests|single|paced|transactions)-', 'cpu_s_per_million', 'broker CPU', 's/million', 1.03),
+]
+DISTURBED_P99_RATIO = 2
+
 GROUP_CPU_TARGETS = [  # workload, the system that it is compared with, the limit of the ratio
     (groups.BATCHES, 'kafka', 0.6),
     (groups.SINGLE_JOBS, 'rabbitmq', 0.5),
@@ -101,7 +108,7 @@ class Results:
         self.figures, self.failures, self.header = {}, [], {}
         self.gaps = {}  # fault -> side -> the longest gap of each pass
         self.partitions = {}  # figure -> side -> values
-        self.lines = []  # the lines of the groups and SQL workloads
+        self.lines = []  # the lines of the groups, operations and SQL workloads
         self._peaks = {}
         for path in paths:
             with open(path) as file:
@@ -131,7 +138,7 @@ class Results:
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
             case 'failover':
                 self.gaps.setdefault(line['workload'], {}).setdefault(line['side'], []).append(line['longest_gap_s'])
-            case 'groups' | 'sql':
+            case 'groups' | 'operations' | 'sql':
                 self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
@@ -156,7 +163,7 @@ class Results:
 
     @property
     def sides(self):
-        return 'milena', 'previous' if self.header.get('previous') else 'kafka'
+        return 'milena', 'previous' if self.header.get('previous') else 'unmonitored' if self.header.get('monitored') else 'kafka'
 
     def names(self):
         found = {}
@@ -289,11 +296,28 @@ def _comparison_rows(results):
     return ['', '| workload | figure | Milena | compared with | ratio | target | |', '|---|---|---|---|---|---|---|', *rows] if rows else []
 
 
+def _operations_rows(results):
+    """Compares the producer's latency during each operation with its undisturbed latency. The figures are medians of all passes."""
+    def median_ms(workload, figure):
+        return statistics.median(line[figure] for line in results.lines if line['workload'] == workload) / 1000
+
+    rows = []
+    for name in operations.NAMES:
+        if any(line['workload'] == name for line in results.lines):
+            ratio = median_ms(name, 'ack_p99_us') / median_ms(operations.UNDISTURBED, 'ack_p99_us')
+            verdict = '- | - | -' if name == operations.UNDISTURBED else '**%.2f** | ≤ %g | %s' % (
+                ratio, DISTURBED_P99_RATIO, 'met' if ratio <= DISTURBED_P99_RATIO else 'missed')
+            rows.append('| %s | %s | %s |' % (name, ' | '.join(_text(median_ms(name, 'ack_%s_us' % at)) for at in ('p50', 'p99', 'max')), verdict))
+    return ['', '| workload | ack p50, ms | p99 | max | ratio of p99 | target | |', '|---|---|---|---|---|---|---|', *rows] if rows else []
+
+
 def _targets(results, name):
     """Returns the targets of a workload, from the most specific list that has any."""
     lists = [TARGETS]
     if results.header.get('previous'):
         lists = [PREVIOUS_RELEASE_TARGETS]
+    elif results.header.get('monitored'):
+        lists = [MONITORED_TARGETS]
     elif results.header.get('secure'):
         lists = [SECURED_CLUSTER_TARGETS if results.header['nodes'] > 1 else [], SECURED_TARGETS, TARGETS]
     for targets in lists:
@@ -309,10 +333,10 @@ def summarise(paths):
         rows += [row for target in _targets(results, name) if (row := _row(results, name, target))]
     if rows:
         print('| workload | figure | cold: Milena | {0} | ratio | warm: Milena | {0} | ratio | target | | other CPU s, Milena / {0}: cold; warm |'
-              .format(results.header.get('previous') or 'Kafka'))
+              .format(results.header.get('previous') or results.sides[1].capitalize()))
         print('|---|---|---|---|---|---|---|---|---|---|---|')
     print('\n'.join(rows + _fsync_rows(results) + _http_rows(results) + _secured_start_rows(results)
-                    + _failover_rows(results) + _partitions_rows(results) + _comparison_rows(results)))
+                    + _failover_rows(results) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results)))
     for failure in results.failures:
         print('\nFAILED: pass %d, %s, %s: %s' % (failure['pass'], failure['side'], failure['workload'], failure['error'].splitlines()[0][:300]))
     return 0

@@ -17,6 +17,7 @@ from tools import HOME, KAFKA_JVM_FLAGS
 
 READY_TIMEOUT_S = 300
 KAFKA_PASSWORD = 'benchmark-password'
+SCRUBBED_RECORDS = 1_000_000  # of 1 KiB, which keep a scrub at 1 MiB/s busy for 16 minutes
 
 
 class SideFailed(Exception):
@@ -151,6 +152,7 @@ class Milena(Side):
         super().__init__(*arguments)
         self._command = os.path.join(HOME, 'bin', 'milena')
         self._start_process = None
+        self._environment = {}
         self.http = None
 
     def serve_http(self, port):
@@ -166,6 +168,19 @@ class Milena(Side):
         if subprocess.run([self._command, 'prepare', *secure], stdin=subprocess.DEVNULL, stdout=2).returncode:
             raise SystemExit('bench: building Milena or its startup caches failed: see the output above')
 
+    def start_command(self, *arguments):
+        """Starts a client command of bin/milena, and returns its process, whose output is a text pipe."""
+        connection = ['--bootstrap', str(self.endpoint)] + (['--command-config', self.endpoint.properties] if self.secure else [])
+        return subprocess.Popen([self._command, *map(str, arguments), *connection], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def run_command(self, *arguments):
+        """Runs a client command of bin/milena, and returns its output."""
+        with self.start_command(*arguments) as command:
+            output, _ = command.communicate()
+        if command.returncode:
+            raise SideFailed('%s exited with code %d: %s' % (' '.join(command.args), command.returncode, output))
+        return output
+
     def _start_options(self, nodes):
         if len(nodes) < len(self.nodes):
             return ['--data', self._node_directory(nodes[0])]  # the node has saved its addresses
@@ -180,7 +195,8 @@ class Milena(Side):
             pid_file.unlink(missing_ok=True)  # remove the stale file, so that the pid read below is the new one
         with open(os.path.join(self.directory, 'start.log'), 'ab') as log:
             self._start_process = subprocess.Popen([self._command, 'start', '--daemon', *self._start_options(nodes)],
-                                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+                                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
+                                                   env={**os.environ, **self._environment})
         deadline = time.monotonic() + 30
         for node, pid_file in pid_files.items():
             while node not in self.running:
@@ -194,6 +210,48 @@ class Milena(Side):
     def _finish_start(self):
         if self._start_process.wait(60):
             raise SideFailed('bin/milena start exited with code %d: see %s/start.log' % (self._start_process.returncode, self.directory))
+
+
+class Unmonitored(Milena):
+    """One Milena node without JMX and scrubbing."""
+
+    name = 'unmonitored'
+
+    def _start_options(self, nodes):
+        return super()._start_options(nodes) + ['-o', 'milena.scrub.interval=0']
+
+    def start(self, topic, new_topic=True):
+        took = super().start(topic, new_topic)
+        wire.create_topic(self.endpoint, 'stored', 1, {'segment.bytes': str(64 << 20)})
+        self.tools.produce(self.endpoint, 'stored', SCRUBBED_RECORDS, 1024, {'batch.size': 262_144, 'linger.ms': 20})
+        return took
+
+
+class Monitored(Unmonitored):
+    """The same node, whose JMX port is scraped while it scrubs at the rate of a scheduled pass."""
+
+    name = 'milena'
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self._environment = {'JMX_PORT': str(self.port + 1)}
+        self._scraper = None
+
+    def _start_options(self, nodes):
+        return super()._start_options(nodes) + ['-o', 'milena.scrub.max-bytes-per-second=1MiB']
+
+    def start(self, topic, new_topic=True):
+        took = super().start(topic, new_topic)
+        self.run_command('scrub', '--start')
+        self._scraper = self.tools.start_jmx_scraper(self.port + 1)
+        return took
+
+    def _signal(self, nodes, number):
+        if self._scraper and self._scraper.poll() is not None and number == signal.SIGSTOP:
+            raise SideFailed('JmxScraper exited with code %d: see its output above' % self._scraper.returncode)
+        if self._scraper:
+            self._scraper.send_signal(number)
+        super()._signal(nodes, number)
 
 
 class PreviousRelease(Milena):

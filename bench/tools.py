@@ -167,6 +167,14 @@ class Tools:
         row = rows[-1]  # start, end, MB, MB/s, records, records/s, rebalance ms, fetch ms, fetch MB/s, fetch records/s
         return {'records_per_s': float(row[9]), 'rebalance_ms': int(row[6])}, cpu_s, int(row[4]), int(row[4]) * size_bytes
 
+    def intervals(self, endpoint, topic, size_bytes, per_second):
+        """Starts Latency.java as a load that reports its latencies whenever it reads a line."""
+        return self.load('Latency', 'intervals', *_connection_options(endpoint), '--topic', topic, '--size', size_bytes, '--rate', per_second, '--acks', 'all')
+
+    def start_jmx_scraper(self, port):
+        """Starts JmxScraper.java, which keeps running beside the other tools. The caller must kill it."""
+        return subprocess.Popen([self.java, '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp', self._classes, 'JmxScraper', str(port)], stdin=subprocess.DEVNULL)
+
     def latency(self, mode, endpoint, topic, size_bytes, **options):
         """Runs Latency.java, which reports microseconds where the perf tools round to milliseconds."""
         arguments = [mode, *_connection_options(endpoint), '--topic', topic, '--size', size_bytes]
