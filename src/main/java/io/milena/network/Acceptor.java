@@ -3,6 +3,8 @@ package io.milena.network;
 import io.milena.files.OpenFiles;
 import io.milena.files.OsError;
 import io.milena.files.ResourceShortage;
+import io.milena.network.settings.ListenAddress;
+import io.milena.network.settings.NetworkConfig;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

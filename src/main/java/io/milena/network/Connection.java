@@ -4,6 +4,7 @@ import io.milena.network.handler.ClientSoftware;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.sasl.AuthenticationSession;
+import io.milena.network.settings.ListenAddress;
 import io.milena.network.transport.BufferPool;
 import io.milena.network.transport.FrameReader;
 import io.milena.network.transport.Transport;

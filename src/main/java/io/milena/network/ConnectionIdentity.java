@@ -7,6 +7,7 @@ import io.milena.network.peer.NodeAuthentication;
 import io.milena.network.sasl.AuthenticationSession;
 import io.milena.network.sasl.ClientEndpoint;
 import io.milena.network.sasl.ListenerAuthenticator;
+import io.milena.network.settings.ListenerSecurity;
 import io.milena.network.transport.TlsFailure;
 import io.milena.network.transport.TlsHandshake;
 import io.milena.network.transport.TlsTransport;

@@ -3,6 +3,8 @@ package io.milena.network;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.ClientEndpoint;
 import io.milena.network.sasl.ListenerAuthenticator;
+import io.milena.network.settings.ListenAddress;
+import io.milena.network.settings.ListenerSecurity;
 import io.milena.network.transport.TlsContext;
 import java.io.DataInputStream;
 import java.io.IOException;

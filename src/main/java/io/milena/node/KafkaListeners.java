@@ -2,12 +2,12 @@ package io.milena.node;
 
 import io.milena.common.Clock;
 import io.milena.metadata.image.NodeImage.Endpoint;
-import io.milena.network.AccessControl;
 import io.milena.network.KafkaServer;
-import io.milena.network.ListenAddress;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.Credentials;
+import io.milena.network.settings.AccessControl;
+import io.milena.network.settings.ListenAddress;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.ListenerSettings;

@@ -8,6 +8,8 @@ import io.milena.api.nodes.ApiVersionsHandler.Features;
 import io.milena.common.Clock;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.PeerSecurity;
+import io.milena.network.settings.ListenAddress;
+import io.milena.network.settings.NetworkConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.common.Clock;
 import io.milena.network.peer.PeerSecurity;
+import io.milena.network.settings.ConnectionLimits;
+import io.milena.network.settings.ListenAddress;
+import io.milena.network.settings.NetworkConfig;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.network.handler.ApiHandler;
+import io.milena.network.settings.NetworkConfig;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

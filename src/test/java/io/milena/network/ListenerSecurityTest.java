@@ -2,6 +2,7 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.network.settings.ListenerSecurity;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.api.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.settings.ListenAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

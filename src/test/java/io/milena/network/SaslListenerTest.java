@@ -15,6 +15,7 @@ import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.Credentials;
 import io.milena.network.sasl.SaslConfig;
+import io.milena.network.settings.ListenerSecurity;
 import io.milena.security.ServerPlugins;
 import java.io.IOException;
 import java.net.InetAddress;

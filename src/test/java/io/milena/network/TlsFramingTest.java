@@ -3,6 +3,8 @@ package io.milena.network;
 import io.milena.common.Clock;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.PeerSecurity;
+import io.milena.network.settings.ListenerSecurity;
+import io.milena.network.settings.NetworkConfig;
 import io.milena.network.transport.TlsContext;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -7,6 +7,7 @@ import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.settings.ListenerSecurity;
 import io.milena.network.transport.TlsContext;
 import java.io.IOException;
 import java.io.InputStream;

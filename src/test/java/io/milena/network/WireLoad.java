@@ -3,6 +3,8 @@ package io.milena.network;
 import com.sun.management.OperatingSystemMXBean;
 import io.milena.common.Clock;
 import io.milena.network.peer.PeerSecurity;
+import io.milena.network.settings.ListenAddress;
+import io.milena.network.settings.NetworkConfig;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.InputStreamReader;

@@ -2,10 +2,10 @@ package io.milena.node.joining;
 
 import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.ClusterInfo;
-import io.milena.network.ListenAddress;
 import io.milena.network.PrivateServer;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.Credentials;
+import io.milena.network.settings.ListenAddress;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;

@@ -5,7 +5,7 @@ import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.network.ConnectionLimits;
+import io.milena.network.settings.ConnectionLimits;
 import io.milena.replication.actor.CleanerSettings;
 import java.util.Map;
 import java.util.concurrent.Executor;

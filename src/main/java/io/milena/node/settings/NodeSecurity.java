@@ -1,9 +1,9 @@
 package io.milena.node.settings;
 
-import io.milena.network.ListenAddress;
-import io.milena.network.ListenerSecurity;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.sasl.ListenerAuthenticator;
+import io.milena.network.settings.ListenAddress;
+import io.milena.network.settings.ListenerSecurity;
 import io.milena.network.transport.TlsContext;
 import io.milena.security.PrincipalPlugin;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.milena.node.settings;
 
 import io.milena.metadata.balance.BalancePolicy;
-import io.milena.network.ConnectionLimits;
+import io.milena.network.settings.ConnectionLimits;
 import io.milena.quota.QuotaManager;
 import io.milena.quota.QuotaWindow;
 import io.milena.replication.actor.CleanerSettings;

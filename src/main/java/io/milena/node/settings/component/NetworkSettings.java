@@ -1,6 +1,6 @@
 package io.milena.node.settings.component;
 
-import io.milena.network.NetworkConfig;
+import io.milena.network.settings.NetworkConfig;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;

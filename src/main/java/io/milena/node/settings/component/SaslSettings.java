@@ -1,11 +1,11 @@
 package io.milena.node.settings.component;
 
 import io.milena.common.Clock;
-import io.milena.network.ListenAddress;
 import io.milena.network.sasl.Credentials;
 import io.milena.network.sasl.PeerAuthenticator;
 import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.network.sasl.SaslConfig;
+import io.milena.network.settings.ListenAddress;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;

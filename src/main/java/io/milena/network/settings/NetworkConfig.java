@@ -1,4 +1,4 @@
-package io.milena.network;
+package io.milena.network.settings;
 
 /**
  * The settings of the Kafka listeners, under Kafka's names where Kafka has one.
@@ -15,7 +15,7 @@ package io.milena.network;
  *     in-flight requests use this much memory, connections are not read
  * @param idleMaxMs {@code connections.max.idle.ms}: the time after which a connection without
  *     traffic or in-flight requests is closed, or -1 for never
- * @param connections the initial connection limits, which {@link KafkaServer#limit} can change
+ * @param connections the initial connection limits, which can be changed at run time
  */
 public record NetworkConfig(
     int networkThreads,

@@ -1,4 +1,4 @@
-package io.milena.network;
+package io.milena.network.settings;
 
 import java.net.InetAddress;
 import java.util.Map;
@@ -32,7 +32,8 @@ public record ConnectionLimits(
     NetworkConfig.atLeast("max.connection.creation.rate", perSecond, 1);
   }
 
-  int of(InetAddress peer) {
+  /** Returns the highest number of connections from an address. */
+  public int of(InetAddress peer) {
     return perIpOverrides.getOrDefault(peer, perIp);
   }
 }

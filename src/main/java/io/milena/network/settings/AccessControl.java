@@ -1,4 +1,4 @@
-package io.milena.network;
+package io.milena.network.settings;
 
 import io.milena.network.transport.TlsContext;
 import io.milena.quota.QuotaManager;

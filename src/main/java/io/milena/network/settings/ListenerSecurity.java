@@ -1,4 +1,4 @@
-package io.milena.network;
+package io.milena.network.settings;
 
 import io.milena.network.sasl.ListenerAuthenticator;
 import io.milena.network.transport.TlsContext;
@@ -31,7 +31,7 @@ public record ListenerSecurity(
   }
 
   /** Returns whether clients may send requests of an API to this listener. */
-  boolean serves(ApiKeys api) {
+  public boolean serves(ApiKeys api) {
     return !isController
         || api == ApiKeys.METADATA
         || (api != ApiKeys.FETCH && api.inScope(ApiMessageType.ListenerType.CONTROLLER));

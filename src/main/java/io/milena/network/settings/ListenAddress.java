@@ -1,4 +1,4 @@
-package io.milena.network;
+package io.milena.network.settings;
 
 /**
  * The address on which a listener accepts connections.
