@@ -28,7 +28,13 @@ final class Redactor {
   private static final List<Pattern> CREDENTIALS =
       List.of(
           Pattern.compile("(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^-]*+"),
+          // The JVM echoes the options from its environment, which may span several lines. Any of
+          // them can be a secret, and a value can contain spaces, so all of them are hidden.
+          Pattern.compile("(Picked up \\w+_OPTIONS: )[^\\n]*+(?:\\n[ \\t]*+[\"']?-[^\\n]*+)*+"),
+          Pattern.compile("(-(?:javaagent|agentlib|agentpath):[^\\s=]{1,2048}+=)\\S++"),
           Pattern.compile("(://)[^/\\s:@]++:[^/\\s@]++(?=@)"),
+          // The query string of a URL.
+          Pattern.compile("(://[^\\s?\"]{0,2048}+\\?)[^\\s\"\\\\]++"),
           Pattern.compile("(?i)(\\b(?:Bearer|Basic) )(?=[a-z]*+[^a-z\\s])[\\w.~+/=-]{12,}+"),
           Pattern.compile(
               "(?i)((?:password|secret|token|jaas\\.config)=)(?:\\\\?\"[^\"\\n]*+\"|[^\\s&;,\"]++)"));
