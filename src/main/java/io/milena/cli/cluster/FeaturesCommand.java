@@ -7,19 +7,24 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
+import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.MetadataRecordCodec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeFeaturesOptions;
 import org.apache.kafka.clients.admin.FeatureMetadata;
 import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.FeatureUpdate.UpgradeType;
 import org.apache.kafka.clients.admin.FinalizedVersionRange;
 import org.apache.kafka.clients.admin.SupportedVersionRange;
 import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
+import org.apache.kafka.common.Node;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -56,6 +61,9 @@ public final class FeaturesCommand implements Callable<Integer> {
           Failures.await(admin.describeFeatures().featureMetadata(), "describe the features");
       Map<String, FeatureUpdate> updates = new HashMap<>();
       upgraded.forEach(name -> updates.put(name, toHighestLevel(features, name)));
+      if (updates.containsKey(ClusterFeatures.FORMATS)) {
+        requireUpgradedNodes(highestFormatLevels(admin));
+      }
       if (!updates.isEmpty()) {
         Failures.await(
             admin.updateFeatures(updates, new UpdateFeaturesOptions()).all(),
@@ -74,6 +82,47 @@ public final class FeaturesCommand implements Callable<Integer> {
           "the cluster has no feature '" + name + "': see 'bin/milena features'");
     }
     return new FeatureUpdate(supported.maxVersion(), UpgradeType.UPGRADE);
+  }
+
+  /** Returns the highest format level that each live node supports, by node ID. */
+  private static Map<Integer, Integer> highestFormatLevels(Admin admin) {
+    Map<Integer, Integer> levels = new HashMap<>();
+    for (Node node : Failures.await(admin.describeCluster().nodes(), "list the nodes")) {
+      SupportedVersionRange supported =
+          Failures.await(
+                  admin
+                      .describeFeatures(new DescribeFeaturesOptions().nodeId(node.id()))
+                      .featureMetadata(),
+                  "describe the features of node " + node.id())
+              .supportedFeatures()
+              .get(ClusterFeatures.FORMATS);
+      levels.put(node.id(), supported == null ? 0 : (int) supported.maxVersion());
+    }
+    return levels;
+  }
+
+  /**
+   * Fails if a live node is older than another node or than this command. The metadata quorum
+   * cannot detect that if an old node has responded, because the requested level is then the
+   * current one. It does check the nodes that are down.
+   *
+   * @param highestLevels the highest format level that each live node supports, by node ID
+   */
+  static void requireUpgradedNodes(Map<Integer, Integer> highestLevels) {
+    int target =
+        highestLevels.values().stream().reduce((int) MetadataRecordCodec.NEWEST, Math::max);
+    String oldNodes =
+        new TreeMap<>(highestLevels)
+            .entrySet().stream()
+                .filter(node -> node.getValue() < target)
+                .map(node -> "node %d supports up to %d".formatted(node.getKey(), node.getValue()))
+                .collect(Collectors.joining(", "));
+    if (!oldNodes.isEmpty()) {
+      throw new CliException(
+          ExitCode.FAILURE,
+          "cannot upgrade %s to %d, because some nodes run an older release (%s): upgrade them first"
+              .formatted(ClusterFeatures.FORMATS, target, oldNodes));
+    }
   }
 
   /** Takes new levels from the updates, because another node may not have applied them yet. */
