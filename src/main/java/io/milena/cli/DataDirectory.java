@@ -30,7 +30,8 @@ import java.util.stream.Collectors;
  * <ul>
  *   <li>{@code milena.pid}: the process ID, written by {@code milena start};
  *   <li>{@code milena.ready}: {@code key=value} lines ({@code pid}, {@code kafka}, {@code http},
- *       ...), written by the node once it is ready;
+ *       ...), written by the node once it is ready; {@code error} replaces {@code http} if the HTTP
+ *       server fails;
  *   <li>{@code milena.starting}: the current startup step, if startup is slow.
  * </ul>
  *

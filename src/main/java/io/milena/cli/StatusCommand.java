@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +40,8 @@ import picocli.CommandLine.Spec;
       "  bin/milena status",
       "  bin/milena status --bootstrap broker.example:9092 --output json",
       "",
-      "Exit codes: 0 running, 3 not running, 4 running but not responding in time."
+      "Exit codes: 0 running, 1 running but its HTTP server has failed, 3 not running,",
+      "4 running but not responding in time."
     })
 final class StatusCommand implements Callable<Integer> {
 
@@ -55,6 +57,9 @@ final class StatusCommand implements Callable<Integer> {
 
   /** The data directories of nodes that reported readiness but do not respond. */
   private final Set<Path> unresponsive = ConcurrentHashMap.newKeySet();
+
+  /** Whether a local node has reported an error in its {@code milena.ready} file. */
+  private boolean hasNodeError;
 
   @Override
   public Integer call() {
@@ -81,7 +86,8 @@ final class StatusCommand implements Callable<Integer> {
         return isRunning ? ExitCode.UNREACHABLE : ExitCode.NOT_FOUND;
       }
     }
-    return describeCluster(report, lines);
+    int exitCode = describeCluster(report, lines);
+    return exitCode == ExitCode.OK && hasNodeError ? ExitCode.FAILURE : exitCode;
   }
 
   /** Probes all nodes concurrently, because several may be hung. */
@@ -138,7 +144,9 @@ final class StatusCommand implements Callable<Integer> {
   /** Adds the status of the process to the report and returns whether the node is ready. */
   private boolean describeNode(
       DataDirectory directory, ProcessHandle node, ObjectNode report, List<String> lines) {
-    Map<String, String> readiness = directory.readiness(node);
+    Map<String, String> readiness = new LinkedHashMap<>(directory.readiness(node));
+    readiness.computeIfPresent("error", (_, error) -> error + " (log: " + directory.log() + ")");
+    hasNodeError |= readiness.containsKey("error");
     String uptime =
         node.info()
             .startInstant()

@@ -11,8 +11,12 @@ import io.milena.node.settings.StartupException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.security.NoSuchAlgorithmException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLContext;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,8 +43,34 @@ final class HttpListener {
 
   private Optional<HttpPort> port = Optional.empty();
 
+  private final CompletableFuture<String> failed = new CompletableFuture<>();
+
   HttpListener(NodeConfig config) {
     this.config = config;
+  }
+
+  /**
+   * Checks the JVM's default TLS context if the HTTP address is explicit, because Akka HTTP cannot
+   * be loaded without it, even for plaintext. Creating the context is slow, so this is skipped
+   * unless a system property configures it.
+   *
+   * @throws StartupException if the context cannot be created
+   */
+  static void checkDefaultTls(NodeConfig config) {
+    if (config.http().port() < 0
+        || config.isHttpAutomatic()
+        || System.getProperties().stringPropertyNames().stream()
+            .noneMatch(name -> name.startsWith("javax.net.ssl."))) {
+      return;
+    }
+    try {
+      var _ = SSLContext.getDefault();
+    } catch (NoSuchAlgorithmException failure) {
+      throw StartupException.wrongConfiguration(
+          "the HTTP server cannot start, because the JVM's default key store or trust store is unusable (%s): correct the javax.net.ssl.* system properties, for example in MILENA_OPTS"
+              .formatted(Objects.requireNonNullElse(failure.getCause(), failure).getMessage()),
+          failure);
+    }
   }
 
   /**
@@ -116,6 +146,12 @@ final class HttpListener {
         "Cannot start the HTTP server; the HTTP port stays closed until the node restarts",
         failure);
     stop();
+    failed.complete("the HTTP server failed to start: correct the cause and restart the node");
+  }
+
+  /** Returns a future that completes with a message if the HTTP server fails to start. */
+  CompletableFuture<String> failed() {
+    return failed;
   }
 
   /**

@@ -80,11 +80,13 @@ public final class Main {
             .thenAccept(reason ->
                 Thread.ofPlatform().name("milena-fatal-exit").start(() -> exit(node, reason)));
     first.ifPresent(start -> start.save(node.nodeId()));
-    try {
-      files.writeReady(node, banner);
-    } catch (IOException failure) {
-      System.err.println("milena: cannot write milena.ready: " + failure);
-    }
+    node.observeHttp(() -> {
+      try {
+        files.writeReady(node, banner);
+      } catch (IOException failure) {
+        System.err.println("milena: cannot write milena.ready: " + failure);
+      }
+    });
   }
 
   private static void print(String text) {

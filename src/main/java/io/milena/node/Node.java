@@ -110,6 +110,7 @@ public final class Node {
 
   private volatile boolean stopped;
   private volatile @Nullable Thread restartThread;
+  private volatile Runnable httpObserver = () -> {};
 
   /** Returns the store of share-partition state. */
   ShareStateClient shareState() {
@@ -136,6 +137,7 @@ public final class Node {
   public static Node start(NodeConfig config) {
     DataLocation.checkOwnership(config.dataDirectory(), config.kafka());
     SettingsCheck.check(config);
+    HttpListener.checkDefaultTls(config);
     PortCheck.run(config);
     boolean hasServed = DataDirectory.hasServed(config.dataDirectory());
     DataDirectory data = DataDirectory.open(config.dataDirectory(), config.logDirs());
@@ -199,6 +201,21 @@ public final class Node {
         .map(address -> new HostPort(address.getHostString(), address.getPort()).toString());
   }
 
+  /** Returns a message if the HTTP server has failed to start, which closes its port. */
+  Optional<String> httpFailure() {
+    CompletableFuture<String> failure = parts.http().failed();
+    return failure.isDone() ? Optional.of(failure.join()) : Optional.empty();
+  }
+
+  /**
+   * Runs an action now, and again whenever {@link #httpAddress} or {@link #httpFailure} may have
+   * changed. The action must be thread-safe.
+   */
+  void observeHttp(Runnable action) {
+    httpObserver = action;
+    action.run();
+  }
+
   /** Returns the base URL of the HTTP listener, or empty if HTTP is disabled. */
   public Optional<String> httpUrl() {
     return httpAddress().map(address -> parts.http().scheme() + "://" + address);
@@ -250,6 +267,8 @@ public final class Node {
 
   private void watchIncarnation() {
     var _ = parts.disksFailed().thenAccept(failed::complete);
+    httpObserver.run();
+    var _ = parts.http().failed().thenRun(() -> httpObserver.run());
     var _ =
         parts
             .removed()

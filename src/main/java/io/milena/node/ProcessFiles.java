@@ -37,13 +37,18 @@ final class ProcessFiles {
     return new ProcessFiles(Path.of(data), Boolean.getBoolean("milena.data.new"));
   }
 
-  /** Writes {@code milena.ready}. */
-  void writeReady(Node node, Banner banner) throws IOException {
+  /**
+   * Writes or updates {@code milena.ready}. An error replaces the address of a failed HTTP server.
+   */
+  synchronized void writeReady(Node node, Banner banner) throws IOException {
     StringBuilder text = new StringBuilder();
     text.append("pid=").append(ProcessHandle.current().pid()).append('\n');
     text.append("node.id=").append(node.nodeId()).append('\n');
     text.append("kafka=").append(node.kafkaAddresses().getFirst()).append('\n');
-    node.httpAddress().ifPresent(http -> text.append("http=").append(http).append('\n'));
+    node.httpFailure()
+        .map(message -> "error=" + message)
+        .or(() -> node.httpAddress().map(address -> "http=" + address))
+        .ifPresent(entry -> text.append(entry).append('\n'));
     text.append(banner.entries());
     AtomicFileWriter.writeWithoutSync(directory.resolve(READY), text.toString());
   }
