@@ -252,14 +252,17 @@ class SecuredNodesTest {
             directory.resolve("forged.pem"), Pem.of(forged.key()) + Pem.of(forged.chain()));
 
     for (TlsContext tls :
-        List.of(TlsContext.ofClient(access.settings()), TlsContext.ofNodes(forgery, authority))) {
+        List.of(
+            TlsContext.ofClient(access.settings()),
+            TlsContext.ofNodes(forgery, authority, Map.of()))) {
       assertThatThrownBy(() ->
               ask(PrivateClient.ofNode(new PeerSecurity(tls), secret), PrivateApiKeys.CLUSTER_INFO))
           .isInstanceOf(IOException.class);
     }
     assertAuthenticationFails(
         access.as(SecuredDefaults.ADMINISTRATOR, secret.derive("administrator")).settings());
-    TlsContext genuine = TlsContext.ofNodes(authority.resolveSibling("node.pem"), authority);
+    TlsContext genuine =
+        TlsContext.ofNodes(authority.resolveSibling("node.pem"), authority, Map.of());
     ask(PrivateClient.ofNode(new PeerSecurity(genuine), secret), PrivateApiKeys.CLUSTER_INFO);
   }
 

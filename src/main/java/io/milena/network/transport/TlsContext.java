@@ -47,6 +47,10 @@ import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
  * time, which affects only new connections. This class is thread-safe.
  */
 public final class TlsContext {
+  /** The settings that restrict what a handshake may negotiate. */
+  public static final List<String> RESTRICTIONS =
+      List.of(SslConfigs.SSL_ENABLED_PROTOCOLS_CONFIG, SslConfigs.SSL_CIPHER_SUITES_CONFIG);
+
   /** The settings that name a certificate file. */
   private static final List<String> LOCATIONS =
       List.of(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG);
@@ -118,27 +122,45 @@ public final class TlsContext {
    *
    * @param identity a PEM file with this node's key and certificate
    * @param authority a PEM file with the cluster's CA certificate
-   * @throws ConfigException if the files are unusable
+   * @param restrictions the values of those {@link #RESTRICTIONS} that are set
+   * @throws ConfigException if the files are unusable, or if the restrictions exclude every cipher
+   *     suite that works with a node's certificate
    */
-  public static TlsContext ofNodes(Path identity, Path authority) {
-    return new TlsContext(
-        "",
-        Role.NODES,
-        Map.of(
-            "ssl.keystore.type",
-            "PEM",
-            "ssl.keystore.location",
-            identity.toString(),
-            "ssl.truststore.type",
-            "PEM",
-            "ssl.truststore.location",
-            authority.toString(),
-            "ssl.client.auth",
-            "required",
-            "ssl.endpoint.identification.algorithm",
-            "",
-            "ssl.allow.san.changes",
-            "true"));
+  public static TlsContext ofNodes(
+      Path identity, Path authority, Map<String, String> restrictions) {
+    Map<String, String> settings = new HashMap<>(restrictions);
+    settings.put("ssl.keystore.type", "PEM");
+    settings.put("ssl.keystore.location", identity.toString());
+    settings.put("ssl.truststore.type", "PEM");
+    settings.put("ssl.truststore.location", authority.toString());
+    settings.put("ssl.client.auth", "required");
+    settings.put("ssl.endpoint.identification.algorithm", "");
+    settings.put("ssl.allow.san.changes", "true");
+    TlsContext context = new TlsContext("", Role.NODES, settings);
+    context.requireSuiteForNodes();
+    return context;
+  }
+
+  /** Nodes have EC keys, which need a suite of TLS 1.3 or an ECDHE_ECDSA suite of TLS 1.2. */
+  private void requireSuiteForNodes() {
+    SSLEngine engine;
+    try {
+      engine = accepted(InetAddress.getLoopbackAddress());
+    } catch (IllegalArgumentException unknown) {
+      throw new ConfigException(
+          "ssl.enabled.protocols or ssl.cipher.suites is invalid: " + unknown.getMessage());
+    }
+    List<String> protocols = List.of(engine.getEnabledProtocols());
+    for (String suite : engine.getEnabledCipherSuites()) {
+      if ((protocols.contains("TLSv1.3") && suite.matches("TLS_(AES|CHACHA20)_.*"))
+          || (protocols.contains("TLSv1.2") && suite.startsWith("TLS_ECDHE_ECDSA_"))) {
+        return;
+      }
+    }
+    throw new ConfigException(
+        "ssl.enabled.protocols and ssl.cipher.suites allow no cipher suite for connections between"
+            + " nodes, whose certificates have EC keys: enable TLSv1.3 with one of its suites, or"
+            + " TLSv1.2 with a TLS_ECDHE_ECDSA suite");
   }
 
   /**

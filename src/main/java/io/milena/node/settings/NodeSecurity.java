@@ -138,12 +138,27 @@ public final class NodeSecurity {
           directory
               .map(own ->
                   TlsContext.ofNodes(
-                      own.resolve(SecuredDefaults.NODE), own.resolve(SecuredDefaults.AUTHORITY)))
+                      own.resolve(SecuredDefaults.NODE),
+                      own.resolve(SecuredDefaults.AUTHORITY),
+                      restrictionsOf(betweenNodes)))
               .orElse(null);
     } catch (ConfigException wrong) {
       throw StartupException.wrongConfiguration(String.valueOf(wrong.getMessage()), wrong);
     }
     tls = Map.copyOf(read);
+  }
+
+  /** Returns the TLS versions and cipher suites that are configured for a listener. */
+  private Map<String, String> restrictionsOf(String listener) {
+    String prefix = new ListenerName(listener).configPrefix();
+    Map<String, String> restrictions = new HashMap<>();
+    for (String name : TlsContext.RESTRICTIONS) {
+      String value = settings.getOrDefault(prefix + name, settings.get(name));
+      if (value != null) {
+        restrictions.put(name, value);
+      }
+    }
+    return restrictions;
   }
 
   public static boolean isEncrypted(SecurityProtocol protocol) {
