@@ -89,7 +89,14 @@ class SharedAuthorityTest {
     nodes.removeLast().close();
     NodeCertificates.exportNewAuthority(directory.resolve("another"), Instant.now());
     assertThatThrownBy(() -> start("b", addresses.getLast(), join, "another"))
-        .hasMessageContaining("differs from this node's CA");
+        .hasMessageContainingAll("differs from this node's CA", "provide the original CA");
+  }
+
+  @Test
+  void nodeThatNeverJoinedIsToldToEmptyItsDataDirectory() throws Exception {
+    new NodeCertificates(directory.resolve("a")).createAuthority("wrong", Instant.now());
+    assertThatThrownBy(() -> start("a", "127.0.0.1:0", "none", "ca"))
+        .hasMessageContainingAll("differs from this node's CA", "empty the data directory");
   }
 
   private static JoinResponse joinWithGuessedSecret(ClientAccess access, String address)

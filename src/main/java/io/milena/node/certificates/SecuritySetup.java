@@ -28,10 +28,11 @@ public final class SecuritySetup {
    * Copies the CA of {@code milena.cluster.ca-directory} into the data directory, and issues the
    * node's certificates. Does nothing if that setting is absent.
    *
+   * @param hasJoined whether the data directory already belongs to a cluster
    * @return whether the setting is present
    * @throws StartupException if the CA cannot be read, or if the node already has a different one
    */
-  public static boolean importAuthority(NodeConfig config) {
+  public static boolean importAuthority(NodeConfig config, boolean hasJoined) {
     String setting = ClusterSettings.CA_DIRECTORY;
     if (!config.akka().hasPath(setting)) {
       return false;
@@ -43,9 +44,17 @@ public final class SecuritySetup {
     Path source = Path.of(config.akka().getString(setting));
     try {
       if (!new NodeCertificates(config.dataDirectory()).importAuthority(source)) {
+        String remedy =
+            hasJoined
+                ? "The CA of a cluster cannot be replaced: provide the original CA, or remove the"
+                      + " setting"
+                : "The node has not joined a cluster yet: to use the new CA, empty the data"
+                      + " directory "
+                    + config.dataDirectory();
         throw StartupException.wrongConfiguration(
-            "the CA in %s (%s) differs from this node's CA in %s, and the CA of a cluster cannot be replaced: provide the original CA, or remove the setting"
-                .formatted(source, setting, SecuredDefaults.directory(config.dataDirectory())));
+            "the CA in %s (%s) differs from this node's CA in %s. %s"
+                .formatted(
+                    source, setting, SecuredDefaults.directory(config.dataDirectory()), remedy));
       }
     } catch (IOException failure) {
       throw StartupException.wrongConfiguration(

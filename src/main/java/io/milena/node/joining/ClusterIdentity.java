@@ -74,8 +74,10 @@ public record ClusterIdentity(
    * @throws StartupException if the directory belongs to another node or cluster
    */
   public static ClusterIdentity of(NodeConfig config, DataDirectory data) {
-    boolean hasAuthority = SecuritySetup.importAuthority(config);
     Optional<LogDirectory.Meta> owner = data.owner();
+    boolean hasAuthority =
+        SecuritySetup.importAuthority(
+            config, owner.isPresent() || DataDirectory.hasServed(data.root()));
     if (owner.isPresent()) {
       return ofOwner(config, data, copied(config, data, owner.get()));
     }
