@@ -97,6 +97,14 @@ final class LogLevelCommand implements Callable<Integer> {
               .put("logger", entry.name())
               .put("level", entry.value());
         }
+        if (logger != null && level != null) {
+          List<String> unaffected = unaffectedDescendants(logger, levels);
+          if (!unaffected.isEmpty()) {
+            output.note(
+                "On node %d, these loggers keep their own level: %s"
+                    .formatted(node, String.join(", ", unaffected)));
+          }
+        }
       }
     }
     output.either(table, json);
@@ -138,6 +146,20 @@ final class LogLevelCommand implements Callable<Integer> {
           ExitCode.NOT_FOUND, "node " + node + " has no logger '" + logger + "'");
     }
     return List.of(entry);
+  }
+
+  /** Describes the descendants of a logger that override its level with a different one. */
+  static List<String> unaffectedDescendants(String logger, Config levels) {
+    String level = levels.get(logger).value();
+    return levels.entries().stream()
+        .filter(entry ->
+            logger.equals(LogLevels.ROOT)
+                || entry.name().startsWith(logger + ".")
+                || entry.name().startsWith(logger + "$"))
+        .filter(entry -> !entry.value().equals(level) && !isInherited(entry, levels))
+        .map(entry -> entry.name() + " (" + entry.value() + ")")
+        .sorted()
+        .toList();
   }
 
   private static boolean isInherited(ConfigEntry entry, Config levels) {
