@@ -78,8 +78,15 @@ public final class NodeHealth {
             tooFew.contains(set.id())
                 && othersInSync(set) < set.replicas().size() - set.addingReplicas().size() - 1);
     describe(atRisk, "would have fewer in-sync replicas than min.insync.replicas", isShown, risks);
+    Predicate<ReplicaSetImage> isTooSmall =
+        set -> tooFew.contains(set.id()) && !atRisk.contains(set.id());
     describe(
-        sets(set -> tooFew.contains(set.id()) && !atRisk.contains(set.id())),
+        sets(isTooSmall.and(set -> othersInSync(set) == 0)),
+        "have no other replica and would be offline for reads and writes",
+        isShown,
+        unavoidable);
+    describe(
+        sets(isTooSmall.and(set -> othersInSync(set) > 0)),
         "have too few replicas to accept acks=all writes without this node",
         isShown,
         unavoidable);

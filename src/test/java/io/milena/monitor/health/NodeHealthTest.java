@@ -84,8 +84,12 @@ class NodeHealthTest {
   @Test
   void partitionsThatNoStopCanSpareAreReportedButDoNotBlock() {
     cluster.create(MetadataFixture.topic("single", Map.of(0, List.of(1))));
+    cluster.create(MetadataFixture.topic("pair", Map.of(0, List.of(1, 2))));
     assertThat(stop(1).isSafe()).isTrue();
-    assertThat(stop(1).unavoidable()).singleElement().asString().endsWith(": single");
+    assertThat(stop(1).unavoidable())
+        .satisfiesExactly(
+            single -> assertThat(single).contains("offline for reads").endsWith(": single"),
+            pair -> assertThat(pair).contains("acks=all writes").endsWith(": pair"));
   }
 
   @Test
