@@ -104,7 +104,8 @@ class PrivateApiTest {
                   PeerSecurity.NONE, new ClusterSecret("guessed", Uuid.ZERO_UUID)))) {
         assertThatThrownBy(
                 () -> untrusted.call(node, KEY, (short) 1, ByteBuffer.wrap(body), TIMEOUT_MS))
-            .hasMessageContaining("closed the connection without responding");
+            .hasMessageContainingAll(
+                "closed the connection without responding", "finish the upgrade");
       }
       assertThat(
               PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())

@@ -45,8 +45,8 @@ import picocli.CommandLine.Option;
       "  bin/milena scrub",
       "  bin/milena scrub --start --wait --node 2",
       "",
-      "Exit codes: 0 success, 1 corruption remains or something was skipped, 4 a node is",
-      "unreachable."
+      "Exit codes: 0 success, 1 corruption remains or something was skipped, 4 a node did",
+      "not respond."
     })
 public final class ScrubCommand implements Callable<Integer> {
 
@@ -110,7 +110,7 @@ public final class ScrubCommand implements Callable<Integer> {
         InetSocketAddress address = new InetSocketAddress(node.host(), node.port());
         statuses.put(node, ScrubApi.call(client, address, starts, timeoutMs));
       } catch (IOException failure) {
-        output.warning("node " + node.id() + " is unreachable: " + failure.getMessage());
+        output.warning("no response from node " + node.id() + ": " + failure.getMessage());
       }
     }
     return statuses;

@@ -137,7 +137,10 @@ public final class PrivateClient {
       throw new IOException(node + " did not respond within " + timeoutMs + " ms", e);
     } catch (EOFException e) {
       throw new IOException(
-          node + " closed the connection without responding: is it a Milena node of this release?",
+          node
+              + " closed the connection without responding, as a node of an older release does if"
+              + " it does not support the request: if the cluster is being upgraded, finish the"
+              + " upgrade first",
           e);
     } catch (IOException e) {
       throw new IOException(node + " cannot be queried: " + e.getMessage(), e);
