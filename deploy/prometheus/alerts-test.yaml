@@ -107,8 +107,10 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaMalformedConnections", alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
-      - {series: 'process_files_open_files{instance="n1"}', values: 79x9 81x9}
-      - {series: 'process_files_max_files{instance="n1"}', values: 100x19}
+      - {series: 'process_files_open_files{job="milena", instance="n1"}', values: 79x9 81x9}
+      - {series: 'process_files_max_files{job="milena", instance="n1"}', values: 100x19}
+      - {series: 'process_files_open_files{job="other", instance="n2"}', values: 99x19}
+      - {series: 'process_files_max_files{job="other", instance="n2"}', values: 100x19}
     alert_rule_test: [{alertname: MilenaFileDescriptors, eval_time: 14m, exp_alerts: []}]
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaFileDescriptors", alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}]
   - interval: 1m
@@ -149,3 +151,37 @@ tests:
       - {expr: 'count(ALERTS{alertname="MilenaBalancingStalled", alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="MilenaBalancingStalled", alertstate="firing"})', eval_time: 41m, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="MilenaBalancingStalled", alertstate="firing"})', eval_time: 66m, exp_samples: [{value: 1}]}
+  - name: the targets of one cluster disappear, and then those of the other
+    interval: 1m
+    input_series:
+      - {series: 'up{job="milena", milena_cluster="a", instance="n1"}', values: 1x4 stale}
+      - {series: 'up{job="milena", milena_cluster="b", instance="n2"}', values: 1x4 stale}
+      - {series: 'up{job="milena", milena_cluster="b", instance="n3"}', values: 1x14 stale}
+    alert_rule_test: [{alertname: MilenaTargetsMissing, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count by (milena_cluster) (ALERTS{alertname="MilenaTargetsMissing", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{milena_cluster="a"}', value: 1}]
+      - expr: count by (milena_cluster) (ALERTS{alertname="MilenaTargetsMissing", alertstate="firing"})
+        eval_time: 21m
+        exp_samples: [{labels: '{milena_cluster="a"}', value: 1}, {labels: '{milena_cluster="b"}', value: 1}]
+  - name: there has never been a target
+    interval: 1m
+    input_series:
+      - {series: 'up{job="other", instance="n1"}', values: 1x9}
+    alert_rule_test: [{alertname: MilenaTargetsMissing, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaTargetsMissing", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - name: a healthy cluster does not hide the problems of another
+    interval: 1m
+    input_series:
+      - {series: 'milena_active_controller{namespace="prod", milena_cluster="a"}', values: 0x15}
+      - {series: 'milena_active_controller{namespace="prod", milena_cluster="b"}', values: 1x15}
+      - {series: 'milena_active_controller{namespace="staging", milena_cluster="a"}', values: 1x15}
+      - {series: 'milena_group_lag_seconds{namespace="prod", milena_cluster="a", group="g", topic="t", partition="0"}', values: 900x15}
+      - {series: 'milena_share_jobs{namespace="prod", milena_cluster="b", group="g", topic="t", partition="0", state="delayed"}', values: 1x15}
+    promql_expr_test:
+      - expr: count by (alertname, namespace, milena_cluster) (ALERTS{namespace!="", alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="MilenaNoActiveController", namespace="prod", milena_cluster="a"}', value: 1}
+          - {labels: '{alertname="MilenaConsumerGroupBehind", namespace="prod", milena_cluster="a"}', value: 1}

@@ -1,4 +1,5 @@
 # Prometheus alerts for Milena. Scrape every node: GET /metrics on its HTTP port (docs/reference/metrics.md lists the metrics).
+# The labels namespace and milena_cluster distinguish clusters, so every aggregation must keep them. A single cluster needs neither.
 # Each alert needs a case in alerts-test.yaml and a section in the runbook. The runbook_url is relative to the root of the repository.
 groups:
   - name: milena
@@ -11,6 +12,20 @@ groups:
           summary: "Node {{ $labels.instance }} is not responding"
           description: "The process has exited, has stalled or is unreachable. Partitions with other in-sync replicas remain available."
           runbook_url: docs/operations/runbook.md#milenanodedown
+      - alert: MilenaTargetsMissing
+        # The first part reports each cluster that had targets during the last day. The second applies if no cluster had any.
+        expr: |
+          (
+            group by (namespace, milena_cluster) (max_over_time(up{job="milena"}[1d]))
+            unless group by (namespace, milena_cluster) (up{job="milena"})
+          )
+          or on () absent(up{job="milena"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus has no targets for {{ or $labels.milena_cluster \"the cluster\" }}"
+          description: "Service discovery returns no nodes, so no other alert can fire for this cluster."
+          runbook_url: docs/operations/runbook.md#milenatargetsmissing
       - alert: MilenaNodeNotReady
         expr: milena_ready == 0
         for: 10m
@@ -20,7 +35,7 @@ groups:
           description: "GET /health/ready reports how many partition logs are open. The node's log shows what it is recovering."
           runbook_url: docs/operations/runbook.md#milenanodenotready
       - alert: MilenaPartitionsOffline
-        expr: max(milena_offline_partitions) > 0
+        expr: max by (namespace, milena_cluster) (milena_offline_partitions) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -36,7 +51,7 @@ groups:
           description: "The cause is a disk error, or corruption that was detected at startup. The node's log lists each partition with the reason."
           runbook_url: docs/operations/runbook.md#milenareplicaoffline
       - alert: MilenaUnderReplicated
-        expr: sum(milena_under_replicated_partitions) > 0
+        expr: sum by (namespace, milena_cluster) (milena_under_replicated_partitions) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -44,7 +59,7 @@ groups:
           description: "One more failure may stop writes (min.insync.replicas). Look for nodes that are down, fenced or slow."
           runbook_url: docs/operations/runbook.md#milenaunderreplicated
       - alert: MilenaUnderMinIsr
-        expr: sum(milena_under_min_isr_partitions) > 0
+        expr: sum by (namespace, milena_cluster) (milena_under_min_isr_partitions) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -52,7 +67,7 @@ groups:
           description: "Fewer than min.insync.replicas replicas are in sync. Start the nodes that are down."
           runbook_url: docs/operations/runbook.md#milenaunderminisr
       - alert: MilenaNoActiveController
-        expr: sum(milena_active_controller) == 0
+        expr: sum by (namespace, milena_cluster) (milena_active_controller) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -60,7 +75,7 @@ groups:
           description: "Failed leaders are not replaced, and topics cannot be changed. Start a majority of the voters."
           runbook_url: docs/operations/runbook.md#milenanoactivecontroller
       - alert: MilenaUncleanElection
-        expr: sum(increase(milena_unclean_elections_total[10m])) > 0
+        expr: sum by (namespace, milena_cluster) (increase(milena_unclean_elections_total[10m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "Partitions have elected a leader that was not in sync"
@@ -99,7 +114,7 @@ groups:
           description: "The node's log lists the addresses and the reasons."
           runbook_url: docs/operations/runbook.md#milenafailedauthentications
       - alert: MilenaNodeFenced
-        expr: max(milena_nodes_fenced) > 0
+        expr: max by (namespace, milena_cluster) (milena_nodes_fenced) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -108,7 +123,10 @@ groups:
           runbook_url: docs/operations/runbook.md#milenanodefenced
       - alert: MilenaConsumerGroupBehind
         # The oldest job of a share group is old by design while jobs are delayed.
-        expr: max by (group) (milena_group_lag_seconds unless on (group, topic, partition) milena_share_jobs{state="delayed"} > 0) > 600
+        expr: |
+          max by (namespace, milena_cluster, group) (
+            milena_group_lag_seconds unless on (namespace, milena_cluster, group, topic, partition) milena_share_jobs{state="delayed"} > 0
+          ) > 600
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -116,7 +134,7 @@ groups:
           description: "'bin/milena groups describe {{ $labels.group }}' shows the lag and the consumer of each partition."
           runbook_url: docs/operations/runbook.md#milenaconsumergroupbehind
       - alert: MilenaConsumerGroupLagUnknown
-        expr: max by (group) (milena_group_lag_unknown_partitions) > 0
+        expr: max by (namespace, milena_cluster, group) (milena_group_lag_unknown_partitions) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -124,7 +142,7 @@ groups:
           description: "These partitions hold records but have no committed offset, or have no leader. See 'bin/milena groups describe {{ $labels.group }}'."
           runbook_url: docs/operations/runbook.md#milenaconsumergrouplagunknown
       - alert: MilenaShareGroupPaused
-        expr: max by (group, reason) (milena_share_paused{reason!="lock_limit"}) > 0
+        expr: max by (namespace, milena_cluster, group, reason) (milena_share_paused{reason!="lock_limit"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -132,7 +150,7 @@ groups:
           description: "'bin/milena groups describe {{ $labels.group }}' shows the cause and the remedy."
           runbook_url: docs/operations/runbook.md#milenasharegrouppaused
       - alert: MilenaShareGroupLostJobs
-        expr: sum by (group) (increase(milena_share_skipped_jobs_total{reason="lost"}[10m])) > 0
+        expr: sum by (namespace, milena_cluster, group) (increase(milena_share_skipped_jobs_total{reason="lost"}[10m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "Jobs of share group {{ $labels.group }} were deleted before they were processed"
@@ -147,7 +165,7 @@ groups:
           description: "The node's log lists the peers and the reasons."
           runbook_url: docs/operations/runbook.md#milenamalformedconnections
       - alert: MilenaFileDescriptors
-        expr: process_files_open_files / process_files_max_files > 0.8
+        expr: process_files_open_files{job="milena"} / process_files_max_files > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -155,7 +173,7 @@ groups:
           description: "Raise the open file limit (LimitNOFILE), or reduce the number of partitions or connections."
           runbook_url: docs/operations/runbook.md#milenafiledescriptors
       - alert: MilenaHttpErrors
-        expr: sum by (instance) (rate(milena_http_requests_seconds_count{status=~"5.."}[5m])) > 1
+        expr: sum by (namespace, milena_cluster, instance) (rate(milena_http_requests_seconds_count{status=~"5.."}[5m])) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -186,7 +204,7 @@ groups:
           description: "Raise milena.scrub.max-bytes-per-second."
           runbook_url: docs/operations/runbook.md#milenascruboverdue
       - alert: MilenaBalancingStalled
-        expr: max(milena_balance_stalled + milena_balance_blocked_nodes + milena_balance_failing_nodes) > 0
+        expr: max by (namespace, milena_cluster) (milena_balance_stalled + milena_balance_blocked_nodes + milena_balance_failing_nodes) > 0
         for: 15m
         labels: {severity: warning}
         annotations:

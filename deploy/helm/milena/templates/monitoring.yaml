@@ -18,6 +18,9 @@ spec:
     - port: http
       path: /metrics
       interval: {{ $monitor.interval }}
+      # The alert rules and the dashboard distinguish clusters by this label.
+      relabelings:
+        - {action: replace, targetLabel: milena_cluster, replacement: {{ .Release.Namespace }}/{{ $name }}}
       {{- if .Values.security.enabled }}
       {{- $user := required "monitoring.podMonitor.existingSecret is required, because a secured node authenticates requests for /metrics" $monitor.existingSecret }}
       scheme: https

@@ -121,6 +121,8 @@ class HelmChartIT {
     JsonNode endpoint = monitor.at("/podMetricsEndpoints/0");
     assertThat(pod.at("/spec/containers/0/ports").findValues("name"))
         .contains(endpoint.path("port"));
+    assertThat(endpoint.at("/relabelings/0/targetLabel").asText()).isEqualTo("milena_cluster");
+    assertThat(endpoint.at("/relabelings/0/replacement").asText()).isEqualTo("monitored/m");
     assertThat(endpoint.path("scheme").asText()).isEqualTo("https");
     assertThat(endpoint.at("/basicAuth/password/name").asText()).isEqualTo("scraper");
     assertThat(api.get("monitored", "prometheusrule/m").at("/spec/groups").findValues("alert"))

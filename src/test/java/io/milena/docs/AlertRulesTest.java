@@ -47,6 +47,14 @@ class AlertRulesTest {
   }
 
   @Test
+  void everyAggregationKeepsClustersApart() throws IOException {
+    assertThat(find("\\b((?:sum|min|max|avg|count|group)(?: by)? ?\\([^)]*)", RULES))
+        .isNotEmpty()
+        .allSatisfy(
+            aggregation -> assertThat(aggregation).contains(" by (namespace, milena_cluster"));
+  }
+
+  @Test
   void theAlertsFireWhenTheyShould() throws Exception {
     assumeTrue(
         Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))

@@ -2,6 +2,7 @@ package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.milena.network.TestCertificates;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
@@ -22,10 +23,30 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Verifies that the dashboard and alerts in deploy/ use only metrics that a node exports. */
+/** Verifies the metrics that the dashboard and the alerts in deploy/ select. */
 class MonitoringFilesTest {
 
-  private static final Pattern NAME = Pattern.compile("\\b(?:milena|jvm|process)_\\w+");
+  /** Matches the name of a metric, but not the label {@code milena_cluster}. */
+  private static final Pattern NAME =
+      Pattern.compile("\\b(?!milena_cluster\\b)(?:milena|jvm|process)_\\w+");
+
+  @Test
+  void everyDashboardQuerySelectsOneCluster() throws Exception {
+    List<String> queries =
+        new ObjectMapper()
+            .readTree(Path.of("deploy/grafana/milena.json").toFile())
+            .findValuesAsText("expr");
+
+    assertThat(queries).isNotEmpty();
+    for (String query : queries) {
+      NAME.matcher(query)
+          .results()
+          .forEach(name ->
+              assertThat(query.substring(name.end()))
+                  .as(query)
+                  .startsWith("{milena_cluster=\"$cluster\""));
+    }
+  }
 
   @Test
   void everyReferencedMetricExists(@TempDir Path data) throws Exception {
