@@ -1,10 +1,11 @@
 # The number of nodes. Pod N is node N + 1. A new node receives its share of the replicas automatically.
 replicas: 3
 
-# Before you lower `replicas`, run `milena cluster decommission` for the nodes that will be removed, and then set this to true.
-scaleDownConfirmed: false
+# Confirms one scale-down. Run `milena cluster decommission` for the nodes that will be removed, and then set this and `replicas` to the
+# new number of nodes. Reset it to 0 when you add nodes again.
+scaleDownTo: 0
 
-# The prefix of all object names. The default is the name of the release.
+# The prefix of all object names, with at most 44 characters. The default is the name of the release. It can be set only at installation.
 fullnameOverride: ""
 
 image:

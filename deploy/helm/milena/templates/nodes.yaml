@@ -1,14 +1,6 @@
 {{- $name := include "milena.name" . }}
 {{- $nodes := list . "node" }}
 {{- $scheme := include "milena.httpScheme" . }}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- if and (gt (int .spec.replicas) (int $.Values.replicas)) (not $.Values.scaleDownConfirmed) }}
-{{- fail (printf "Lowering replicas would stop nodes that may hold data. Run 'milena cluster decommission N' for nodes %d to %d, and then set scaleDownConfirmed=true" (add1 $.Values.replicas) (int .spec.replicas)) }}
-{{- end }}
-{{- if ne (dig "metadata" "annotations" "milena.io/secured" "" .) (toString $.Values.security.enabled) }}
-{{- fail "security.enabled cannot be changed by a rolling update, because secured and unsecured nodes cannot communicate. Delete the StatefulSet first, which keeps its volumes" }}
-{{- end }}
-{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

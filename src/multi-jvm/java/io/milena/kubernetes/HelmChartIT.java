@@ -174,7 +174,32 @@ class HelmChartIT {
     assertThat(helm(1, "checks", SECURED + ",replicas=3")).contains("nodes 4 to 5");
     assertThat(helm(1, "checks", "--set security.enabled=false,replicas=5"))
         .contains("cannot be changed");
-    helm(0, "checks", SECURED + ",replicas=3,scaleDownConfirmed=true");
+  }
+
+  @Test
+  void confirmationAppliesToOneScaleDown() throws Exception {
+    createNamespace("scale");
+    helm(0, "scale", SECURED + ",replicas=5");
+    helm(0, "scale", "--reuse-values --set replicas=4,scaleDownTo=4");
+
+    assertThat(helm(1, "scale", "--reuse-values --set replicas=1")).contains("nodes 2 to 4");
+    assertThat(helm(1, "scale", "--reuse-values --set replicas=5")).contains("scaleDownTo=0");
+    helm(0, "scale", "--reuse-values --set replicas=5,scaleDownTo=0");
+    assertThat(helm(1, "scale", "--reuse-values --set replicas=4")).contains("scaleDownTo=4");
+  }
+
+  @Test
+  void upgradeCannotRenameTheNodes() throws Exception {
+    createNamespace("rename");
+    helm(0, "rename", SECURED + ",fullnameOverride=m-kafka,sql.enabled=true");
+
+    assertThat(helm(1, "rename", "--reuse-values --set fullnameOverride=other"))
+        .contains("Set fullnameOverride=m-kafka");
+    assertThat(helm(1, "rename", SECURED)).contains("Set fullnameOverride=m-kafka");
+
+    // The StatefulSets of other components and releases are not mistaken for the nodes.
+    tools.run(0, "helm install second %s -n rename %s".formatted(CHART, SECURED));
+    helm(0, "rename", "--reuse-values --set replicas=4");
   }
 
   @Test
