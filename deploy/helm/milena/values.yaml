@@ -16,6 +16,7 @@ image:
   pullSecrets: []
 
 # Settings of every node (docs/reference/configuration.md). Changing them restarts the nodes one at a time.
+# Write a password as ${env:NAME}, and define NAME in `env` with a secretKeyRef. This also applies to the settings of Connect and SQL.
 config: {}
 
 # The node's maximum heap, such as 2g. By default it depends on the memory limit.
@@ -57,6 +58,7 @@ external:
   # Annotations of the nodes' Services, in whose values {ordinal} is replaced, and of the bootstrap Service.
   annotations: {}
   bootstrapAnnotations: {}
+  # The address ranges that may connect to the load balancers. A NodePort cannot be restricted in this way.
   loadBalancerSourceRanges: []
 
 # These objects require the Prometheus Operator.
@@ -81,10 +83,14 @@ networkPolicy:
 safeToStopWaitSeconds: 60
 
 clusterDomain: cluster.local
+
+# These values apply to all pods.
 nodeSelector: {}
 tolerations: []
-affinity: {}
 priorityClassName: ""
+
+# These values apply only to the pods of the nodes.
+affinity: {}
 # By default, the nodes are spread over machines and zones where possible.
 topologySpreadConstraints: []
 podLabels: {}

@@ -77,10 +77,45 @@ securityContext:
       requests: {storage: {{ .size }}}
 {{- end }}
 
-{{/* Turns settings into -o arguments. toJson keeps large numbers out of scientific notation. */}}
+{{/*
+Copies settings into a dictionary under their dotted names, because `--set config.a.b=1` creates nested maps. It also rejects literal
+secrets. The argument is (list DICTIONARY PREFIX SETTINGS).
+*/}}
+{{- define "milena.flatten" -}}
+{{- $flat := index . 0 }}
+{{- $prefix := index . 1 }}
+{{- range $key, $value := index . 2 }}
+  {{- $name := print $prefix $key }}
+  {{- if kindIs "map" $value }}
+    {{- include "milena.flatten" (list $flat (print $name ".") $value) }}
+  {{- else if not (kindIs "invalid" $value) }}
+    {{- if hasKey $flat $name }}
+      {{- fail (printf "The setting %s is specified twice, with a dotted name and as nested keys. With --set, escape the dots of its name" $name) }}
+    {{- end }}
+    {{- $isSecret := regexMatch `(^|[._-])(password|secret|secret[._-]?key|token|jaas\.config|keystore\.key)$` (lower $name) }}
+    {{- if and $isSecret $value (not (contains "${env:" (toString $value))) }}
+      {{- fail (printf "The value of %s would be readable without access to Secrets. Set it to ${env:NAME}, and define NAME in env with a secretKeyRef" $name) }}
+    {{- end }}
+    {{- $_ := set $flat $name $value }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The text of a setting's value, in which a list is comma-separated. toJson keeps large numbers out of scientific notation. */}}
+{{- define "milena.text" -}}
+{{- if kindIs "slice" . }}
+  {{- range $index, $item := . }}{{ if $index }},{{ end }}{{ include "milena.text" $item }}{{ end }}
+{{- else }}
+  {{- kindIs "string" . | ternary . (toJson .) }}
+{{- end }}
+{{- end }}
+
+{{/* Turns settings into -o arguments. ${env:NAME} becomes $(NAME), which Kubernetes expands. */}}
 {{- define "milena.options" -}}
-{{- range $name, $value := . }}
+{{- $settings := dict }}
+{{- include "milena.flatten" (list $settings "" .) }}
+{{- range $name, $value := $settings }}
 - -o
-- {{ printf "%s=%s" $name (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
+- {{ printf "%s=%s" $name (regexReplaceAll `\$\{env:(\w+)\}` (include "milena.text" $value) "$$(${1})") | quote }}
 {{- end }}
 {{- end }}

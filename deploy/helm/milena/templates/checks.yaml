@@ -24,3 +24,61 @@
 {{- if and $scaleDownTo (ne $scaleDownTo $replicas) }}
   {{- fail (printf "scaleDownTo is %d, but replicas is %d. If it remains from an earlier scale-down, set scaleDownTo=0" $scaleDownTo $replicas) }}
 {{- end }}
+
+{{- $external := .Values.external }}
+{{- if $external.enabled }}
+  {{- if not .Values.security.enabled }}
+    {{- fail "external.enabled requires security.enabled, because anyone who reaches an unsecured listener controls the cluster" }}
+  {{- end }}
+  {{- if eq $external.type "NodePort" }}
+    {{- if $external.loadBalancerSourceRanges }}
+      {{- fail "external.loadBalancerSourceRanges cannot restrict a NodePort. Use external.type=LoadBalancer, or remove the ranges and use a firewall" }}
+    {{- end }}
+    {{- if ne (int $external.port) 9094 }}
+      {{- fail "external.port applies only to load balancers. With NodePort, set external.nodePort instead" }}
+    {{- end }}
+  {{- else }}
+    {{- if ne (int $external.nodePort) 31090 }}
+      {{- fail "external.nodePort requires external.type=NodePort. With load balancers, set external.port instead" }}
+    {{- end }}
+    {{- if not (and (contains "{ordinal}" $external.host) $external.bootstrapHost) }}
+      {{- fail "Load balancers require external.host, such as kafka-{ordinal}.example.com, and external.bootstrapHost" }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- $config := dict }}
+{{- include "milena.flatten" (list $config "" .Values.config) }}
+{{- if .Values.security.enabled }}
+  {{- $clientAuth := get $config "listener.name.http.ssl.client.auth" | default (get $config "ssl.client.auth") }}
+  {{- if eq (toString $clientAuth | trim | lower) "required" }}
+    {{- fail "The HTTP port cannot require client certificates, because the kubelet's probes have none. In config, set listener.name.http.ssl.client.auth to requested or none, or require certificates for one listener, as with listener.name.external.ssl.client.auth" }}
+  {{- end }}
+{{- else }}
+  {{- range $setting, $_ := $config }}
+    {{- if regexMatch `^(listener\.name\..+\.)?(ssl|sasl)\.|^milena\.certificate-hosts$` $setting }}
+      {{- fail (printf "%s in config has no effect without security.enabled. Remove it, or enable security" $setting) }}
+    {{- end }}
+  {{- end }}
+  {{- range $section, $values := dict "security" .Values.security "connect" .Values.connect "sql" .Values.sql "monitoring.podMonitor" .Values.monitoring.podMonitor }}
+    {{- if $values.existingSecret }}
+      {{- fail (printf "%s.existingSecret has no effect without security.enabled. Remove it, or enable security" $section) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- range $label, $_ := $selector }}
+  {{- if hasKey $.Values.podLabels $label }}
+    {{- fail (printf "podLabels must not contain %s, which the chart sets" $label) }}
+  {{- end }}
+{{- end }}
+{{- range $label, $_ := include "milena.labels" (list . "node") | fromYaml }}
+  {{- if hasKey $.Values.monitoring.labels $label }}
+    {{- fail (printf "monitoring.labels must not contain %s, which the chart sets" $label) }}
+  {{- end }}
+{{- end }}
+{{- range .Values.env }}
+  {{- if and $.Values.heap (eq .name "MILENA_HEAP") }}
+    {{- fail "MILENA_HEAP in env would override heap. Remove one of them" }}
+  {{- end }}
+{{- end }}

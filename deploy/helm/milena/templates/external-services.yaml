@@ -3,12 +3,6 @@
 {{- $name := include "milena.name" . }}
 {{- $nodes := list . "node" }}
 {{- $isNodePort := eq $external.type "NodePort" }}
-{{- if not .Values.security.enabled }}
-{{- fail "external.enabled requires security.enabled, because anyone who reaches an unsecured listener controls the cluster" }}
-{{- end }}
-{{- if and (not $isNodePort) (or (not (contains "{ordinal}" $external.host)) (not $external.bootstrapHost)) }}
-{{- fail "Load balancers require external.host, such as kafka-{ordinal}.example.com, and external.bootstrapHost" }}
-{{- end }}
 {{- /* The ordinal -1 stands for the bootstrap Service. */}}
 {{- range $ordinal := untilStep -1 (int .Values.replicas) 1 }}
 {{- $isBootstrap := lt $ordinal 0 }}

@@ -1,5 +1,7 @@
 {{- $name := include "milena.name" . }}
 {{- $external := .Values.external }}
+{{- $config := dict }}
+{{- include "milena.flatten" (list $config "" .Values.config) }}
 {{- $protocol := ternary "SASL_SSL" "PLAINTEXT" .Values.security.enabled }}
 {{- /* The first three nodes are the join addresses, so that adding a node does not restart the others. */}}
 {{- $contacts := min 3 .Values.replicas | int }}
@@ -15,8 +17,8 @@
   "milena.http" "0.0.0.0:8080"
   "milena.secure" .Values.security.enabled
   "milena.cluster.join" (eq $contacts 1 | ternary "none" (join "," $join)) }}
-{{- range concat (keys $managed) (list "node.id" "broker.id" "broker.rack" "advertised.listeners") }}
-{{- if hasKey $.Values.config . }}
+{{- range concat (keys $managed) (list "node.id" "broker.id" "broker.rack" "advertised.listeners" "milena.cluster.ca-directory") }}
+{{- if hasKey $config . }}
 {{- fail (printf "config must not contain %s, which the chart derives from its other values" .) }}
 {{- end }}
 {{- end }}
@@ -24,7 +26,7 @@
 {{- if .Values.security.enabled }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
 {{- $hosts := list $name $service (printf "%s.svc" $service) (include "milena.bootstrapHost" .) }}
-{{- $hosts = concat $hosts (list $external.bootstrapHost (get .Values.config "milena.certificate-hosts")) }}
+{{- $hosts = concat $hosts (list $external.bootstrapHost (get $config "milena.certificate-hosts" | include "milena.text")) }}
 {{- $_ := set $managed "milena.certificate-hosts" (compact $hosts | join ",") }}
 {{- $_ := set $managed "milena.cluster.ca-directory" "/etc/milena/ca" }}
 {{- end }}
@@ -34,8 +36,11 @@ metadata:
   name: {{ $name }}
 data:
   milena.conf: |
-    {{- range $setting, $value := mergeOverwrite $defaults .Values.config $managed }}
-    {{ $setting }} = {{ toJson $value }}
+    {{- range $setting, $value := mergeOverwrite $defaults $config $managed }}
+    {{- /* Kafka's names are quoted, because max.connections.per.ip would otherwise replace max.connections in HOCON. */}}
+    {{- $path := regexMatch `^(milena|akka)\.` $setting | ternary $setting (quote $setting) }}
+    {{- /* ${env:NAME} becomes the substitution ${NAME}, which must be outside of the quotes. */}}
+    {{ $path }} = {{ regexReplaceAll `\$\{env:(\w+)\}` (toJson $value) `"$${${1}}"` }}
     {{- end }}
   start.sh: |
     set -euo pipefail

@@ -8,6 +8,8 @@ import io.milena.cli.sql.SqlLibraries;
 import io.milena.connect.Scripts;
 import io.milena.faults.NamespaceNetwork;
 import io.milena.node.Await;
+import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.StartOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Installs deploy/helm/milena, and runs the commands of its pods. It requires root. */
 @Tag("kubernetes")
@@ -174,6 +179,96 @@ class HelmChartIT {
     assertThat(helm(1, "checks", SECURED + ",replicas=3")).contains("nodes 4 to 5");
     assertThat(helm(1, "checks", "--set security.enabled=false,replicas=5"))
         .contains("cannot be changed");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          external.loadBalancerSourceRanges={10.0.0.0/8}     | cannot restrict a NodePort
+          external.port=443                                  | only to load balancers
+          external.type=LoadBalancer,external.nodePort=32000 | requires external.type=NodePort
+          config.ssl.client.auth=required                    | kubelet's probes
+          config.listener.name.http.ssl.client.auth=REQUIRED | kubelet's probes
+          config.ssl\\.keystore\\.password=literal           | secretKeyRef
+          sql.enabled=true,sql.config.a.password=literal     | secretKeyRef
+          config.milena.secure=false                         | must not contain milena.secure
+          config.milena.cluster.ca-directory=/ca             | must not contain milena.cluster.ca
+          config.num.partitions=1,config.num\\.partitions=2  | specified twice
+          podLabels.app\\.kubernetes\\.io/name=kafka         | podLabels must not contain
+          monitoring.labels.helm\\.sh/chart=other            | monitoring.labels must not contain
+          heap=1g,env[0].name=MILENA_HEAP                    | would override heap
+          """)
+  void rejectsValuesThatASecuredReleaseCannotApply(String values, String message) throws Exception {
+    String options = SECURED + ",external.enabled=true,external.type=NodePort," + values;
+    assertThat(tools.run(1, "helm template m " + CHART + " " + options)).contains(message);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "config.ssl.client.auth",
+        "config.listener.name.client.sasl.enabled.mechanisms",
+        "config.milena.certificate-hosts",
+        "security.existingSecret",
+        "connect.existingSecret",
+        "sql.existingSecret",
+        "monitoring.podMonitor.existingSecret"
+      })
+  void rejectsSecurityValuesWithoutSecurity(String name) throws Exception {
+    String options = "--set security.enabled=false," + name + "=x";
+    assertThat(tools.run(1, "helm template m " + CHART + " " + options))
+        .contains("no effect without security.enabled");
+  }
+
+  @Test
+  void settingsReachTheProcesses() throws Exception {
+    createNamespace("settings");
+    Path values =
+        Files.writeString(
+            directory.resolve("values.yaml"),
+            """
+            config:
+              milena.certificate-hosts: [a.example, b.example]
+              default: {replication: {factor: 2}}
+              max.connections: 100
+              max.connections.per.ip: 10
+              ssl.client.auth: required
+              listener.name.http.ssl.client.auth: none
+              ssl.key.password: ${env:PATH}
+              sasl.jaas.config: Module required user_ana="${env:PATH}";
+            connect:
+              enabled: true
+              existingSecret: connect
+              config: {a.list: [x, 10000000000], a.password: "${env:PASSWORD}"}
+              pipelines:
+                literal.properties: connection.password=literal
+                variable.properties: connection.password=${env:PASSWORD}
+            """);
+    assertThat(helm(0, "settings", SECURED + " -f " + values))
+        .contains("WARNING: The pipeline literal.properties")
+        .doesNotContain("variable.properties");
+
+    Path file =
+        Files.writeString(
+            directory.resolve("milena.conf"),
+            api.get("settings", "configmap/m").at("/data/milena.conf").asText());
+    String arguments =
+        "--data %s --config %s -o advertised.listeners=CLIENT://m:9092,REPLICATION://m:9093"
+            .formatted(directory.resolve("data"), file);
+    NodeConfig node = NodeConfig.load(StartOptions.parse(arguments.split(" ")));
+    String path = System.getenv("PATH");
+    assertThat(node.akka().getString("milena.certificate-hosts")).endsWith(",a.example,b.example");
+    assertThat(node.kafka())
+        .containsEntry("default.replication.factor", "2")
+        .containsEntry("max.connections", "100")
+        .containsEntry("max.connections.per.ip", "10")
+        .containsEntry("ssl.key.password", path)
+        .containsEntry("sasl.jaas.config", "Module required user_ana=\"" + path + "\";");
+    JsonNode worker = api.get("settings", "statefulset/m-connect").at("/spec/template/spec");
+    assertThat(worker.at("/containers/0/args").valueStream().map(JsonNode::asText))
+        .contains("a.list=x,10000000000", "a.password=$(PASSWORD)");
   }
 
   @Test
