@@ -68,7 +68,8 @@ spec:
             {{- if .Values.external.enabled }}
             - {name: external, containerPort: 9094}
             {{- end }}
-          # Startup can be slow, because the node waits for a majority and recovers its logs.
+          # The HTTP port is closed while the node waits for a majority. A restart after 30 minutes interrupts only that wait, because
+          # the port opens without waiting for log recovery.
           startupProbe:
             httpGet: {path: /health/live, port: http, scheme: {{ $scheme }}}
             periodSeconds: 5

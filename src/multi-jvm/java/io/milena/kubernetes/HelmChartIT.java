@@ -314,12 +314,19 @@ class HelmChartIT {
     }
     hosts.append(network.ip(2) + " m.run.svc.cluster.local kafka.example\n");
     Files.writeString(directory.resolve("hosts"), hosts);
-    for (int ordinal = 0; ordinal < 3; ordinal++) {
-      startPod("m", ordinal, ordinal + 1);
-    }
+
+    // The kubelet restarts a node that is still waiting for its peers when the startup probe fails.
+    SimulatedPod first = startPod("m", 0, 1);
+    Await.until(
+        () -> first.output().contains("waiting for a cluster"),
+        "the first node waits for its peers",
+        TimeUnit.MINUTES.toNanos(4));
+    first.terminate();
+    first.start();
+    startPod("m", 1, 2);
+    startPod("m", 2, 3);
     pods.forEach(SimulatedPod::awaitReady);
 
-    SimulatedPod first = pods.getFirst();
     assertThat(first.exec("milena cluster")).contains("zone-0", "zone-1", "zone-2");
     first.exec("milena topics create orders; echo one | milena produce orders");
     pods.get(1).stop();

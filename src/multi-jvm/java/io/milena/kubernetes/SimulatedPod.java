@@ -203,6 +203,11 @@ final class SimulatedPod implements AutoCloseable {
   /** Runs the preStop hook, which must succeed, then sends SIGTERM and waits for the exit. */
   void stop() throws Exception {
     assertThat(succeeds(container.at("/lifecycle/preStop/httpGet"))).as("preStop").isTrue();
+    terminate();
+  }
+
+  /** Sends SIGTERM and waits for the exit. */
+  void terminate() throws InterruptedException {
     main().destroy();
     assertThat(process.waitFor()).as(this::output).isIn(0, 143);
   }
