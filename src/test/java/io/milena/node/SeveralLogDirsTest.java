@@ -3,6 +3,10 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.LogCapture;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.PartitionImage;
+import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.node.settings.StartupException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,19 +20,24 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.TopicPartitionReplica;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.LogDirNotFoundException;
+import org.apache.kafka.common.internals.Topic;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -264,6 +273,110 @@ class SeveralLogDirsTest {
             .isEqualTo(expected(partition, 400));
       }
     }
+  }
+
+  @Test
+  void onlyCopiesOnAnUnmountedDiskStayOfflineUntilItReturnsOrTheirLossIsAccepted()
+      throws Exception {
+    List<Integer> lost;
+    try (TestNode node = start();
+        Admin admin = node.admin()) {
+      create(admin, "t");
+      lost = partitionsIn(admin, "t", two);
+      assertThat(lost).hasSize(PARTITIONS / 2);
+      write(node, "t", 400);
+    }
+    Path disk = Files.move(two, root.resolve("unmounted"));
+    Files.createDirectory(two);
+    try (LogCapture log = LogCapture.of(Class.forName("io.milena.replication.actor.LostLogs"));
+        TestNode node = start()) {
+      assertThat(leaderless(node, "t")).isEqualTo(lost);
+      assertThat(log.messages())
+          .anySatisfy(message ->
+              assertThat(message)
+                  .contains(two.toString(), "t-" + lost.getFirst(), "mount", "unclean"));
+    }
+
+    // The mount point has been used by now, and receives logs that the disk hides later.
+    List<Integer> hidden;
+    try (TestNode node = start();
+        Admin admin = node.admin()) {
+      assertThat(leaderless(node, "t")).isEqualTo(lost);
+      create(admin, "new");
+      hidden = partitionsIn(admin, "new", two);
+      assertThat(hidden).isNotEmpty();
+      write(node, "new", 40);
+    }
+
+    Files.move(two, root.resolve("hidden"));
+    Files.move(disk, two);
+    try (TestNode node = start();
+        Admin admin = node.admin()) {
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        assertThat(read(node, new TopicPartition("t", partition)))
+            .isEqualTo(expected(partition, 400));
+      }
+      assertThat(leaderless(node, "new")).isEqualTo(hidden);
+
+      allowUncleanElection(admin, new ConfigResource(ConfigResource.Type.TOPIC, "new"));
+      Await.until(() -> leaderless(node, "new").isEmpty(), "the partitions have a leader");
+      write(node, "new", 40);
+      assertThat(read(node, new TopicPartition("new", hidden.getFirst())))
+          .isEqualTo(expected(hidden.getFirst(), 40));
+    }
+  }
+
+  @Test
+  void internalTopicsInARemovedDirectoryStayOfflineUntilTheirLossIsAccepted() throws Exception {
+    String offsets = Topic.GROUP_METADATA_TOPIC_NAME;
+    Map<TopicPartition, OffsetAndMetadata> commit =
+        Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(7));
+    List<Integer> lost;
+    try (TestNode node = start();
+        Admin admin = node.admin()) {
+      create(admin, "t");
+      admin.alterConsumerGroupOffsets("billing", commit).all().get();
+      Await.until(() -> placement(admin, offsets).size() == PARTITIONS, "all logs are opened");
+      lost = partitionsIn(admin, offsets, two);
+      assertThat(lost).isNotEmpty();
+    }
+    Files.move(two, root.resolve("unmounted"));
+    Files.createDirectory(two);
+    try (TestNode node = TestNode.start(data, Map.of("log.dirs", one.toString()));
+        Admin admin = node.admin()) {
+      assertThat(leaderless(node, offsets)).isEqualTo(lost);
+
+      allowUncleanElection(admin, new ConfigResource(ConfigResource.Type.TOPIC, offsets));
+      // These group IDs cover all partitions.
+      for (String group : List.of("a", "b", "c", "d")) {
+        admin.alterConsumerGroupOffsets(group, commit).all().get();
+      }
+      assertThat(leaderless(node, "t")).isNotEmpty();
+
+      allowUncleanElection(admin, new ConfigResource(ConfigResource.Type.BROKER, ""));
+      Await.until(() -> leaderless(node, "t").isEmpty(), "the default applies to all topics");
+    }
+  }
+
+  private static List<Integer> partitionsIn(Admin admin, String topic, Path directory)
+      throws Exception {
+    Map<Integer, String> placement = placement(admin, topic);
+    placement.values().retainAll(List.of(directory.toString()));
+    return List.copyOf(placement.keySet());
+  }
+
+  private static List<Integer> leaderless(TestNode node, String topic) {
+    MetadataImage image = node.image();
+    return image.topic(topic).partitions().stream()
+        .filter(each -> image.replicaSetOf(each).leader() == ReplicaSetImage.NO_LEADER)
+        .map(PartitionImage::partition)
+        .toList();
+  }
+
+  private static void allowUncleanElection(Admin admin, ConfigResource resource) throws Exception {
+    ConfigEntry entry = new ConfigEntry("unclean.leader.election.enable", "true");
+    AlterConfigOp change = new AlterConfigOp(entry, AlterConfigOp.OpType.SET);
+    admin.incrementalAlterConfigs(Map.of(resource, List.of(change))).all().get();
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.milena.node.disks;
 
-import io.milena.files.AtomicFileWriter;
 import io.milena.log.DirectoryInUseException;
 import io.milena.log.LogDirectory;
 import io.milena.log.segment.LogFailedException;
@@ -8,14 +7,16 @@ import io.milena.node.settings.StartupException;
 import io.milena.replication.actor.LogDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
@@ -27,8 +28,9 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * DIR/partitions/         meta.properties, which identifies the owner; also the partition replicas
  *                         and checkpoints, unless log.dirs specifies other directories
- * DIR/log-dirs            the log directories when the node last ran, one per line; those inside
- *                         DIR are relative, so that DIR can be moved
+ * DIR/log-dirs            the log directories when the node last ran
+ * DIR/log-dir-ids         their IDs, by which the node recognizes a replaced disk
+ * DIR/lost-log-dirs       the replaced or removed log directories whose logs are still missing
  * DIR/metadata/           the journal and snapshots of the metadata quorum
  * DIR/scrub-cursor        the progress of scrubbing
  * DIR/milena.conf         this node's own settings, see {@link io.milena.node.joining.FirstStart}
@@ -41,9 +43,8 @@ public final class DataDirectory implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
-  private static final String LOG_DIRS = "log-dirs";
-
   private final Path root;
+  private final LogDirectoryHistory history;
   private final LogDirectory partitions;
 
   /** All paths in {@code log.dirs}. {@link #logs} contains those that could be opened. */
@@ -54,9 +55,13 @@ public final class DataDirectory implements AutoCloseable {
   /** The log directories that had no owner before this process marked them. */
   private final Set<LogDirectory> marked = new HashSet<>();
 
+  /** The IDs of the usable log directories. */
+  private final Map<Path, String> directoryIds = new HashMap<>();
+
   private DataDirectory(
       Path root, LogDirectory partitions, List<Path> logPaths, List<LogDirectory> logs) {
     this.root = root;
+    this.history = new LogDirectoryHistory(root);
     this.partitions = partitions;
     this.logPaths = logPaths;
     this.logs = logs;
@@ -191,7 +196,7 @@ public final class DataDirectory implements AutoCloseable {
    * exist.
    */
   public static boolean hasServed(Path root) {
-    return Files.exists(root.resolve(LOG_DIRS));
+    return new LogDirectoryHistory(root).exists();
   }
 
   public Path root() {
@@ -285,13 +290,32 @@ public final class DataDirectory implements AutoCloseable {
    * @throws StartupException if one belongs to another node or cluster
    */
   public LogDirectories logDirectories(String clusterId, int nodeId) {
+    try {
+      List<Path> known = history.paths();
+      Map<Path, String> knownIds = history.ids();
+      List<LogDirectory> own = ownDirectories(clusterId, nodeId, known);
+      Predicate<Path> isIdMissing =
+          path -> knownIds.containsKey(path) && !directoryIds.containsValue(knownIds.get(path));
+      Set<Path> lost = new TreeSet<>(removedDirectories(known, isIdMissing));
+      lost.addAll(replacedDirectories(own, known, isIdMissing));
+      boolean isNewLoss = !lost.isEmpty();
+      // Record the loss before the directories are used, after which it is no longer apparent.
+      lost.addAll(history.lost());
+      history.rememberLost(lost);
+      return LogDirectories.of(logPaths, own, isNewLoss, List.copyOf(lost));
+    } catch (IOException | IllegalArgumentException failure) {
+      throw unusable(root, "cannot update its list of log directories: " + failure, failure);
+    }
+  }
+
+  private List<LogDirectory> ownDirectories(String clusterId, int nodeId, List<Path> known) {
     List<LogDirectory> own = new ArrayList<>();
-    List<Path> known = knownLogPaths();
     for (LogDirectory directory : logs) {
       try {
         Optional<LogDirectory.Meta> meta = directory.meta();
+        Uuid id = meta.map(LogDirectory.Meta::directoryId).orElseGet(Uuid::randomUuid);
         if (meta.isEmpty()) {
-          directory.writeMeta(new LogDirectory.Meta(clusterId, nodeId, Uuid.randomUuid()));
+          directory.writeMeta(new LogDirectory.Meta(clusterId, nodeId, id));
           if (!known.isEmpty() && !known.contains(directory.path())) {
             // This is a newly added disk, so no records can have been lost from it.
             directory.markInUse();
@@ -311,6 +335,7 @@ public final class DataDirectory implements AutoCloseable {
                   + ": specify another directory in log.dirs");
         }
         own.add(directory);
+        directoryIds.put(directory.path(), id.toString());
       } catch (LogFailedException failure) {
         LOG.error(
             "Log directory {} cannot be used, so its replicas stay offline: {}",
@@ -318,20 +343,42 @@ public final class DataDirectory implements AutoCloseable {
             failure.getMessage());
       }
     }
-    return LogDirectories.of(logPaths, own, hasRemovedDirectories());
+    return own;
   }
 
   /**
-   * Returns whether a former log directory is no longer configured and no longer exists. Its disk
-   * was removed, and its replicas are rebuilt.
+   * Returns the directories that are empty although they were in use, or whose disk is not the one
+   * that the node last used. The latter includes a disk that is mounted again after a start without
+   * it, because it hides the logs that were created in its mount point.
+   */
+  private static List<Path> replacedDirectories(
+      List<LogDirectory> opened, List<Path> known, Predicate<Path> isIdMissing) {
+    List<Path> replaced =
+        opened.stream()
+            .filter(each -> known.contains(each.path()))
+            .filter(each -> each.isUnused() || isIdMissing.test(each.path()))
+            .map(LogDirectory::path)
+            .toList();
+    if (!replaced.isEmpty()) {
+      LOG.warn(
+          "Log directories {} are empty, or are not on the disks that this node last used. Missing"
+              + " replicas are rebuilt from other nodes",
+          replaced);
+    }
+    return replaced;
+  }
+
+  /**
+   * Returns the former log directories that are no longer configured and whose disks were removed.
    *
    * @throws StartupException if a directory that still contains logs is no longer configured
    */
-  private boolean hasRemovedDirectories() {
-    List<Path> missing = knownLogPaths();
-    missing.removeAll(logPaths);
+  private List<Path> removedDirectories(List<Path> known, Predicate<Path> isIdMissing) {
     List<Path> removed = new ArrayList<>();
-    for (Path path : missing) {
+    for (Path path : known) {
+      if (logPaths.contains(path)) {
+        continue;
+      }
       if (LogDirectory.hasLogs(path)) {
         throw StartupException.wrongConfiguration(
             "log.dirs does not include "
@@ -339,48 +386,39 @@ public final class DataDirectory implements AutoCloseable {
                 + ", which contains logs of this node: add it again, or first move its logs with"
                 + " kafka-reassign-partitions. To discard the logs, rename the directory");
       }
-      if (!Files.isDirectory(path)) {
+      boolean isBareMountPoint = !LogDirectory.isLogDirectory(path) && isIdMissing.test(path);
+      if (!Files.isDirectory(path) || isBareMountPoint) {
         removed.add(path);
       }
     }
     if (!removed.isEmpty()) {
       LOG.warn(
-          "Log directories {} are no longer in log.dirs and do not exist. Their replicas are"
-              + " rebuilt from other nodes",
+          "Log directories {} are no longer in log.dirs and were removed. Their replicas"
+              + " are rebuilt from other nodes",
           removed);
     }
-    return !removed.isEmpty();
+    return removed;
   }
 
-  private List<Path> knownLogPaths() {
-    Path file = root.resolve(LOG_DIRS);
+  /**
+   * Records the current log directories, which the next start expects to be configured again.
+   *
+   * @param hasLostLogs whether replicas are offline because their logs were in a lost directory
+   */
+  public void rememberLogDirectories(boolean hasLostLogs) {
     try {
-      return Files.exists(file)
-          ? Files.readAllLines(file).stream()
-              .filter(line -> !line.isBlank())
-              .map(line -> root.resolve(line).toAbsolutePath().normalize())
-              .collect(Collectors.toCollection(ArrayList::new))
-          : new ArrayList<>();
-    } catch (IOException | InvalidPathException failure) {
-      throw unusable(root, "cannot read " + file + ": " + failure, failure);
-    }
-  }
-
-  /** Records the current log directories, which the next start expects to be configured again. */
-  void rememberLogDirectories() {
-    Path file = root.resolve(LOG_DIRS);
-    Path home = root.toAbsolutePath().normalize();
-    List<String> lines =
-        logPaths.stream()
-            .map(path -> (path.startsWith(home) ? home.relativize(path) : path).toString())
-            .toList();
-    try {
-      if (Files.exists(file) && Files.readAllLines(file).equals(lines)) {
-        return;
+      // A directory that cannot be used at present keeps its last ID.
+      Map<Path, String> ids = new HashMap<>(history.ids());
+      ids.putAll(directoryIds);
+      history.remember(logPaths, ids);
+      if (!hasLostLogs) {
+        history.rememberLost(List.of());
       }
-      AtomicFileWriter.write(file, String.join("\n", lines) + "\n");
     } catch (IOException failure) {
-      LOG.warn("Cannot write {}; the next start will retry: {}", file, failure.toString());
+      LOG.warn(
+          "Cannot record the log directories in {}; the next start will retry: {}",
+          root,
+          failure.toString());
     }
   }
 

@@ -88,6 +88,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private final StrayLogs strays;
   private final LogCleaner cleaner;
   private final LogMoves moves;
+  private final LostLogs lost;
   private final LogFailures failures;
   private final ReplicaRemoval removal;
   private final LogOpener opener;
@@ -139,13 +140,15 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     this.cleaner = new LogCleaner(assigned::all, cleaning, clock);
     this.moves = new LogMoves(checkpoints, clock, io, moveBytesPerSecond);
     ReplicaRepairs repairs = new ReplicaRepairs(nodeId);
+    this.lost = new LostLogs(nodeId, directories);
     this.failures = new LogFailures(assigned, directories, repairs, io);
     this.removal =
         new ReplicaRemoval(assigned, directories, checkpoints, strays, moves, repairs, io);
     this.opener =
-        new LogOpener(assigned, directories, strays, removal, repairs, failures, clock, openers);
+        new LogOpener(
+            assigned, directories, strays, removal, repairs, lost, failures, clock, openers);
     this.roles =
-        new ReplicaRoles(nodeId, incarnation, assigned, configs, repairs, failures, opener);
+        new ReplicaRoles(nodeId, incarnation, assigned, configs, repairs, lost, failures, opener);
     this.maintenance = new ReplicaMaintenance(assigned, directories, checkpoints);
     directories.onFailure(failures::onDirectoryFailed);
   }
@@ -357,6 +360,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
       assigned.add(handle);
       handle.config(config);
       roles.assign(handle, set, image);
+      lost.onAssigned(handle, set);
       opener.open(handle, config);
     }
   }
@@ -464,6 +468,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    */
   public void begin() {
     opener.summarize();
+    lost.summarize();
     directories.begin();
     io.execute(strays::deleteFiles);
     io.execute(() -> moves.resume(directories, assigned));
@@ -480,6 +485,11 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    */
   public CompletionStage<Void> reportOffline() {
     return failures.beginReports();
+  }
+
+  /** Returns whether replicas are offline because their only copy was in a lost directory. */
+  public boolean hasLostLogs() {
+    return !lost.isEmpty();
   }
 
   /** Returns the progress of opening the logs. */

@@ -46,14 +46,16 @@ public final class LogDirectories {
   private final Map<TopicPartition, LogDirectory> preferred = new ConcurrentHashMap<>();
   private final boolean anyDeadAtStart;
   private final boolean hasAbandonedDirectory;
+  private final List<Path> lost;
   private final CompletableFuture<Void> allFailed = new CompletableFuture<>();
   private volatile boolean starting = true;
   private volatile CordonedDirs cordoned = CordonedDirs.parse(null);
   private volatile Consumer<LogDirectory> onFailure = _ -> {};
 
   private LogDirectories(
-      List<Path> paths, List<LogDirectory> opened, boolean hasAbandonedDirectory) {
+      List<Path> paths, List<LogDirectory> opened, boolean hasAbandonedDirectory, List<Path> lost) {
     this.hasAbandonedDirectory = hasAbandonedDirectory;
+    this.lost = List.copyOf(lost);
     this.paths = List.copyOf(paths);
     List<LogDirectory> alive = new ArrayList<>();
     for (LogDirectory directory : opened) {
@@ -78,17 +80,18 @@ public final class LogDirectories {
    *
    * @param paths all configured directories, in configuration order
    * @param opened the directories that were opened successfully
-   * @param hasAbandonedDirectory whether a directory that had logs is gone and is not expected to
-   *     return
+   * @param hasAbandonedDirectory whether a directory that had logs was removed or replaced since
+   *     the last start
+   * @param lost see {@link #lost()}
    */
   public static LogDirectories of(
-      List<Path> paths, List<LogDirectory> opened, boolean hasAbandonedDirectory) {
-    return new LogDirectories(paths, opened, hasAbandonedDirectory);
+      List<Path> paths, List<LogDirectory> opened, boolean hasAbandonedDirectory, List<Path> lost) {
+    return new LogDirectories(paths, opened, hasAbandonedDirectory, lost);
   }
 
   /** Creates an instance with a single usable directory. */
   public static LogDirectories of(LogDirectory only) {
-    return new LogDirectories(List.of(only.path()), List.of(only), false);
+    return new LogDirectories(List.of(only.path()), List.of(only), false, List.of());
   }
 
   private static void report(Path path, Exception failure) {
@@ -233,6 +236,14 @@ public final class LogDirectories {
    */
   public boolean hasLostDirectory() {
     return hasAbandonedDirectory || usable().stream().anyMatch(LogDirectory::isUnused);
+  }
+
+  /**
+   * Returns the directories that were removed or replaced since the last start, or earlier if their
+   * logs were still missing then.
+   */
+  List<Path> lost() {
+    return lost;
   }
 
   /**

@@ -44,6 +44,7 @@ final class LogOpener {
   private final StrayLogs strays;
   private final ReplicaRemoval removal;
   private final ReplicaRepairs repairs;
+  private final LostLogs lost;
   private final LogFailures failures;
   private final Clock clock;
   private final ExecutorService openers;
@@ -69,6 +70,7 @@ final class LogOpener {
       StrayLogs strays,
       ReplicaRemoval removal,
       ReplicaRepairs repairs,
+      LostLogs lost,
       LogFailures failures,
       Clock clock,
       ExecutorService openers) {
@@ -77,6 +79,7 @@ final class LogOpener {
     this.strays = strays;
     this.removal = removal;
     this.repairs = repairs;
+    this.lost = lost;
     this.failures = failures;
     this.clock = clock;
     this.openers = openers;
@@ -131,6 +134,10 @@ final class LogOpener {
       if (directory != null && ofAnother) {
         strays.removeConflictingLog(directory, partition);
       }
+      if ((directory == null || ofAnother) && lost.onMissing(handle)) {
+        stayOffline(handle);
+        return;
+      }
       if (directory == null) {
         directory = directories.place(handle, replicas.all());
       }
@@ -138,8 +145,7 @@ final class LogOpener {
         LOG.debug(
             "Replica {} stays offline: its log is not in any usable log directory", partition);
         nowhere.incrementAndGet();
-        handle.fail();
-        failures.onOffline(handle, Optional.empty());
+        stayOffline(handle);
         return;
       }
       handle.directory(directory);
@@ -147,6 +153,11 @@ final class LogOpener {
     } catch (Exception failure) {
       onFailure(handle, config, failure);
     }
+  }
+
+  private void stayOffline(ReplicaHandle handle) {
+    handle.fail();
+    failures.onOffline(handle, Optional.empty());
   }
 
   /**

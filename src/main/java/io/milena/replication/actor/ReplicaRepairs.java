@@ -59,6 +59,11 @@ final class ReplicaRepairs {
     }
   }
 
+  /** Registers a repair for an offline replica that may replace its lost log by an empty one. */
+  void onLogLost(ReplicaHandle handle) {
+    repairs.put(handle, new Repair(0, null, false));
+  }
+
   /**
    * Starts a repair if a replica's log can be reopened now.
    *

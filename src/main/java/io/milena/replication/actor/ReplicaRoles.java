@@ -25,6 +25,7 @@ final class ReplicaRoles {
   private final AssignedReplicas replicas;
   private final LocalReplicas.Configs configs;
   private final ReplicaRepairs repairs;
+  private final LostLogs lost;
   private final LogFailures failures;
   private final LogOpener opener;
 
@@ -40,6 +41,7 @@ final class ReplicaRoles {
       AssignedReplicas replicas,
       LocalReplicas.Configs configs,
       ReplicaRepairs repairs,
+      LostLogs lost,
       LogFailures failures,
       LogOpener opener) {
     this.nodeId = nodeId;
@@ -47,6 +49,7 @@ final class ReplicaRoles {
     this.replicas = replicas;
     this.configs = configs;
     this.repairs = repairs;
+    this.lost = lost;
     this.failures = failures;
     this.opener = opener;
   }
@@ -64,6 +67,9 @@ final class ReplicaRoles {
     }
     if (set.offline().contains(nodeId) && isOfThisIncarnation(image)) {
       ReplicaConfig config = handle.config();
+      if (config != null && lost.release(handle, set, config)) {
+        repairs.onLogLost(handle);
+      }
       if (config != null && repairs.begin(handle, set)) {
         handle.reopen();
         opener.open(handle, config);

@@ -1,0 +1,99 @@
+package io.milena.replication.actor;
+
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.replication.ReplicaConfig;
+import io.milena.replication.actor.replica.ReplicaHandle;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a replica offline if its log is missing after the loss of a log directory, and no other
+ * replica can be elected. An empty log would reuse the offsets of the lost records, although the
+ * disk may only have failed to mount. The metadata cannot decide this, because it does not record
+ * the directory of a replica. This class is thread-safe.
+ */
+final class LostLogs {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LostLogs.class);
+
+  /** The maximum number of partitions that the error names. */
+  private static final int NAMED_MAX = 100;
+
+  private final int nodeId;
+  private final LogDirectories directories;
+
+  /** The replicas that must have a log at startup. */
+  private final Set<ReplicaHandle> required = ConcurrentHashMap.newKeySet();
+
+  private final Set<ReplicaHandle> lost = ConcurrentHashMap.newKeySet();
+
+  LostLogs(int nodeId, LogDirectories directories) {
+    this.nodeId = nodeId;
+    this.directories = directories;
+  }
+
+  /** Must be called for every new replica before its log is opened. */
+  void onAssigned(ReplicaHandle handle, ReplicaSetImage set) {
+    if (directories.isStarting() && !directories.lost().isEmpty() && isOnlyElectable(set)) {
+      required.add(handle);
+    }
+  }
+
+  private boolean isOnlyElectable(ReplicaSetImage set) {
+    Set<Integer> electable = new HashSet<>(set.isr());
+    electable.addAll(set.elr());
+    electable.addAll(set.lastKnownElr());
+    return electable.equals(Set.of(nodeId));
+  }
+
+  /** Reports that a replica has no log, and returns whether it must therefore stay offline. */
+  boolean onMissing(ReplicaHandle handle) {
+    return required.remove(handle) && lost.add(handle);
+  }
+
+  /**
+   * Returns whether a replica that has lost its log may now start with an empty one. The result is
+   * true at most once for each replica.
+   *
+   * @param set the replica set, which lists the replica as offline
+   */
+  boolean release(ReplicaHandle handle, ReplicaSetImage set, ReplicaConfig config) {
+    boolean losesRecords = isOnlyElectable(set);
+    if ((losesRecords && !config.allowsUncleanElection()) || !lost.remove(handle)) {
+      return false;
+    }
+    if (losesRecords) {
+      LOG.warn(
+          "Partition {} has lost its records and starts again with an empty log, because"
+              + " unclean.leader.election.enable is true",
+          handle.partition());
+    }
+    return true;
+  }
+
+  boolean isEmpty() {
+    return lost.isEmpty();
+  }
+
+  /** Logs the replicas that stay offline. Must be called when all logs have been opened. */
+  void summarize() {
+    required.clear();
+    List<String> names = lost.stream().map(each -> each.partition().toString()).sorted().toList();
+    if (!names.isEmpty()) {
+      LOG.error(
+          "{} partition(s) stay offline, because their only copy is missing since log directories"
+              + " {} were emptied, replaced or removed: {}{}. If a disk is not mounted, stop the"
+              + " node, mount the disk and start the node again. To accept the loss of their"
+              + " records, run 'bin/milena topics alter TOPIC --config"
+              + " unclean.leader.election.enable=true'. See docs/operations/replace-a-disk.md",
+          names.size(),
+          directories.lost(),
+          names.subList(0, Math.min(names.size(), NAMED_MAX)),
+          names.size() > NAMED_MAX ? " and others" : "");
+    }
+  }
+}
