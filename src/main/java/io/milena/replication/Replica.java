@@ -131,6 +131,11 @@ public interface Replica {
     return false;
   }
 
+  /** Returns whether corruption has been found in the log and has not been repaired. */
+  default boolean hasUnrepairedCorruption() {
+    return false;
+  }
+
   /**
    * Returns the number of offsets by which this follower is behind the high watermark in its
    * leader's last response, or 0 if it is not a follower.

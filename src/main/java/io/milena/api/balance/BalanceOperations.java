@@ -216,6 +216,6 @@ public final class BalanceOperations {
     BalanceStatus status = forecast.status();
     return status.with(
         status.rebalancing(),
-        node.observer().stall(forecast.bytesLeftBySet(), node.nowMs()).stream().toList());
+        node.observer().stall(forecast.runningBySet(), node.nowMs()).stream().toList());
   }
 }

@@ -238,7 +238,7 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     MetadataImage image = usage.image();
     BalancePlanner.Goals goals = node.goals(image);
     BalancePlanner.Round round = BalancePlanner.next(usage, node.policy(image), goals);
-    Optional<String> stall = node.observer().stall(round.bytesLeftBySet(), node.nowMs());
+    Optional<String> stall = node.observer().stall(round.runningBySet(), node.nowMs());
     logBlockers(round, stall);
     publishMetrics(usage, goals, round, stall.isPresent());
     long activePauseMs =

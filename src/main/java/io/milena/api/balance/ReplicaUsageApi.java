@@ -42,7 +42,8 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * request   with replicas bool
  * response  count · (total bytes, used bytes)...
- *           · count · (topic ID, count · (partition, size in bytes, has long jobs bool)...)...
+ *           · count · (topic ID, count · (partition, size in bytes, has long jobs bool,
+ *                                         has unrepaired corruption bool)...)...
  * </pre>
  */
 public final class ReplicaUsageApi extends SingleVersionApi implements UsageSource {
@@ -105,6 +106,7 @@ public final class ReplicaUsageApi extends SingleVersionApi implements UsageSour
     out.number(replica.partition().partition());
     out.number(replica.view().log().sizeBytes());
     out.bool(replica.served().hasRecentLongJob());
+    out.bool(replica.hasUnrepairedCorruption());
   }
 
   /** Returns the volumes that receive new logs, or all usable ones if the node is cordoned. */
@@ -158,7 +160,11 @@ public final class ReplicaUsageApi extends SingleVersionApi implements UsageSour
     for (int topics = in.count(); topics > 0; topics--) {
       Uuid topicId = in.uuid();
       for (int left = in.count(); left > 0; left--) {
-        usage.addReplica(node, topicId, in.int32(), in.number(), in.bool());
+        int partition = in.int32();
+        usage.addReplica(node, topicId, partition, in.number(), in.bool());
+        if (in.bool()) {
+          usage.addCorruptReplica(node, topicId, partition);
+        }
       }
     }
   }

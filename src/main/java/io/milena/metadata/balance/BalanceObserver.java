@@ -3,11 +3,15 @@ package io.milena.metadata.balance;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -18,6 +22,9 @@ import java.util.stream.Collectors;
 public final class BalanceObserver {
 
   static final long STALLED_MS = 120_000;
+
+  /** The maximum number of stalled batches that a warning names. */
+  private static final int NAMED_MAX = 5;
 
   /** A node receives nothing for this long after a failure. Each further failure doubles it. */
   static final long BACKOFF_MS_MIN = 60_000;
@@ -93,20 +100,38 @@ public final class BalanceObserver {
   /**
    * Returns a warning if the remaining bytes of a move have stopped decreasing.
    *
-   * @param bytesLeftBySet the bytes that remain to be copied in each set that is moving
+   * @param runningBySet the progress of each set that is moving
    */
-  public synchronized Optional<String> stall(Map<Integer, Long> bytesLeftBySet, long nowMs) {
-    progress.keySet().retainAll(bytesLeftBySet.keySet());
-    bytesLeftBySet.forEach((set, bytesLeft) ->
-        progress.merge(
-            set,
-            new Progress(bytesLeft, nowMs),
-            (before, now) -> now.bytesLeft < before.bytesLeft ? now : before));
-    return progress.values().stream().anyMatch(each -> nowMs - each.sinceMs >= STALLED_MS)
-        ? Optional.of(
-            "A move has made no progress for two minutes. If its partitions receive records faster"
-                + " than the throttle allows, raise "
-                + BalancePolicy.THROTTLE)
-        : Optional.empty();
+  public synchronized Optional<String> stall(Map<Integer, RunningMove> runningBySet, long nowMs) {
+    progress.keySet().retainAll(runningBySet.keySet());
+    List<RunningMove> stalled = new ArrayList<>();
+    new TreeMap<>(runningBySet)
+        .forEach((set, move) -> {
+          Progress best =
+              progress.merge(
+                  set,
+                  new Progress(move.bytesLeft(), nowMs),
+                  (before, now) -> now.bytesLeft < before.bytesLeft ? now : before);
+          if (nowMs - best.sinceMs >= STALLED_MS) {
+            stalled.add(move);
+          }
+        });
+    if (stalled.isEmpty()) {
+      return Optional.empty();
+    }
+    stalled.sort(Comparator.comparing(move -> move.corrupt().isEmpty()));
+    return Optional.of(
+        ("These moves have made no progress for two minutes: %s%s. A corrupt batch that cannot be"
+                + " repaired blocks a move: check 'bin/milena scrub' and the leader's log, and"
+                + " delete the records up to the end of the corruption with DeleteRecords (see"
+                + " docs/operations/scrubbing.md). If the partitions instead receive records faster"
+                + " than the throttle allows, raise %s")
+            .formatted(
+                stalled.stream()
+                    .limit(NAMED_MAX)
+                    .map(RunningMove::describe)
+                    .collect(Collectors.joining("; ")),
+                stalled.size() > NAMED_MAX ? "; and others" : "",
+                BalancePolicy.THROTTLE));
   }
 }

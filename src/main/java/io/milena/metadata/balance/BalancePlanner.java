@@ -110,7 +110,7 @@ public final class BalancePlanner {
    * The result of one round.
    *
    * @param moves the moves to start or cancel now
-   * @param bytesLeftBySet the bytes that remain to be copied in each set that Milena is moving
+   * @param runningBySet the progress of each set that Milena is moving
    * @param conclusion the command that ends or pauses the rebalance, if it has nothing left to do
    * @param moving the number of partitions that Milena was already moving
    * @param blockedNodes the leaving nodes that have replicas which cannot move
@@ -118,7 +118,7 @@ public final class BalancePlanner {
    */
   public record Round(
       List<ReplicaMove> moves,
-      Map<Integer, Long> bytesLeftBySet,
+      Map<Integer, RunningMove> runningBySet,
       Optional<MetadataCommand<MetadataReply.Done>> conclusion,
       int moving,
       Set<Integer> blockedNodes,
@@ -131,7 +131,7 @@ public final class BalancePlanner {
     moves.addAll(planner.cancellations());
     return new Round(
         moves,
-        planner.bytesLeftBySet(),
+        planner.runningBySet(),
         goals.rebalance() && moves.isEmpty() ? planner.conclusion() : Optional.empty(),
         planner.moving(),
         planner.blockedNodes(),
@@ -141,11 +141,11 @@ public final class BalancePlanner {
   /**
    * The result of planning to the end.
    *
-   * @param bytesLeftBySet the bytes that remain to be copied in each set that Milena is moving
+   * @param runningBySet the progress of each set that Milena is moving
    * @param lackOfRoom an explanation for each leaving node whose replicas do not fit elsewhere
    */
   public record Forecast(
-      BalanceStatus status, Map<Integer, Long> bytesLeftBySet, Map<Integer, String> lackOfRoom) {}
+      BalanceStatus status, Map<Integer, RunningMove> runningBySet, Map<Integer, String> lackOfRoom) {}
 
   /**
    * Estimates all remaining moves.
@@ -159,7 +159,7 @@ public final class BalancePlanner {
         goals.leaving().stream()
             .filter(planner.evacuation::lacksRoomFor)
             .collect(Collectors.toMap(node -> node, node -> Evacuation.noRoom(node, policy)));
-    return new Forecast(planner.status(voters), planner.bytesLeftBySet(), lackOfRoom);
+    return new Forecast(planner.status(voters), planner.runningBySet(), lackOfRoom);
   }
 
   /** Returns the reassignments in progress that no client requested. */
@@ -187,8 +187,8 @@ public final class BalancePlanner {
         && Collections.disjoint(move.set.addingReplicas(), move.set.offline());
   }
 
-  private Map<Integer, Long> bytesLeftBySet() {
-    return automatic().collect(Collectors.toMap(move -> move.set.id(), move -> move.bytesLeft));
+  private Map<Integer, RunningMove> runningBySet() {
+    return automatic().collect(Collectors.toMap(move -> move.set.id(), ClusterModel.Reassigning::progress));
   }
 
   /**

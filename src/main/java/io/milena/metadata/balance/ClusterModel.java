@@ -38,11 +38,27 @@ final class ClusterModel {
   static final class Reassigning {
     final ReplicaSetImage set;
     final List<TopicPartition> partitions = new ArrayList<>();
+
+    /** The partitions of which a new replica is smaller than the original. */
+    final List<TopicPartition> incomplete = new ArrayList<>();
+
+    /** The partitions whose leader has unrepaired corruption. */
+    final List<TopicPartition> corrupt = new ArrayList<>();
+
     long bytesLeft;
     boolean isManual;
 
     Reassigning(ReplicaSetImage set) {
       this.set = set;
+    }
+
+    RunningMove progress() {
+      return new RunningMove(
+          bytesLeft,
+          set.leader(),
+          set.addingReplicas(),
+          incomplete.isEmpty() ? partitions : incomplete,
+          corrupt);
     }
   }
 
@@ -122,13 +138,24 @@ final class ClusterModel {
 
   private void addReassigning(TopicImage topic, PartitionImage partition, long size) {
     Reassigning move = Objects.requireNonNull(reassigning.get(partition.replicaSetId()));
-    move.partitions.add(new TopicPartition(topic.name(), partition.partition()));
-    move.isManual |= image.balance().isReassignedManually(topic.id(), partition.partition());
+    int index = partition.partition();
+    TopicPartition name = new TopicPartition(topic.name(), index);
+    move.partitions.add(name);
+    move.isManual |= image.balance().isReassignedManually(topic.id(), index);
+    if (usage.isCorrupt(topic.id(), index, move.set.leader())) {
+      move.corrupt.add(name);
+    }
+    boolean isIncomplete = false;
     for (int adding : move.set.addingReplicas()) {
-      long left = Math.max(0, size - usage.copiedBytes(topic.id(), partition.partition(), adding));
+      long copied = usage.copiedBytes(topic.id(), index, adding);
+      isIncomplete |= copied < usage.sizeBytes(topic.id(), index);
+      long left = Math.max(0, size - copied);
       move.bytesLeft += left;
       node(adding).heldBytes -= left;
       addTransfer(move.set.leader(), adding, left);
+    }
+    if (isIncomplete) {
+      move.incomplete.add(name);
     }
   }
 

@@ -26,6 +26,7 @@ public final class ClusterUsage {
   private final Map<ReplicaKey, Long> copied = new HashMap<>();
   private final Set<Integer> receivers = new HashSet<>();
   private final Set<PartitionKey> withLongJobs = new HashSet<>();
+  private final Set<ReplicaKey> corrupt = new HashSet<>();
 
   public ClusterUsage(MetadataImage image) {
     this.image = image;
@@ -62,6 +63,11 @@ public final class ClusterUsage {
     }
   }
 
+  /** Records that a replica has corruption that its node has found and could not repair. */
+  public void addCorruptReplica(int nodeId, Uuid topicId, int partition) {
+    corrupt.add(new ReplicaKey(topicId, partition, nodeId));
+  }
+
   private boolean isAdding(int nodeId, Uuid topicId, int partition) {
     TopicImage topic = Objects.requireNonNull(image.topic(topicId));
     return image.replicaSetOf(topic.partitions().get(partition)).addingReplicas().contains(nodeId);
@@ -89,6 +95,10 @@ public final class ClusterUsage {
   /** Returns the current size of a replica that a reassignment is adding. */
   long copiedBytes(Uuid topicId, int partition, int nodeId) {
     return copied.getOrDefault(new ReplicaKey(topicId, partition, nodeId), 0L);
+  }
+
+  boolean isCorrupt(Uuid topicId, int partition, int nodeId) {
+    return !corrupt.isEmpty() && corrupt.contains(new ReplicaKey(topicId, partition, nodeId));
   }
 
   boolean hasLongJobs(Uuid topicId, int partition) {

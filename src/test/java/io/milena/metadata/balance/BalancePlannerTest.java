@@ -13,6 +13,8 @@ import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 /** Tests single situations with the planner and the metadata rules together. */
@@ -396,12 +398,44 @@ class BalancePlannerTest {
   void aMoveWhoseRemainingBytesDoNotDecreaseIsReportedAsStalled() {
     BalanceObserver observer = new BalanceObserver();
     long stalled = BalanceObserver.STALLED_MS;
-    assertThat(observer.stall(Map.of(7, 100L), 0)).isEmpty();
-    assertThat(observer.stall(Map.of(7, 90L), stalled)).isEmpty();
-    assertThat(observer.stall(Map.of(7, 95L), 2 * stalled))
+    assertThat(observer.stall(running(100), 0)).isEmpty();
+    assertThat(observer.stall(running(90), stalled)).isEmpty();
+    assertThat(observer.stall(running(95), 2 * stalled))
         .get()
         .asString()
         .contains(BalancePolicy.THROTTLE);
     assertThat(observer.stall(Map.of(), 3 * stalled)).isEmpty();
+  }
+
+  private static Map<Integer, RunningMove> running(long bytesLeft) {
+    List<TopicPartition> partitions = List.of(new TopicPartition("orders", 0));
+    return Map.of(7, new RunningMove(bytesLeft, 0, List.of(1), partitions, List.of()));
+  }
+
+  @Test
+  void aStallNamesTheIncompleteOrCorruptPartitionsAndTheirNodes() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(1, 1, DISK);
+    cluster.create("orders", 3, 1, () -> MIB);
+    cluster.join(1, "rack0", DISK, 0);
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    assertThat(cluster.round().moves()).hasSize(3);
+    Uuid topicId = cluster.image().topic("orders").id();
+    ClusterUsage usage = cluster.usage();
+    usage.addReplica(1, topicId, 0, MIB, false);
+    assertThat(stall(usage))
+        .contains(": orders-1, orders-2 from node 0 to node(s) [1].")
+        .contains("bin/milena scrub", "DeleteRecords");
+
+    usage.addCorruptReplica(0, topicId, 2);
+    assertThat(stall(usage)).contains(": orders-2 from node 0 to node(s) [1] (corrupt on node 0).");
+  }
+
+  private static String stall(ClusterUsage usage) {
+    BalanceObserver observer = new BalanceObserver();
+    BalancePolicy policy = BalancePolicy.of(usage.image(), Map.of());
+    var goals = BalancePlanner.Goals.of(usage.image(), policy, observer.outages(usage.image(), 0));
+    Map<Integer, RunningMove> running = BalancePlanner.next(usage, policy, goals).runningBySet();
+    assertThat(observer.stall(running, 0)).isEmpty();
+    return observer.stall(running, BalanceObserver.STALLED_MS).orElseThrow();
   }
 }

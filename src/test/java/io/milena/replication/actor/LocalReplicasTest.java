@@ -558,6 +558,10 @@ class LocalReplicasTest {
     assertThat(scrubber.status())
         .returns(1L, ScrubStatus::corruptionsTotal)
         .returns(1, ScrubStatus::unrepaired);
+    assertThat(replicas.all())
+        .filteredOn(Replica::hasUnrepairedCorruption)
+        .map(Replica::partition)
+        .containsExactly(PARTITION);
     assertThat(hasRole(ReplicaRole.LEADER, 5)).isTrue();
     assertThat(log).hasBinaryContent(bytes);
     replicas.close((_, _) -> {});

@@ -185,6 +185,9 @@ public final class ReplicaHandle implements Replica {
 
     /** See {@link Replica#onCorruptRead}. */
     boolean onCorruptRead(ReplicaHandle replica, long offset);
+
+    /** See {@link Replica#hasUnrepairedCorruption}. */
+    boolean hasUnrepaired(ReplicaHandle replica);
   }
 
   /** Sets the receiver of corruption reports. */
@@ -310,6 +313,12 @@ public final class ReplicaHandle implements Replica {
   public boolean onCorruptRead(long offset) {
     Repairs present = repairs;
     return present != null && present.onCorruptRead(this, offset);
+  }
+
+  @Override
+  public boolean hasUnrepairedCorruption() {
+    Repairs present = repairs;
+    return present != null && present.hasUnrepaired(this);
   }
 
   @Override

@@ -111,6 +111,12 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     return replica.hasOthers() && attempt.lastOutcome != RepairOutcome.UNREPAIRABLE;
   }
 
+  @Override
+  public synchronized boolean hasUnrepaired(ReplicaHandle replica) {
+    return !unrepaired.isEmpty()
+        && unrepaired.keySet().stream().anyMatch(each -> each.replica() == replica);
+  }
+
   /**
    * Runs the repair of a log that is not in service, and repeats it while an in-sync replica does
    * not respond.
