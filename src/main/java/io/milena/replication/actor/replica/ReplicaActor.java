@@ -53,6 +53,9 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   /** How long a leader keeps expired tombstones for a follower whose catch-up has stalled. */
   private static final Duration CATCH_UP_STALL_MAX = Duration.ofMinutes(5);
 
+  /** The shortest time between two warnings about rejected batches, which are fetched again. */
+  private static final Duration REJECTION_LOG_INTERVAL = Duration.ofMinutes(5);
+
   /**
    * The dependencies that {@link LocalReplicas} provides to the actor.
    *
@@ -98,6 +101,9 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   /** When the timer of {@link #scheduleExpiry} fires. Only valid while that timer is active. */
   private long expiryDueNanos;
 
+  /** The earliest time at which a rejected batch is logged again. */
+  private long nextRejectionLogNanos;
+
   private ReplicaConfig config;
 
   /** Whether recovered data is being flushed, so that another crash does not rescan it. */
@@ -132,6 +138,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     this.config = config;
     this.environment = environment;
     this.timers = timers;
+    this.nextRejectionLogNanos = environment.clock().monotonicNanos();
     this.core =
         new ReplicaCore(
             environment.nodeId(),
@@ -470,10 +477,23 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       environment.checkpoints().writeSoon();
     }
     if (followed instanceof FollowerAppendResult.Rejected(Errors error, String message)) {
-      LOG.warn("Follower {} rejected a batch from its leader: {}", handle.partition(), message);
+      logRejection(message);
       response.done().completeExceptionally(error.exception(message));
     } else {
       response.done().complete(null);
+    }
+  }
+
+  private void logRejection(String message) {
+    long nowNanos = environment.clock().monotonicNanos();
+    if (nowNanos - nextRejectionLogNanos >= 0) {
+      nextRejectionLogNanos = nowNanos + REJECTION_LOG_INTERVAL.toNanos();
+      LOG.warn(
+          "Follower {} rejected a batch from its leader: {}. It keeps retrying, and logs this at"
+              + " most every {} minutes. If this persists, check the leader's log for corruption",
+          handle.partition(),
+          message,
+          REJECTION_LOG_INTERVAL.toMinutes());
     }
   }
 

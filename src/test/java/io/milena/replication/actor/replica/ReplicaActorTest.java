@@ -6,14 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
+import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.log.PartitionLog;
 import io.milena.log.batch.AppendOrigin;
 import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.recovery.OpenState;
+import io.milena.log.segment.CompactionState;
 import io.milena.node.Await;
 import io.milena.replication.IsrListener;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import java.nio.file.Files;
@@ -192,6 +195,30 @@ class ReplicaActorTest {
     assertThat(await(append(ACKS_LEADER, "w"))).isEqualTo(new AppendOutcome.Appended(1, 1, -1));
     handle.tell(new ReplicaCommand.StepDown(6));
     assertRejected(await(append(ACKS_LEADER, "x")), Errors.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  @Test
+  void followerLogsARepeatedlyRejectedBatchOnce() {
+    // Other tests use the same logger concurrently, so the partition needs a unique name.
+    TopicPartition partition = new TopicPartition("rejecting", 0);
+    handle =
+        new ReplicaHandle(
+            partition, Uuid.randomUuid(), 0, () -> new ReplicaHandle.Offsets(0, 0, 0));
+    open(Map.of(), 1);
+    handle.tell(new ReplicaCommand.Follow(3, 2));
+    MemoryRecords corrupt = batch("a");
+    corrupt.buffer().put(corrupt.sizeInBytes() - 2, (byte) 'b');
+    LeaderResponse response =
+        new LeaderResponse(3, 0, NO_EPOCH, Errors.NONE, 0, 0, null, CompactionState.NONE, corrupt);
+    try (LogCapture log = LogCapture.of(ReplicaActor.class)) {
+      for (int fetch = 0; fetch < 3; fetch++) {
+        assertThatThrownBy(() -> await(handle.onLeaderResponse(response)))
+            .hasMessageContaining("is corrupt");
+      }
+      assertThat(log.messages())
+          .filteredOn(message -> message.startsWith("Follower " + partition + " rejected"))
+          .hasSize(1);
+    }
   }
 
   @Test
