@@ -12,8 +12,10 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
@@ -33,12 +35,25 @@ public final class DirectoryBalancer {
   /** The pause after moves, in which their old files are deleted ({@code file.delete.delay.ms}). */
   static final long SETTLE_MS = 120_000;
 
+  /** The time after which a failed move may be repeated. Each further failure doubles it. */
+  static final long BACKOFF_MS_MIN = 300_000;
+
+  private static final long BACKOFF_MS_MAX = 6 * 3_600_000;
+
+  private record Backoff(long durationMs, long untilMs) {}
+
   private final BalanceContext node;
   private final ReplicaDirectory replicas;
   private final LogDirectories directories;
 
-  /** The logs whose move failed or was cancelled. They stay where they are until a restart. */
-  private final Set<TopicPartition> abandoned = new HashSet<>();
+  /** The logs whose move was cancelled. They stay where they are until a restart. */
+  private final Set<TopicPartition> cancelled = new HashSet<>();
+
+  /** The logs whose last move has failed. */
+  private final Map<TopicPartition, Backoff> backoffs = new HashMap<>();
+
+  /** The logs of {@link #running} whose move could not be started. */
+  private final Set<TopicPartition> rejected = new HashSet<>();
 
   private @Nullable DirectoryRelief running;
   private long runningBytesPerSecond;
@@ -127,7 +142,9 @@ public final class DirectoryBalancer {
    * A manual reassignment may have specified the directory too, which the metadata does not record.
    */
   private boolean isPinned(Replica replica, MetadataImage image) {
-    return abandoned.contains(replica.partition())
+    Backoff backoff = backoffs.get(replica.partition());
+    return cancelled.contains(replica.partition())
+        || (backoff != null && node.nowMs() < backoff.untilMs())
         || image
             .balance()
             .manualPartitions(replica.topicId())
@@ -144,7 +161,11 @@ public final class DirectoryBalancer {
         relief.to());
     running = relief;
     runningBytesPerSecond = policy.bytesPerSecond();
-    relief.partitions().forEach(each -> directories.move(each, relief.to(), runningBytesPerSecond));
+    for (TopicPartition partition : relief.partitions()) {
+      if (directories.move(partition, relief.to(), runningBytesPerSecond) != Errors.NONE) {
+        rejected.add(partition);
+      }
+    }
   }
 
   private void applyThrottle(List<LogDirectories.FutureLog> copies, long bytesPerSecond) {
@@ -160,18 +181,37 @@ public final class DirectoryBalancer {
   }
 
   private void endMoves(DirectoryRelief relief) {
-    abandoned.removeIf(partition -> replicas.find(partition) == null);
+    cancelled.removeIf(partition -> replicas.find(partition) == null);
+    backoffs.keySet().removeIf(partition -> replicas.find(partition) == null);
     for (TopicPartition partition : relief.partitions()) {
-      if (relief.from().equals(directories.pathOf(partition))) {
-        abandoned.add(partition);
+      if (!relief.from().equals(directories.pathOf(partition))) {
+        backoffs.remove(partition);
+      } else if (rejected.contains(partition) || directories.hasMoveFailed(partition)) {
+        backOff(partition, relief.from());
+      } else {
+        cancelled.add(partition);
         LOG.warn(
-            "The move of {} off the full disk of {} failed or was cancelled, and is not repeated"
-                + " until the node restarts",
+            "The move of {} off the full disk of {} was cancelled, and is not repeated until the"
+                + " node restarts",
             partition,
             relief.from());
       }
     }
+    rejected.clear();
     running = null;
     settledMs = node.nowMs() + SETTLE_MS;
+  }
+
+  private void backOff(TopicPartition partition, String from) {
+    Backoff last = backoffs.get(partition);
+    long durationMs =
+        last == null ? BACKOFF_MS_MIN : Math.min(2 * last.durationMs(), BACKOFF_MS_MAX);
+    backoffs.put(partition, new Backoff(durationMs, node.nowMs() + durationMs));
+    LOG.warn(
+        "The move of {} off the full disk of {} failed. It is retried after {} minutes if the disk"
+            + " is still full",
+        partition,
+        from,
+        Duration.ofMillis(durationMs).toMinutes());
   }
 }

@@ -35,6 +35,9 @@ public interface LogDirectories {
    */
   Errors move(TopicPartition partition, String path, long bytesPerSecondMax);
 
+  /** Returns whether the last move of a replica has failed. A cancelled move has not failed. */
+  boolean hasMoveFailed(TopicPartition partition);
+
   /**
    * The state of a log directory.
    *

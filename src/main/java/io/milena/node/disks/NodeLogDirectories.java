@@ -65,4 +65,9 @@ public record NodeLogDirectories(LogDirectories directories, LocalReplicas repli
   public Errors move(TopicPartition partition, String path, long bytesPerSecondMax) {
     return replicas.move(partition, path, bytesPerSecondMax);
   }
+
+  @Override
+  public boolean hasMoveFailed(TopicPartition partition) {
+    return replicas.hasMoveFailed(partition);
+  }
 }

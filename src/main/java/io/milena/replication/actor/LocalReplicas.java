@@ -417,6 +417,11 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
         .toList();
   }
 
+  /** Returns whether the last move of a log between directories has failed. Thread-safe. */
+  public boolean hasMoveFailed(TopicPartition partition) {
+    return moves.hasFailed(partition);
+  }
+
   /**
    * Starts moving a partition's log to another directory of this node (KIP-113). If the node has no
    * replica of the partition, the directory is remembered for a future one. Specifying the log's

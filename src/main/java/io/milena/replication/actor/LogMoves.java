@@ -6,14 +6,17 @@ import io.milena.log.LogMove;
 import io.milena.log.PartitionLog;
 import io.milena.log.compaction.ByteRateCompactionThrottle;
 import io.milena.log.segment.LogFailedException;
+import io.milena.log.segment.LogView;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -25,8 +28,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Moves logs between the directories of a node (AlterReplicaLogDirs, KIP-113). Moves run
  * sequentially on a dedicated thread, which exits when none remain. A log stays readable and
- * writable during its move. If a move fails, the error is logged and the log stays where it is.
- * This corresponds to Kafka's ReplicaAlterLogDirsThread.
+ * writable during its move. If a move fails, the error is logged, the log stays where it is, and
+ * any corruption that caused the failure is repaired. This corresponds to Kafka's
+ * ReplicaAlterLogDirsThread.
  */
 final class LogMoves {
 
@@ -47,6 +51,9 @@ final class LogMoves {
 
   /** The moves in request order. */
   private final Map<TopicPartition, Move> moves = new LinkedHashMap<>();
+
+  /** The partitions whose last move has failed. Removing a replica cancels its move. */
+  private final Set<TopicPartition> failedMoves = new HashSet<>();
 
   private @Nullable Thread thread;
   private boolean stopped;
@@ -150,10 +157,22 @@ final class LogMoves {
 
   /** Cancels the move of a partition's log, if there is one. */
   synchronized void cancel(TopicPartition partition) {
+    failedMoves.remove(partition);
     Move move = moves.remove(partition);
     if (move != null) {
       move.cancelled = true;
       move.pace.stop();
+    }
+  }
+
+  /** Returns whether the last move of a partition's log has failed. */
+  synchronized boolean hasFailed(TopicPartition partition) {
+    return failedMoves.contains(partition);
+  }
+
+  private synchronized void onFailure(Move move) {
+    if (!move.cancelled) {
+      failedMoves.add(move.handle.partition());
     }
   }
 
@@ -213,6 +232,7 @@ final class LogMoves {
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
       } catch (IOException | RuntimeException failure) {
+        onFailure(move);
         LOG.error(
             "Failed to move {} from {} to {}; the log stays where it is: {}",
             move.handle.partition(),
@@ -258,6 +278,15 @@ final class LogMoves {
         }
         moved = running.copy(move.pace) && isActive(move) && finish(move, running);
       }
+    } catch (IOException failure) {
+      // The copy ends before the first batch that could not be read. The repair verifies that
+      // batch, and changes nothing if the failure had another cause.
+      LogView log = handle.view().log();
+      long offset = Math.max(running.copiedToOffset(), log.logStartOffset());
+      if (offset < log.logEndOffset()) {
+        var _ = handle.onCorruptRead(offset);
+      }
+      throw failure;
     } finally {
       if (!moved) {
         running.abandon();

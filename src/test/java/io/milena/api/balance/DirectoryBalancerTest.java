@@ -62,6 +62,7 @@ class DirectoryBalancerTest {
     final Map<String, Long> usedBytes = new HashMap<>();
     final Map<Integer, Copy> copies = new HashMap<>();
     final Set<String> cordoned = new HashSet<>();
+    final Set<Integer> failed = new HashSet<>();
 
     /** Adds consecutive partitions to a directory. */
     void store(String path, long... sizesGib) {
@@ -117,6 +118,11 @@ class DirectoryBalancerTest {
     }
 
     @Override
+    public boolean hasMoveFailed(TopicPartition partition) {
+      return failed.contains(partition.partition());
+    }
+
+    @Override
     public Replica find(TopicPartition partition) {
       return replicas.get(partition);
     }
@@ -134,12 +140,6 @@ class DirectoryBalancerTest {
     var changes =
         new MetadataCommand.ConfigChanges(EffectiveConfigs.nodeDefault(), List.of(change), false);
     var _ = metadata.submit(new MetadataCommand.AlterConfigs(List.of(changes), false));
-  }
-
-  private void checkAfterSettling() {
-    balancer.check();
-    clock.advanceMs(DirectoryBalancer.SETTLE_MS);
-    balancer.check();
   }
 
   @Test
@@ -173,13 +173,32 @@ class DirectoryBalancerTest {
   }
 
   @Test
-  void aFailedOrCancelledMoveIsNotRepeated() {
+  void aFailedMoveIsRetriedAfterABackoffThatGrows() {
+    disks.store("a", 78, 5);
+    disks.failed.add(1);
+    balancer.check();
+    for (int factor : List.of(1, 2, 4)) {
+      assertThat(disks.copies).containsOnlyKeys(1);
+      disks.copies.clear();
+      balancer.check();
+      clock.advanceMs(factor * DirectoryBalancer.BACKOFF_MS_MIN - 1);
+      balancer.check();
+      assertThat(disks.copies).isEmpty();
+      clock.advanceMs(1);
+      balancer.check();
+    }
+  }
+
+  @Test
+  void aCancelledMoveIsNotRepeated() {
     disks.store("a", 50, 30, 5);
     balancer.check();
     assertThat(disks.copies).containsOnlyKeys(2);
 
     disks.copies.clear();
-    checkAfterSettling();
+    balancer.check();
+    clock.advanceMs(DirectoryBalancer.BACKOFF_MS_MIN);
+    balancer.check();
     assertThat(disks.copies).containsOnlyKeys(1);
   }
 

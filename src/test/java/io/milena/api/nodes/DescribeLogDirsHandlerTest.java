@@ -65,6 +65,11 @@ class DescribeLogDirsHandlerTest {
             }
 
             @Override
+            public boolean hasMoveFailed(TopicPartition partition) {
+              throw new UnsupportedOperationException();
+            }
+
+            @Override
             public String pathOf(TopicPartition partition) {
               return partition.topic().equals("lost") ? BROKEN : GOOD;
             }

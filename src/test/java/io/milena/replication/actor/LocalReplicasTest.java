@@ -45,6 +45,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -91,6 +92,7 @@ class LocalReplicasTest {
   private ExecutorService threads;
   private ExecutorService opener;
   private LogDirectory logs;
+  private List<LogDirectory> moreLogs = List.of();
   private LocalReplicas replicas;
   private int incarnation;
   private volatile MetadataImage image = MetadataImage.EMPTY;
@@ -134,11 +136,12 @@ class LocalReplicasTest {
   private void openUnregistered() {
     incarnation++;
     logs = LogDirectory.open(directory);
+    List<LogDirectory> all = Stream.concat(Stream.of(logs), moreLogs.stream()).toList();
     replicas =
         new LocalReplicas(
             NODE,
             new Uuid(1, NODE),
-            LogDirectories.of(logs),
+            LogDirectories.of(all.stream().map(LogDirectory::path).toList(), all, false, List.of()),
             (now, _) -> new ReplicaConfig(LogConfig.of(Map.of()), minInSyncReplicas(now)),
             new LocalReplicas.Intervals(
                 Duration.ofHours(1), Duration.ofHours(1), Duration.ofHours(1)),
@@ -566,6 +569,47 @@ class LocalReplicasTest {
     assertThat(log).hasBinaryContent(bytes);
     replicas.close((_, _) -> {});
     assertThat(Files.readAllLines(directory.resolve("scrub-cursor")).get(3)).isEqualTo("false");
+  }
+
+  @Test
+  void moveBetweenDirectoriesStartsTheRepairOfCorruptionAndThenSucceeds(@TempDir Path target)
+      throws Exception {
+    for (int i = 0; i < 3; i++) {
+      assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
+    }
+    Path log = directory.resolve(LOG_FILE);
+    byte[] intact = Files.readAllBytes(log);
+    int batchBytes = intact.length / 3;
+    peer =
+        (_, _, _, offset, _) ->
+            new VerifiedBatches(
+                0,
+                3,
+                3,
+                false,
+                ByteBuffer.wrap(
+                    Arrays.copyOfRange(intact, (int) offset * batchBytes, intact.length)));
+    try (LogDirectory second = LogDirectory.open(target)) {
+      moreLogs = List.of(second);
+      restart();
+      apply(
+          new MetadataRecord.ReplicaSetChanged(set(0, List.of(1, 2), 1, 4, false)),
+          new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
+      awaitTrue(() -> hasRole(ReplicaRole.LEADER, 4));
+      byte[] corrupt = intact.clone();
+      corrupt[2 * batchBytes - 1] ^= 1;
+      Files.write(log, corrupt);
+
+      replicas.move(PARTITION, target.toString(), Long.MAX_VALUE);
+      awaitTrue(() -> replicas.hasMoveFailed(PARTITION) && replicas.arriving().isEmpty());
+      awaitTrue(() -> replicas.scrubber().status().repairsTotal() == 1);
+
+      replicas.move(PARTITION, target.toString(), Long.MAX_VALUE);
+      awaitTrue(() -> replicas.arriving().isEmpty());
+      assertThat(replicas.hasMoveFailed(PARTITION)).isFalse();
+      assertThat(target.resolve(LOG_FILE)).hasBinaryContent(intact);
+      replicas.close((_, _) -> {});
+    }
   }
 
   private ReplicaSetImage setOfPartition() {
