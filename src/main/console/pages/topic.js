@@ -33,7 +33,7 @@ function ChangeReplicationFactor({ of: { name, replication_factor } }) {
   return html`
     <${Action} label="Change replication" onSubmit=${submit}>
       <${Field} label="Replication factor" name="factor" type="number" min="1" value=${replication_factor} required
-        hint="New replicas copy their records in the background. The Cluster page shows the progress." />
+        hint="New replicas copy their records in the background. The Cluster page shows the progress. Before you lower the factor, verify the replicas with bin/milena scrub --start --wait." />
     <//>`;
 }
 

@@ -94,7 +94,8 @@ class ScalingTest {
       decommissionADeadNode();
 
       awaitStable();
-      run(ExitCode.OK, "topics", "alter", "orders", "--replication-factor", "3");
+      assertThat(run(ExitCode.OK, "topics", "alter", "orders", "--replication-factor", "3"))
+          .doesNotContain("scrub");
       awaitWhileSending(
           producer,
           () -> status().nodes().stream().allMatch(node -> node.replicas() == 16) && isSettled(),
@@ -107,6 +108,10 @@ class ScalingTest {
                   .values())
           .map(OffsetAndMetadata::offset)
           .containsExactly(7L);
+
+      awaitStable();
+      assertThat(run(ExitCode.OK, "topics", "alter", "orders", "--replication-factor", "2"))
+          .contains("bin/milena scrub --start --wait");
     }
     assertEveryRecordIsAtItsOffset();
   }

@@ -66,7 +66,8 @@ final class AlterCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "Add or remove replicas until each partition has N. New replicas copy their records in"
-              + " the background: see 'bin/milena cluster rebalance --status'.")
+              + " the background: see 'bin/milena cluster rebalance --status'. Before you lower it,"
+              + " verify the replicas with 'bin/milena scrub --start --wait'.")
   private @Nullable Integer replicationFactor;
 
   @Mixin private Connection connection = new Connection();
@@ -80,7 +81,9 @@ final class AlterCommand implements Callable<Integer> {
           "nothing to change: specify --config KEY=VALUE, --delete-config KEY, --partitions N or"
               + " --replication-factor N");
     }
+    boolean removesReplicas;
     try (Admin admin = connection.admin()) {
+      removesReplicas = replicationFactor != null && mayHaveMoreReplicas(admin, replicationFactor);
       if (!operations.isEmpty()) {
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
         Failures.await(
@@ -99,11 +102,31 @@ final class AlterCommand implements Callable<Integer> {
               new BalanceApi.ChangeReplicationFactor(topic, replicationFactor),
               "change the replication factor of topic '" + topic + "'");
     }
+    if (removesReplicas) {
+      output.warning(
+          "a lower replication factor deletes replicas without verifying those that remain, so"
+              + " corruption that has not been found yet may become unrepairable. To check for it,"
+              + " run 'bin/milena scrub --start --wait', and do so first for any other topic");
+    }
     if (output.isJson()) {
       output.json(Output.object().put("topic", topic).put("result", "altered"));
     } else {
       output.line("altered: " + topic);
     }
     return ExitCode.OK;
+  }
+
+  private boolean mayHaveMoreReplicas(Admin admin, int factor) {
+    try {
+      return Failures.await(
+              admin.describeTopics(List.of(topic)).topicNameValues().get(topic),
+              "describe topic '" + topic + "'")
+          .partitions()
+          .stream()
+          .anyMatch(partition -> partition.replicas().size() > factor);
+    } catch (CliException unknown) {
+      // The change itself does not require the permission to describe the topic.
+      return true;
+    }
   }
 }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.ApiException;
@@ -27,11 +28,14 @@ import org.jspecify.annotations.Nullable;
 /** Plans the moves that give every partition of a topic a different number of replicas. */
 public final class ReplicationFactorChange {
 
+  private final ClusterUsage usage;
   private final ClusterModel model;
   private final TopicImage topic;
   private final int factor;
 
-  private ReplicationFactorChange(ClusterModel model, TopicImage topic, int factor) {
+  private ReplicationFactorChange(
+      ClusterUsage usage, ClusterModel model, TopicImage topic, int factor) {
+    this.usage = usage;
     this.model = model;
     this.topic = topic;
     this.factor = factor;
@@ -52,7 +56,7 @@ public final class ReplicationFactorChange {
     }
     ClusterModel model =
         new ClusterModel(usage, BalancePolicy.of(image, nodeConfig), Set.of(), Set.of());
-    ReplicationFactorChange change = new ReplicationFactorChange(model, topic, factor);
+    ReplicationFactorChange change = new ReplicationFactorChange(usage, model, topic, factor);
     change.checkSettings(nodeConfig);
     List<ReplicaMove> moves = new ArrayList<>();
     for (PartitionImage partition : topic.partitions()) {
@@ -108,7 +112,7 @@ public final class ReplicationFactorChange {
     List<Integer> target =
         factor > set.replicas().size()
             ? increased(set, partition.partition(), sizeBytes)
-            : decreased(set);
+            : decreased(set, partition.partition());
     model.apply(new PartitionGroup(set.replicas(), set.leader(), true), target, sizeBytes);
     return Optional.of(new ReplicaMove(name, set.replicas(), target));
   }
@@ -142,21 +146,28 @@ public final class ReplicationFactorChange {
   }
 
   /**
-   * Removes replicas that are out of sync first, then those on nodes that are being decommissioned
-   * or in the most used rack. Among equals, it keeps the preferred leader and relieves the node
-   * with the most replicas.
+   * Removes replicas that are out of sync first, then those with known corruption, and then those
+   * on nodes that are being decommissioned or in the most used rack. Among equals, it keeps the
+   * preferred leader and relieves the node with the most replicas.
    */
-  private List<Integer> decreased(ReplicaSetImage set) {
+  private List<Integer> decreased(ReplicaSetImage set, int partition) {
+    Predicate<Integer> isCorrupt = node -> usage.isCorrupt(topic.id(), partition, node);
     List<Integer> target = new ArrayList<>(set.replicas());
     Comparator<Integer> expendability =
         Comparator.<Integer, Boolean>comparing(node -> !set.isr().contains(node))
             .thenComparing(node -> !model.image.canLead(node))
+            .thenComparing(isCorrupt::test)
             .thenComparing(model.image.balance()::isDecommissioning)
             .thenComparingInt(node -> model.replicasInRack(target, model.node(node)))
             .thenComparing(node -> !node.equals(set.replicas().getFirst()))
             .thenComparingLong(node -> model.node(node).replicas.amount);
     while (target.size() > factor) {
       target.removeAll(List.of(Collections.max(target, expendability)));
+    }
+    if (target.stream().allMatch(isCorrupt) && !set.replicas().stream().allMatch(isCorrupt)) {
+      throw invalid(
+          "Partition %s-%d would keep only corrupt replicas, on node(s) %s: start its other replicas, and retry when 'bin/milena scrub' shows that the corruption is repaired"
+              .formatted(topic.name(), partition, target));
     }
     return List.copyOf(target);
   }

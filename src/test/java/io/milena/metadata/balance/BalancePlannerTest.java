@@ -387,6 +387,25 @@ class BalancePlannerTest {
         .hasMessageContaining("offsets.topic.replication.factor");
   }
 
+  @Test
+  void aLowerReplicationFactorDoesNotKeepOnlyACorruptReplica() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(2, 1, DISK);
+    cluster.configure("min.insync.replicas", "1");
+    cluster.create(MetadataFixture.topic("orders", Map.of(0, List.of(0, 1))), () -> GIB);
+    assertThat(lowerToOneWithCorruptionOn(cluster, 0)).containsExactly(1);
+    assertThat(lowerToOneWithCorruptionOn(cluster, 1)).containsExactly(0);
+
+    cluster.kill(1);
+    assertThatThrownBy(() -> lowerToOneWithCorruptionOn(cluster, 0))
+        .hasMessageContaining("orders-0 would keep only corrupt replicas");
+  }
+
+  private static List<Integer> lowerToOneWithCorruptionOn(SimulatedBalancing cluster, int node) {
+    ClusterUsage usage = cluster.usage();
+    usage.addCorruptReplica(node, cluster.image().topic("orders").id(), 0);
+    return ReplicationFactorChange.plan(usage, Map.of(), "orders", 1).getFirst().to();
+  }
+
   private static void changeFactor(SimulatedBalancing cluster, int factor) {
     List<ReplicaMove> moves =
         ReplicationFactorChange.plan(cluster.usage(), Map.of(), "orders", factor);
