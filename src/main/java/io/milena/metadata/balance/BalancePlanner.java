@@ -145,7 +145,9 @@ public final class BalancePlanner {
    * @param lackOfRoom an explanation for each leaving node whose replicas do not fit elsewhere
    */
   public record Forecast(
-      BalanceStatus status, Map<Integer, RunningMove> runningBySet, Map<Integer, String> lackOfRoom) {}
+      BalanceStatus status,
+      Map<Integer, RunningMove> runningBySet,
+      Map<Integer, String> lackOfRoom) {}
 
   /**
    * Estimates all remaining moves.
@@ -188,7 +190,8 @@ public final class BalancePlanner {
   }
 
   private Map<Integer, RunningMove> runningBySet() {
-    return automatic().collect(Collectors.toMap(move -> move.set.id(), ClusterModel.Reassigning::progress));
+    return automatic()
+        .collect(Collectors.toMap(move -> move.set.id(), ClusterModel.Reassigning::progress));
   }
 
   /**
@@ -311,7 +314,10 @@ public final class BalancePlanner {
     int moving = moving();
     long busiest =
         nodes.stream()
-            .mapToLong(node -> Math.max(node.incomingBytes, node.outgoingBytes))
+            .mapToLong(node ->
+                Math.max(
+                    node.incomingBytes - node.manualIncomingBytes,
+                    node.outgoingBytes - node.manualOutgoingBytes))
             .max()
             .orElse(0);
     return new BalanceStatus(
@@ -319,7 +325,7 @@ public final class BalancePlanner {
         pausedFor(),
         moving,
         moving + batches.plannedMoves(),
-        nodes.stream().mapToLong(node -> node.incomingBytes).sum(),
+        nodes.stream().mapToLong(node -> node.incomingBytes - node.manualIncomingBytes).sum(),
         Math.ceilDiv(busiest, model.policy.bytesPerSecond()),
         model.policy.bytesPerSecond(),
         nodes.stream()

@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 
 /**
  * The progress of replica balancing. The figures for the remaining work are estimates, because the
- * plan is revised after every batch.
+ * plan is revised after every batch. They do not include manual reassignments.
  *
  * @param rebalancing whether a rebalance is in progress and not paused
  * @param pausedFor the unavailable nodes for which a rebalance is paused; otherwise empty

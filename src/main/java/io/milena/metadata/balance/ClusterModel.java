@@ -141,7 +141,8 @@ final class ClusterModel {
     int index = partition.partition();
     TopicPartition name = new TopicPartition(topic.name(), index);
     move.partitions.add(name);
-    move.isManual |= image.balance().isReassignedManually(topic.id(), index);
+    boolean isManual = image.balance().isReassignedManually(topic.id(), index);
+    move.isManual |= isManual;
     if (usage.isCorrupt(topic.id(), index, move.set.leader())) {
       move.corrupt.add(name);
     }
@@ -153,6 +154,9 @@ final class ClusterModel {
       move.bytesLeft += left;
       node(adding).heldBytes -= left;
       addTransfer(move.set.leader(), adding, left);
+      if (isManual) {
+        addManualTransfer(move.set.leader(), adding, left);
+      }
     }
     if (isIncomplete) {
       move.incomplete.add(name);
@@ -180,6 +184,13 @@ final class ClusterModel {
     node(receiver).incomingBytes += bytes;
     if (leader != ReplicaSetImage.NO_LEADER) {
       node(leader).outgoingBytes += bytes;
+    }
+  }
+
+  private void addManualTransfer(int leader, int receiver, long bytes) {
+    node(receiver).manualIncomingBytes += bytes;
+    if (leader != ReplicaSetImage.NO_LEADER) {
+      node(leader).manualOutgoingBytes += bytes;
     }
   }
 

@@ -42,6 +42,11 @@ final class NodeModel {
   long outgoingBytes;
   long freedBytes;
 
+  /** The parts of the incoming and outgoing bytes that belong to manual reassignments. */
+  long manualIncomingBytes;
+
+  long manualOutgoingBytes;
+
   /** The replicas that the node holds before the moves, and their size. */
   int heldReplicas;
 

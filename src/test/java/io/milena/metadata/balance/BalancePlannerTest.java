@@ -12,6 +12,7 @@ import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -345,6 +346,21 @@ class BalancePlannerTest {
     cluster.mode(0, NodeMode.ACTIVE);
     cluster.settle();
     assertThat(cluster.node(1).replicas()).as("after the evacuation").isEqualTo(2);
+  }
+
+  @Test
+  void theProgressIncludesNeitherTheMovesNorTheBytesOfManualReassignments() {
+    SimulatedBalancing cluster = SimulatedBalancing.withNodes(3, 1, DISK);
+    cluster.create(MetadataFixture.topic("small", Map.of(0, List.of(0))), () -> 100 * MIB);
+    cluster.create(MetadataFixture.topic("large", Map.of(0, List.of(1))), () -> 10 * GIB);
+    var manual =
+        new MetadataCommand.Reassignment(new TopicPartition("large", 0), Optional.of(List.of(2)));
+    cluster.submit(new MetadataCommand.AlterReassignments(List.of(manual), false));
+    cluster.mode(0, NodeMode.DECOMMISSIONING);
+    assertThat(cluster.forecast().status())
+        .returns(1, BalanceStatus::movesLeft)
+        .returns(100 * MIB, BalanceStatus::bytesLeft)
+        .returns(2L, BalanceStatus::secondsLeft);
   }
 
   @Test
