@@ -15,7 +15,6 @@ import io.milena.network.peer.PrivateClient;
 import io.milena.notation.DurationText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -33,10 +32,11 @@ import org.apache.kafka.common.protocol.Errors;
 /** Sends balancing requests to a live node, and follows their progress. */
 public final class BalanceClient {
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  private static final long POLL_MS_MIN = 500;
+  private static final long POLL_MS_MAX = 5_000;
 
-  /** The progress is printed once in this many polls, if it has changed. */
-  private static final int POLLS_PER_LINE = 10;
+  /** The shortest time between two lines of progress. */
+  private static final long LINE_MS = 5_000;
 
   private static final int MODES_TIMEOUT_MS = 2_000;
   private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -113,20 +113,31 @@ public final class BalanceClient {
   BalanceStatus await(Predicate<BalanceStatus> isDone) {
     Set<String> reported = new HashSet<>();
     String printed = "";
-    for (int poll = 0; ; poll++) {
+    long waitedMs = 0;
+    long nextLineMs = 0;
+    while (true) {
       BalanceStatus status = status();
       status.blockers().stream().filter(reported::add).forEach(output::warning);
       if (isDone.test(status)) {
         return status;
       }
-      if (poll % POLLS_PER_LINE == 0
-          && status.movesLeft() > 0
-          && !progress(status).equals(printed)) {
+      if (waitedMs >= nextLineMs && status.movesLeft() > 0 && !progress(status).equals(printed)) {
+        nextLineMs = waitedMs + LINE_MS;
         printed = progress(status);
         output.note(printed);
       }
-      pause();
+      long pauseMs = pauseMs(waitedMs);
+      pause(pauseMs);
+      waitedMs += pauseMs;
     }
+  }
+
+  /**
+   * Returns the pause before the next poll. It grows with the time already waited, because each
+   * poll makes a node query all nodes and plan all remaining moves.
+   */
+  static long pauseMs(long waitedMs) {
+    return Math.clamp(waitedMs / 5, POLL_MS_MIN, POLL_MS_MAX);
   }
 
   /**
@@ -159,9 +170,9 @@ public final class BalanceClient {
     printResult("active: node " + nodeId, status());
   }
 
-  private static void pause() {
+  private static void pause(long millis) {
     try {
-      Thread.sleep(POLL_INTERVAL);
+      Thread.sleep(millis);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new CliException(
