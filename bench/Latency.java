@@ -9,8 +9,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -40,8 +40,8 @@ public final class Latency {
 
   private final Map<String, String> options = new HashMap<>();
   private final Map<String, String> login = new HashMap<>();
-  private final Histogram acknowledged = new ConcurrentHistogram(LONGEST_NS, 3);
-  private final Histogram arrived = new ConcurrentHistogram(LONGEST_NS, 3);
+  private final Recorder acknowledged = new Recorder(LONGEST_NS, 3);
+  private final Recorder arrived = new Recorder(LONGEST_NS, 3);
   private final AtomicInteger failed = new AtomicInteger();
 
   public static void main(String[] arguments) throws Exception {
@@ -204,8 +204,7 @@ public final class Latency {
       }
     });
     while (IO.readln() != null) {
-      print((int) acknowledged.getTotalCount(), 0, Map.of());
-      acknowledged.reset();
+      print(0, 0, Map.of());
     }
   }
 
@@ -256,8 +255,8 @@ public final class Latency {
   private void print(int records, int missing, Map<String, Double> more) {
     StringBuilder line = new StringBuilder("{\"records\":" + records + ",\"failed\":" + failed.get() + ",\"missing\":" + missing);
     more.forEach((name, value) -> line.append(String.format(Locale.ROOT, ",\"%s\":%.1f", name, value)));
-    append(line, "ack", acknowledged);
-    append(line, "e2e", arrived);
+    append(line, "ack", acknowledged.getIntervalHistogram());
+    append(line, "e2e", arrived.getIntervalHistogram());
     System.out.println(line.append('}'));
   }
 

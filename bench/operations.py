@@ -55,5 +55,5 @@ def _end_interval(load):
     figures = read_report(load)
     if figures.pop('failed'):
         raise ToolFailed('records were rejected')
-    del figures['missing']
+    del figures['records'], figures['missing']
     return figures
