@@ -305,6 +305,9 @@ final class LogAppender {
       // Recovery will not scan this segment, so it must not find index files from an earlier run.
       log.segments.active().deleteIndexFiles();
     }
+    if (log.segments.count() == 1) {
+      FirstSegmentMarker.create(log.directory, log.segments.active().baseOffset());
+    }
     Segment next = Segment.create(log.directory, baseOffset, nowMs);
     log.directoryChanges++;
     log.segments.roll(next);

@@ -143,6 +143,15 @@ public final class LogLoader {
 
   void load() throws IOException {
     Set<String> corruptIndexes = listSegments();
+    OptionalLong marked = FirstSegmentMarker.read(names);
+    if (marked.isPresent() && !segments.isEmpty()) {
+      // The checkpoint is ahead of the marker after DeleteRecords, and after release 0.1.0, which
+      // ignores the marker, has deleted segments.
+      long expected = Math.max(marked.getAsLong(), state.logStartOffset());
+      if (segments.firstKey() > expected) {
+        report.lostStartOffset = OptionalLong.of(expected);
+      }
+    }
     // A machine crash may have lost the leader epoch checkpoint. Rebuild it from the batches.
     boolean whole = !state.cleanShutdown() && savedEpochs.entries().isEmpty();
     long scanFrom = whole && !segments.isEmpty() ? segments.firstKey() : firstOffsetToScan();
@@ -157,6 +166,7 @@ public final class LogLoader {
         for (long offset : rescans) {
           Files.deleteIfExists(LogFiles.file(directory, offset, LogFiles.RESCAN));
         }
+        updateMarker(marked);
         return;
       } catch (CorruptSegmentException e) {
         if (whole && e.baseOffset() >= scanFrom) {
@@ -167,6 +177,25 @@ public final class LogLoader {
         whole = true;
         LogFiles.requireRescan(directory, scanFrom);
         rescans.add(scanFrom);
+      }
+    }
+  }
+
+  /**
+   * Makes the {@link FirstSegmentMarker} match the loaded log. If segments are lost, the marker is
+   * left unchanged, so that the loss is found again if the node restarts before the repair.
+   */
+  private void updateMarker(OptionalLong marked) throws IOException {
+    long first = segments.firstKey();
+    try {
+      if (marked.isEmpty() && segments.size() > 1) {
+        FirstSegmentMarker.create(directory, first);
+      } else if (marked.orElse(first) < first && report.lostStartOffset.isEmpty()) {
+        FirstSegmentMarker.advance(directory, first);
+      }
+    } catch (IOException e) {
+      if (!LogFailedException.isShortage(e)) { // A log must open on a full disk.
+        throw e;
       }
     }
   }

@@ -65,6 +65,8 @@ final class LogTruncation {
       for (Segment segment : List.of(log.segments.array()).reversed()) {
         log.expire(segment, 0);
       }
+      // Until here the marker shows that the old segments are incomplete, if they are.
+      FirstSegmentMarker.delete(log.directory);
       log.segments.restart(
           Segment.create(log.directory, offset, log.segments.active().createdMs()));
       log.directoryChanges++;

@@ -434,6 +434,7 @@ public final class PartitionLog implements ReplicatedLog {
         return 0;
       }
       long newStart = log.segments.get(count).baseOffset();
+      FirstSegmentMarker.advance(log.directory, newStart);
       log.removeSegments(0, count, nowMs);
       if (newStart > log.logStartOffset) {
         log.moveLogStart(newStart);

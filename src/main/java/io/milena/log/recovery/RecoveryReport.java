@@ -3,6 +3,7 @@ package io.milena.log.recovery;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -19,6 +20,7 @@ import org.apache.kafka.common.TopicPartition;
  * @param faults one sentence for each problem that was found and resolved
  * @param corruptRanges the ranges whose records were written but are lost; the log continues after
  *     them
+ * @param lostStartOffset the offset at which the log should start, if its first segments are lost
  */
 public record RecoveryReport(
     TopicPartition partition,
@@ -30,7 +32,8 @@ public record RecoveryReport(
     int rebuiltIndexes,
     long durationNanos,
     List<String> faults,
-    List<CorruptRange> corruptRanges) {
+    List<CorruptRange> corruptRanges,
+    OptionalLong lostStartOffset) {
 
   public RecoveryReport {
     faults = List.copyOf(faults);
@@ -105,6 +108,7 @@ public record RecoveryReport(
     public int rebuiltIndexes;
     public final List<String> faults = new ArrayList<>();
     public final List<CorruptRange> corruptRanges = new ArrayList<>();
+    public OptionalLong lostStartOffset = OptionalLong.empty();
 
     public RecoveryReport build(TopicPartition partition, int segments, long durationNanos) {
       return new RecoveryReport(
@@ -117,7 +121,8 @@ public record RecoveryReport(
           rebuiltIndexes,
           durationNanos,
           faults,
-          corruptRanges);
+          corruptRanges,
+          lostStartOffset);
     }
   }
 }

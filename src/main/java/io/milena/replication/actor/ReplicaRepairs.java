@@ -11,6 +11,7 @@ import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -144,14 +145,25 @@ final class ReplicaRepairs {
     PartitionLog log = opened.log();
     List<RecoveryReport.CorruptRange> corruptions = opened.report().corruptRanges();
     Repair repair = repairs.get(handle);
+    OptionalLong lostStart = opened.report().lostStartOffset();
     if (repair != null && repair.source() == RepairSource.LEADER) {
-      long end = log.truncateTo(repair.firstLostOffset());
+      long end =
+          log.truncateTo(Math.min(repair.firstLostOffset(), lostStart.orElse(Long.MAX_VALUE)));
       rangesBefore(end, opened).forEach(range -> logCorruption(range, handle.partition()));
       LOG.info(
           "Repairing {} by copying its lost records from offset {} on", handle.partition(), end);
       return;
     }
     boolean mayBeElsewhere = handle.hasOthers() && repair == null;
+    if (lostStart.isPresent()) {
+      long from = lostStart.getAsLong();
+      String loss =
+          "it starts at offset " + log.logStartOffset() + ", but had records from " + from;
+      if (mayBeElsewhere) {
+        throw LogFailedException.lostRecords(log.directory(), loss, from);
+      }
+      logLoss(handle.partition(), loss);
+    }
     if (mayBeElsewhere && !corruptions.isEmpty()) {
       OfflineRepair.requireRescan(log, corruptions.getFirst());
       throw LogFailedException.lostRecords(
@@ -173,15 +185,19 @@ final class ReplicaRepairs {
       return; // Only unflushed records were lost, in a machine crash that the node's registration
       // reports.
     }
-    LOG.error(
-        "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. If you"
-            + " have a backup, restore it while the node is stopped",
-        handle.partition(),
-        description);
+    logLoss(handle.partition(), description);
     if (isEmpty) {
       // Do not reuse offsets, or consumers that have read up to there would miss new records.
       log.truncateFullyAndStartAt(end);
     }
+  }
+
+  private static void logLoss(TopicPartition partition, String description) {
+    LOG.error(
+        "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. If you"
+            + " have a backup, restore it while the node is stopped",
+        partition,
+        description);
   }
 
   private static void logCorruption(

@@ -9,6 +9,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
+import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.log.LogDirectory;
 import io.milena.log.batch.AppendOrigin;
@@ -35,6 +36,7 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.scrub.PeerReader;
 import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.replication.actor.scrub.ScrubSettings;
@@ -750,6 +752,43 @@ class LocalReplicasTest {
     awaitTrue(() -> replicas.scrubber().status().repairsTotal() == 1);
     awaitTrue(() -> hasRole(ReplicaRole.LEADER, setOfPartition().leaderEpoch()));
     assertThat(directory.resolve(LOG_FILE)).hasBinaryContent(original);
+  }
+
+  /** Appends four batches and rolls the segment. */
+  private void appendSealedSegment() throws Exception {
+    appendFourBatches();
+    ((ReplicaHandle) replicas.find(PARTITION)).onActor(log -> log.roll(1));
+  }
+
+  private void restartWithoutFirstSegment(ReplicaSetImage set) throws Exception {
+    appendSealedSegment();
+    appendFourBatches();
+    restart(() -> Files.delete(directory.resolve(LOG_FILE)));
+    keepsIsr = true;
+    deciding = true;
+    apply(
+        new MetadataRecord.ReplicaSetChanged(set),
+        new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
+    replicas.reportOffline();
+  }
+
+  @Test
+  void replicaWithoutItsFirstSegmentLeavesTheIsrAndIsCopiedAgain() throws Exception {
+    restartWithoutFirstSegment(set(0, List.of(1, 2), 2, 4, false));
+    awaitFollower();
+    assertThat(setOfPartition().isr()).containsExactly(2);
+    assertThat(replicas.find(PARTITION).view().log().logStartOffset()).isZero();
+    assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isZero();
+  }
+
+  @Test
+  void onlyReplicaWithoutItsFirstSegmentLogsTheLossAndKeepsTheRest() throws Exception {
+    try (LogCapture logged = LogCapture.of(ReplicaRepairs.class)) {
+      restartWithoutFirstSegment(set(0, List.of(1), 1, 4, false));
+      awaitTrue(() -> hasRole(ReplicaRole.LEADER, 4));
+      assertThat(logged.contains("it starts at offset 4, but had records from 0")).isTrue();
+    }
+    assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(8);
   }
 
   /** Until then its view is OFFLINE, so a delayed offline report would not be corrected. */
