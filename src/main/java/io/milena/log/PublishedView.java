@@ -2,6 +2,7 @@ package io.milena.log;
 
 import io.milena.log.segment.CheckBudget;
 import io.milena.log.segment.CompactionState;
+import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LeaderEpochHistory;
 import io.milena.log.segment.LogFiles;
@@ -129,6 +130,10 @@ final class PublishedView implements LogView {
       SegmentReader reader = reader(i);
       SegmentReader.Located first = reader.find(startOffset);
       if (first == null) {
+        if (reader.hasLostTail(startOffset, endOffset(i))) {
+          throw new CorruptSegmentException(
+              segments[i], "the file ends before the last batch in its index");
+        }
         continue; // Compaction has removed everything from here to the end of this segment.
       }
       int limit = bound >= endOffset(i) ? reader.sizeBytes() : reader.positionOf(bound);

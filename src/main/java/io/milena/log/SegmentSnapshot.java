@@ -5,6 +5,7 @@ import io.milena.log.segment.Segment;
 import io.milena.log.segment.SegmentReader;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.OptionalLong;
 
 /**
  * The segments of a log at one point in time. The snapshot is taken on the log's owner thread, and
@@ -69,6 +70,34 @@ public final class SegmentSnapshot {
   /** Returns the exclusive end offset of a segment. */
   public long endOffset(int index) {
     return isActive(index) ? view.logEndOffset() : segment(index + 1).baseOffset();
+  }
+
+  /**
+   * Returns whether records are missing between the last batch of a segment and the next segment.
+   * Compaction explains a gap only if it has reached the end of the gap, and if the segment's
+   * indexes list no batch in it.
+   *
+   * @param nextOffset the offset after the segment's last batch
+   */
+  public boolean isMissingRecordsAfter(int index, long nextOffset) throws IOException {
+    long endOffset = endOffset(index);
+    return nextOffset < endOffset
+        && (endOffset > view.compaction().compactedOffset()
+            || reader(index).hasLostTail(nextOffset, endOffset));
+  }
+
+  /**
+   * Returns the first offset that is missing after a sealed segment, or empty if there is none.
+   * This reads only the end of each segment.
+   */
+  public OptionalLong firstMissingOffset() throws IOException {
+    for (int index = indexOf(view.logStartOffset()); !isActive(index); index++) {
+      long nextOffset = Math.max(reader(index).nextOffset(), view.logStartOffset());
+      if (isMissingRecordsAfter(index, nextOffset)) {
+        return OptionalLong.of(nextOffset);
+      }
+    }
+    return OptionalLong.empty();
   }
 
   /**

@@ -22,6 +22,8 @@ final class SegmentVerifier implements Closeable {
 
   private static final int BUFFER_BYTES = 128 * 1024;
 
+  private final SegmentSnapshot log;
+  private final int index;
   private final LogView view;
   private final Segment segment;
   private final SegmentIndex offsets;
@@ -44,6 +46,8 @@ final class SegmentVerifier implements Closeable {
 
   private SegmentVerifier(
       SegmentSnapshot log, int index, SegmentReader reader, @Nullable UncachedFile uncached) {
+    this.log = log;
+    this.index = index;
     this.view = log.view();
     this.segment = reader.segment();
     this.offsets = reader.offsets();
@@ -88,7 +92,7 @@ final class SegmentVerifier implements Closeable {
   /** Returns the next batch, or null at the end of the segment or at a {@link #corruption}. */
   @Nullable BatchHeader next() throws IOException {
     if (position >= sizeBytes) {
-      if (nextOffset < endOffset && !mayBeCompacted()) {
+      if (log.isMissingRecordsAfter(index, nextOffset)) {
         corruption = corruption("offsets up to " + (endOffset - 1) + " are missing", false);
       }
       return null;
@@ -161,7 +165,9 @@ final class SegmentVerifier implements Closeable {
 
   private boolean isPlausible(long baseOffset) {
     return baseOffset == nextOffset
-        || (mayBeCompacted() && baseOffset > nextOffset && baseOffset < endOffset);
+        || (baseOffset > nextOffset
+            && baseOffset <= view.compaction().compactedOffset()
+            && baseOffset < endOffset);
   }
 
   /**

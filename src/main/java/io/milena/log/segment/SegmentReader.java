@@ -62,6 +62,56 @@ public record SegmentReader(
   }
 
   /**
+   * Returns the offset after the last batch that can be read, or the base offset if there is none.
+   */
+  public long nextOffset() throws IOException {
+    int entry = offsets.count() - 1;
+    while (entry >= 0 && !isWhereIndexed(entry)) {
+      entry--;
+    }
+    long nextOffset = segment.baseOffset();
+    BatchScanner scanner =
+        BatchScanner.headers(segment.channel(), entry < 0 ? 0 : offsets.position(entry), sizeBytes);
+    for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
+      nextOffset = batch.nextOffset();
+    }
+    return nextOffset;
+  }
+
+  /**
+   * Returns whether an index lists a batch in a range of offsets after the last batch of the file.
+   * The file has then lost its end, because compaction rewrites the indexes with the file. Both
+   * fields of an entry must point beyond the file, so that a corrupt field is not taken for a loss.
+   *
+   * @param fromOffset the start of the range, which no batch in the file reaches
+   * @param endOffset the base offset of the next segment
+   */
+  public boolean hasLostTail(long fromOffset, long endOffset) throws IOException {
+    if (isLastEntryWithin(offsets, fromOffset, endOffset)
+        && offsets.position(offsets.count() - 1) >= sizeBytes) {
+      return true;
+    }
+    if (!isLastEntryWithin(times, fromOffset, endOffset)) {
+      return false;
+    }
+    BatchScanner scanner = BatchScanner.headers(segment.channel(), 0, sizeBytes);
+    for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
+      if (batch.maxTimestamp() >= times.timestamp(times.count() - 1)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean isLastEntryWithin(SegmentIndex index, long fromOffset, long endOffset) {
+    if (index.count() == 0) {
+      return false;
+    }
+    long offset = segment.baseOffset() + index.relativeOffset(index.count() - 1);
+    return offset >= fromOffset && offset < endOffset;
+  }
+
+  /**
    * Returns whether the last entry of the time index, if there is one, has the timestamp of the
    * batch to which it points.
    */

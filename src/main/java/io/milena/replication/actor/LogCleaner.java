@@ -3,6 +3,7 @@ package io.milena.replication.actor;
 import io.milena.common.Clock;
 import io.milena.log.CleanableLog;
 import io.milena.log.compaction.ByteRateCompactionThrottle;
+import io.milena.log.scrub.LogScrub;
 import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
@@ -15,6 +16,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -72,6 +74,9 @@ final class LogCleaner {
 
     long restEndOffset;
     long restUntilNanos;
+
+    /** Whether the log awaits a repair, and is skipped until {@link #restUntilNanos}. */
+    boolean awaitsRepair;
   }
 
   private record Worker(Thread thread, ByteRateCompactionThrottle pace) {}
@@ -220,8 +225,9 @@ final class LogCleaner {
     }
     State state = state(handle);
     boolean resting =
-        Objects.equals(state.resting, config)
-            && state.restEndOffset == handle.view().log().logEndOffset()
+        (state.awaitsRepair
+                || (Objects.equals(state.resting, config)
+                    && state.restEndOffset == handle.view().log().logEndOffset()))
             && state.restUntilNanos - clock.monotonicNanos() > 0;
     return !state.claimed && !Objects.equals(state.failedConfig, config) && !resting;
   }
@@ -269,6 +275,7 @@ final class LogCleaner {
 
   private synchronized void rest(ReplicaHandle handle, ReplicaConfig config, long endOffset) {
     State state = state(handle);
+    state.awaitsRepair = false;
     state.resting = config;
     state.restEndOffset = endOffset;
     state.restUntilNanos = clock.monotonicNanos() + REST_NANOS;
@@ -277,6 +284,9 @@ final class LogCleaner {
   private boolean clean(Due due, ByteRateCompactionThrottle pace) throws InterruptedException {
     ReplicaHandle handle = due.handle();
     try {
+      if (awaitsRepair(handle)) {
+        return false;
+      }
       CleanableLog.Result result =
           due.log()
               .compact(
@@ -297,6 +307,36 @@ final class LogCleaner {
       onFailure(due, failure);
       return false;
     }
+  }
+
+  /**
+   * Starts a repair if the log has lost records that another replica may have. Compaction must wait
+   * for it, because the loss would afterwards look like one of compaction's own gaps.
+   */
+  private boolean awaitsRepair(ReplicaHandle handle) throws IOException, InterruptedException {
+    OptionalLong missing = LogScrub.snapshot(handle::onActor).firstMissingOffset();
+    if (missing.isEmpty()) {
+      return false;
+    }
+    if (!handle.hasOthers()) {
+      LOG.error(
+          "Partition {} has lost records at offset {}, and has no other replica to copy them from",
+          handle.partition(),
+          missing.getAsLong());
+      return false;
+    }
+    LOG.warn(
+        "Compaction of {} is postponed until the missing records at offset {} are repaired",
+        handle.partition(),
+        missing.getAsLong());
+    var _ = handle.onCorruptRead(missing.getAsLong());
+    synchronized (this) {
+      State state = state(handle);
+      state.awaitsRepair = true;
+      state.resting = null;
+      state.restUntilNanos = clock.monotonicNanos() + REST_NANOS;
+    }
+    return true;
   }
 
   private void onFailure(Due due, Exception failure) throws InterruptedException {

@@ -11,7 +11,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.milena.log.Batches;
 import io.milena.log.LogFixtures;
 import io.milena.log.LogLoader;
+import io.milena.log.SegmentSnapshot;
 import io.milena.log.recovery.OpenState;
+import io.milena.log.segment.CompactionState;
+import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.LogView;
 import java.io.IOException;
@@ -28,6 +31,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the cases of scrubbing and repair that {@link RepairSimulationTest} does not generate. */
 class LogScrubTest {
@@ -172,6 +177,80 @@ class LogScrubTest {
     corruptBatch(peer, 0); // This restores the bit.
     assertThat(local.scrub(sources)).containsExactly(RECOPYING);
     assertThat(local.failure.firstLostOffset()).isEqualTo(2);
+  }
+
+  /** Writes three sealed segments of 60 batches each, as if compacted up to an offset. */
+  private void writeCompactedSegments(long compactedOffset, long timestampStepMs) {
+    for (int i = 0; i < 180; i++) {
+      appendToBoth(LogFixtures.batch(1 + i * timestampStepMs, 1, 100), 1);
+      if (i % 60 == 59) {
+        local.log.roll(1);
+      }
+    }
+    local.log.updateCompaction(CompactionState.of(compactedOffset, 0, 0));
+    local.log.close();
+  }
+
+  private static void truncate(Path file, int sizeBytes) throws IOException {
+    Files.write(file, Arrays.copyOf(Files.readAllBytes(file), sizeBytes));
+  }
+
+  private void assertRecopiedFrom(long offset) throws Exception {
+    assertThat(new SegmentSnapshot(local.log).firstMissingOffset()).hasValue(offset);
+    assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
+    allowsRecopy = true;
+    assertThat(local.scrub(sources)).as("the evidence has remained").containsExactly(RECOPYING);
+    assertThat(local.failure.firstLostOffset()).isEqualTo(offset);
+  }
+
+  /** Only the time index shows the loss of the last batch, and only if the timestamps increase. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 20, 59})
+  void compactedSegmentThatIsShorterThanItsIndexIsRecopied(int batchesLeft) throws Exception {
+    writeCompactedSegments(180, batchesLeft == 59 ? 1 : 0);
+    truncate(indexFile(LogFiles.LOG), batchesLeft * BATCH_BYTES);
+    local.reopen(new OpenState(180, 0, true));
+    assertThatThrownBy(() -> local.log.view().read(batchesLeft, 1_000, 180, true))
+        .isInstanceOf(CorruptSegmentException.class);
+    assertRecopiedFrom(batchesLeft);
+  }
+
+  /** Removes the last ten batches of the first segment and rebuilds its indexes. */
+  private void compactEndOfFirstSegment() throws IOException {
+    truncate(indexFile(LogFiles.LOG), 50 * BATCH_BYTES);
+    Files.delete(indexFile(LogFiles.OFFSET_INDEX));
+    local.reopen(new OpenState(180, 0, true));
+  }
+
+  @Test
+  void gapThatEndsAfterTheCompactedOffsetIsRecopied() throws Exception {
+    writeCompactedSegments(90, 1);
+    Files.delete(LogFiles.file(root.resolve("local"), 60, LogFiles.LOG));
+    local.reopen(new OpenState(180, 0, true));
+    assertRecopiedFrom(60);
+  }
+
+  @Test
+  void corruptIndexEntryDoesNotMakeCompactionGapALoss() throws Exception {
+    allowsRecopy = true;
+    writeCompactedSegments(60, 1);
+    compactEndOfFirstSegment();
+    assertThat(new SegmentSnapshot(local.log).firstMissingOffset()).isEmpty();
+    assertThat(local.scrub(sources)).isEmpty();
+    Path offsets = indexFile(LogFiles.OFFSET_INDEX);
+    assertNoLossWithField(offsets, 8, 55);
+    assertNoLossWithField(offsets, 4, 55 * BATCH_BYTES);
+    assertNoLossWithField(indexFile(LogFiles.TIME_INDEX), 4, 55);
+  }
+
+  private void assertNoLossWithField(Path index, int bytesFromEnd, int value) throws Exception {
+    byte[] original = Files.readAllBytes(index);
+    byte[] corrupt = original.clone();
+    ByteBuffer.wrap(corrupt).putInt(corrupt.length - bytesFromEnd, value);
+    Files.write(index, corrupt);
+    local.reopen(new OpenState(180, 0, true));
+    assertThat(local.scrub(sources)).isSubsetOf(REPAIRED);
+    Files.write(index, original);
   }
 
   @Test

@@ -791,6 +791,39 @@ class LocalReplicasTest {
     assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(8);
   }
 
+  @Test
+  void logWithoutAMiddleSegmentIsRepairedInsteadOfCompacted() throws Exception {
+    for (int i = 0; i < 3; i++) {
+      appendSealedSegment();
+    }
+    caughtUp(0, 2);
+    awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 12);
+    restart(() -> Files.delete(LogFiles.file(directory.resolve("t-0"), 4, LogFiles.LOG)));
+    peer = (_, _, _, _, _) -> new VerifiedBatches(0, 12, 4, true, ByteBuffer.allocate(0));
+    apply(
+        new MetadataRecord.ReplicaSetChanged(set(0, List.of(1, 2), 2, 4, false)),
+        new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
+    awaitFollower();
+    ReplicaHandle replica = (ReplicaHandle) replicas.find(PARTITION);
+    LogConfig compacted = LogConfig.of(Map.of("cleanup.policy", "compact"));
+    replica.config(new ReplicaConfig(compacted, 1));
+    replica.onActor(log -> log.updateConfig(compacted));
+    LogCleaner cleaner =
+        new LogCleaner(
+            () -> List.of(replica),
+            new CleanerSettings(true, 1, Duration.ofHours(1), 1 << 20, 1e9),
+            Clock.system());
+
+    cleaner.start();
+    try {
+      awaitTrue(() -> replicas.scrubber().status().unrepaired() == 1);
+    } finally {
+      cleaner.stop();
+    }
+
+    assertThat(replica.view().log().compaction().compactedOffset()).isZero();
+  }
+
   /** Until then its view is OFFLINE, so a delayed offline report would not be corrected. */
   @Test
   void reopenedReplicaIsNotReportedAsUsableBeforeItsActorRuns() throws Exception {
