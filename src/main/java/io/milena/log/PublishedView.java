@@ -147,6 +147,9 @@ final class PublishedView implements LogView {
         // The next read will most likely continue from here.
         reader.segment().hints().add(Math.min(bound, endOffset(i)), limit);
       }
+      if (i < segments.length - 1) {
+        size = reader.presentBytes(first, size);
+      }
       if (budget != null && i < segments.length - 1 && size >= first.header().sizeBytes()) {
         size = reader.verifiedBytes(first, size, budget);
       }

@@ -12,7 +12,6 @@ import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.RepairOutcome;
 import io.milena.log.segment.Segment;
-import io.milena.log.segment.SegmentReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -186,7 +185,7 @@ final class SegmentRepair {
         corruption.position() == overwritten
             ? 0
             : Math.min(corruption.sizeBytes(), offer.bytes().remaining());
-    ByteBuffer stored = SegmentReader.readFully(segment.channel(), corruption.position(), bytes);
+    ByteBuffer stored = SegmentVerifier.storedBytes(segment, corruption.position(), bytes);
     int replaceable =
         isOffline
             ? RepairRules.replaceableBytesAfterRecovery(

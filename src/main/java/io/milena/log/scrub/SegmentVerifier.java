@@ -180,8 +180,7 @@ final class SegmentVerifier implements Closeable {
     long firstOffset = nextOffset;
     int end = sizeBytes;
     if (sizeBytes - position >= BatchLayout.HEADER_BYTES) {
-      ByteBuffer header =
-          SegmentReader.readFully(segment.channel(), position, BatchLayout.HEADER_BYTES);
+      ByteBuffer header = storedBytes(segment, position, BatchLayout.HEADER_BYTES);
       long storedOffset = BatchLayout.baseOffset(header, 0);
       firstOffset = isPlausible(storedOffset) ? storedOffset : nextOffset;
       end = nextValidPosition(BatchLayout.sizeBytes(header, 0));
@@ -197,6 +196,13 @@ final class SegmentVerifier implements Closeable {
         segment.file() + ": " + fault);
   }
 
+  /** Reads a corrupt range. Bytes that are missing because the file is too short are zero. */
+  static ByteBuffer storedBytes(Segment segment, int position, int bytes) throws IOException {
+    int present = Math.clamp(segment.channel().size() - position, 0, bytes);
+    ByteBuffer stored = SegmentReader.readFully(segment.channel(), position, present);
+    return present == bytes ? stored : ByteBuffer.allocate(bytes).put(stored).clear();
+  }
+
   /** Finds a valid batch after a corrupt one, using its length field or else the offset index. */
   private int nextValidPosition(int storedSize) throws IOException {
     if (storedSize >= BatchLayout.HEADER_BYTES && storedSize < sizeBytes - position) {
@@ -206,7 +212,10 @@ final class SegmentVerifier implements Closeable {
       }
     }
     int first = Math.max(0, offsets.floorByOffset(nextOffset - segment.baseOffset()));
-    for (int entry = first; entry < offsets.count(); entry++) {
+    long fileBytes = segment.channel().size();
+    for (int entry = first;
+        entry < offsets.count() && offsets.position(entry) < fileBytes;
+        entry++) {
       if (offsets.position(entry) > position && indexedBatch(entry) != null) {
         return offsets.position(entry);
       }

@@ -2,6 +2,7 @@ package io.milena.log.segment;
 
 import io.milena.log.batch.BatchHeader;
 import io.milena.log.batch.BatchLayout;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -85,6 +86,14 @@ public final class BatchScanner {
     if (fault != null || nextPosition >= end) {
       return null;
     }
+    try {
+      return readBatch();
+    } catch (EOFException e) {
+      return bad("the file is shorter than the expected " + end + " bytes");
+    }
+  }
+
+  private @Nullable BatchHeader readBatch() throws IOException {
     long left = end - nextPosition;
     if (left < BatchLayout.HEADER_BYTES) {
       return bad("only " + left + " bytes are left, less than a batch header");
@@ -178,8 +187,10 @@ public final class BatchScanner {
     long alignedEnd = (end + blockBytes - 1) & -blockBytes;
     buffer.clear().limit((int) Math.min(buffer.capacity(), alignedEnd - bufferPosition));
     while (bufferPosition + buffer.position() < from + bytes) {
-      if (channel.read(buffer, bufferPosition + buffer.position()) < 0) {
-        throw new IOException("the file ends before byte " + (from + bytes));
+      // A direct read returns a partial block only at the end of the file, and cannot continue.
+      if (buffer.position() % blockBytes != 0
+          || channel.read(buffer, bufferPosition + buffer.position()) < 0) {
+        throw new EOFException();
       }
     }
     buffer.flip();

@@ -213,6 +213,22 @@ public record SegmentReader(
   }
 
   /**
+   * Returns how much of a range the file still has, which is less if it was truncated externally.
+   * Sending more would fail in the middle of a response, and close the connection.
+   *
+   * @param first the batch at which the range starts
+   * @throws CorruptSegmentException if the file ends within the first batch
+   */
+  public int presentBytes(Located first, int bytes) throws IOException {
+    long present = segment.channel().size() - first.positionBytes();
+    if (present < first.header().sizeBytes()) {
+      throw new CorruptSegmentException(
+          segment, "the file ends within the batch at offset " + first.header().baseOffset());
+    }
+    return (int) Math.min(bytes, present);
+  }
+
+  /**
    * Verifies a range and returns the size of its valid prefix.
    *
    * @param first the batch at which the range starts

@@ -217,7 +217,14 @@ final class LeaderSession
       long offset = partition.logEndOffset;
       bytesLeft -= Math.min(bytes, view.log().availableBytes(offset, Long.MAX_VALUE));
       PartitionRead read =
-          new PartitionRead(view, offset, bytes, connection.isDiskSlow(), partition);
+          new PartitionRead(
+              view,
+              offset,
+              bytes,
+              connection.isDiskSlow(),
+              exchange.failedSends(),
+              new FailedSends.Key(follower, partition.topicId, partition.partition),
+              partition);
       partition.read = read;
       DiskTasks.run(read);
     }

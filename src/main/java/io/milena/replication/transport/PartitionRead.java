@@ -22,6 +22,8 @@ final class PartitionRead implements Runnable {
   final long offset;
   private final int maxBytes;
   private final boolean isDiskSlow;
+  private final FailedSends failedSends;
+  private final FailedSends.Key key;
   private final Runnable onDone;
 
   private @Nullable BaseRecords records;
@@ -35,11 +37,20 @@ final class PartitionRead implements Runnable {
    *     block the connection for all partitions.
    * @param onDone runs on the thread of the task when the result is available
    */
-  PartitionRead(ReplicaView view, long offset, int maxBytes, boolean isDiskSlow, Runnable onDone) {
+  PartitionRead(
+      ReplicaView view,
+      long offset,
+      int maxBytes,
+      boolean isDiskSlow,
+      FailedSends failedSends,
+      FailedSends.Key key,
+      Runnable onDone) {
     this.view = view;
     this.offset = offset;
     this.maxBytes = isDiskSlow ? Math.min(maxBytes, SLOW_DISK_BYTES_MAX) : maxBytes;
     this.isDiskSlow = isDiskSlow;
+    this.failedSends = failedSends;
+    this.key = key;
     this.onDone = onDone;
   }
 
@@ -48,14 +59,29 @@ final class PartitionRead implements Runnable {
     try {
       FileRegion region = view.log().read(offset, maxBytes, Long.MAX_VALUE, true);
       if (!region.isEmpty()) {
-        boolean isCopied = isDiskSlow || region.sizeInBytes() <= COPIED_BYTES_MAX;
-        records = isCopied ? RegionReader.read(region) : region;
+        boolean isCopied =
+            isDiskSlow || region.sizeInBytes() <= COPIED_BYTES_MAX || failedSends.contains(key);
+        records = isCopied ? copy(region) : failedSends.watch(key, region);
       }
     } catch (IOException | RuntimeException e) {
       failure = e;
     } finally {
       isDone = true;
       onDone.run();
+    }
+  }
+
+  /**
+   * Reads a region into memory. If that fails, only its first batch is read, so that the follower
+   * advances to the unreadable batch, which is then reported and repaired.
+   */
+  private BaseRecords copy(FileRegion region) throws IOException {
+    try {
+      BaseRecords all = RegionReader.read(region);
+      failedSends.remove(key);
+      return all;
+    } catch (IOException e) {
+      return RegionReader.read(view.log().read(offset, 1, Long.MAX_VALUE, true));
     }
   }
 

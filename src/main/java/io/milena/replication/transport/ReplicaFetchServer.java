@@ -43,6 +43,7 @@ public final class ReplicaFetchServer implements MetadataService.MetadataListene
   private final IntConsumer peerActivity;
   private final Clock clock;
   private final Set<LeaderSession> sessions = ConcurrentHashMap.newKeySet();
+  private final FailedSends failedSends = new FailedSends();
 
   /**
    * Creates the leader side.
@@ -97,6 +98,10 @@ public final class ReplicaFetchServer implements MetadataService.MetadataListene
 
   ReplicationThrottle throttle() {
     return throttle;
+  }
+
+  FailedSends failedSends() {
+    return failedSends;
   }
 
   Clock clock() {

@@ -253,11 +253,41 @@ class LogScrubTest {
     Files.write(index, original);
   }
 
+  /** The file ends at its start, between two batches, within a header or within the records. */
+  @ParameterizedTest
+  @ValueSource(doubles = {0, 30, 30.1, 30.9})
+  void segmentThatIsTruncatedWhileOpenIsRestoredInPlace(double batchesLeft) throws Exception {
+    appendToBoth(BATCH, 60);
+    local.log.roll(1);
+    Path file = local.files().firstKey();
+    byte[] original = Files.readAllBytes(file);
+    int sizeBytes = (int) (batchesLeft * BATCH_BYTES);
+    truncate(file, sizeBytes);
+    LogView view = local.log.view();
+    if (sizeBytes > 0) {
+      assertThat(view.read(0, original.length, 60, true).sizeInBytes()).isEqualTo(sizeBytes);
+    }
+    assertThatThrownBy(() -> view.read((long) batchesLeft, original.length, 60, true))
+        .isInstanceOf(CorruptSegmentException.class);
+
+    assertThat(local.scrubWith(sources).repairAt((long) batchesLeft)).isEqualTo(REPAIRED);
+    assertThat(file).hasBinaryContent(original);
+
+    truncate(file, sizeBytes);
+    assertThat(local.scrub(sources)).containsExactly(REPAIRED);
+    assertThat(file).hasBinaryContent(original);
+  }
+
+  private void makeFirstSegmentUnreadable() throws IOException {
+    Files.delete(local.files().firstKey());
+    new SegmentSnapshot(local.log).segment(0).channel().close();
+  }
+
   @Test
   void unreadableSegmentIsReported() throws Exception {
     appendToBoth(BATCH, 4);
     local.log.roll(1);
-    Files.write(local.files().firstKey(), new byte[0]);
+    makeFirstSegmentUnreadable();
     assertThatThrownBy(() -> local.scrub(sources))
         .isInstanceOfSatisfying(
             UnreadableSegmentException.class, e -> assertThat(e.nextOffset()).hasValue(4));
@@ -280,7 +310,7 @@ class LogScrubTest {
   @Test
   void truncationOfLaterSegmentDoesNotHideReadError() throws Exception {
     LogScrub scrub = scrubDuringTruncation();
-    Files.write(local.files().firstKey(), new byte[0]);
+    makeFirstSegmentUnreadable();
     assertThat(scrub.verifySegment(0, _ -> true)).hasValue(0);
     assertThatThrownBy(() -> scrub.verifySegment(0, _ -> true))
         .isInstanceOf(UnreadableSegmentException.class);

@@ -30,6 +30,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -424,6 +425,24 @@ class ExchangeTest {
     stuck.forEach(Runnable::run);
     assertAcknowledged(List.of(waiting));
     awaitEqual(1, 2, 3);
+  }
+
+  /** The size of an active segment is not checked, so sending fails as it does at a bad sector. */
+  @Test
+  void unreadableFileFailsOnlyItsPartition() throws IOException {
+    replica(2, 0).stepDown(1);
+    for (int i = 0; i < 4; i++) {
+      append(1, 0, 20_000);
+    }
+    Path file = directory.resolve("node-1/t-0/00000000000000000000.log");
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
+        LogCapture logged = LogCapture.of(LeaderSession.class)) {
+      channel.truncate(50_000);
+      replica(2, 0).follow(1, 1);
+      await("the error", () -> logged.contains("Failed to read t-0 at offset 2 for node 2"));
+    }
+    assertThat(replica(2, 0).view().log().logEndOffset()).isEqualTo(2);
+    assertAcknowledged(List.of(append(1, 1, 20_000)));
   }
 
   @Test
