@@ -731,6 +731,22 @@ class LocalReplicasTest {
   }
 
   @Test
+  void corruptionOfReplicaThatHasLeftTheNodeIsNotCounted() throws Exception {
+    appendFourBatches();
+    peer = (_, _, _, _, _) -> new VerifiedBatches(0, 4, 1, true, ByteBuffer.allocate(0));
+    recoverCorruptLog(set(0, List.of(1, 2), 2, 4, false));
+    awaitTrue(() -> replicas.scrubber().status().unrepaired() == 1);
+    ReplicaHandle replica = (ReplicaHandle) replicas.find(PARTITION);
+
+    int setId = setOfPartition().id();
+    int epoch = setOfPartition().leaderEpoch() + 1;
+    apply(new MetadataRecord.ReplicaSetChanged(set(setId, List.of(2), 2, epoch, true)));
+    awaitTrue(() -> !replica.isAttached());
+
+    assertThat(replicas.scrubber().status().unrepaired()).isZero();
+  }
+
+  @Test
   void recoveredLogOfTheLastInSyncReplicaIsRepairedWhileItLeads() throws Exception {
     byte[] original = appendFourBatches();
     peer = corruptInThirdBatch(original);

@@ -348,8 +348,9 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     return repairs;
   }
 
+  /** Leaves out replicas that have left the node, whose entries remain until their next retry. */
   synchronized int unrepaired() {
-    return unrepaired.size();
+    return (int) unrepaired.keySet().stream().filter(each -> each.replica().isAttached()).count();
   }
 
   /** Starts no further repairs. Threads are not interrupted, because that would close log files. */
