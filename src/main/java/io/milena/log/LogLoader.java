@@ -149,7 +149,7 @@ public final class LogLoader {
       // ignores the marker, has deleted segments.
       long expected = Math.max(marked.getAsLong(), state.logStartOffset());
       if (segments.firstKey() > expected) {
-        report.lostStartOffset = OptionalLong.of(expected);
+        report.firstMissingOffset = OptionalLong.of(expected);
       }
     }
     // A machine crash may have lost the leader epoch checkpoint. Rebuild it from the batches.
@@ -167,6 +167,11 @@ public final class LogLoader {
           Files.deleteIfExists(LogFiles.file(directory, offset, LogFiles.RESCAN));
         }
         updateMarker(marked);
+        long missing = report.firstMissingOffset.orElse(-1);
+        if (missing >= segments.firstKey()) {
+          // The gap must be found again if the node restarts before the repair.
+          LogFiles.requireRescan(directory, missing);
+        }
         return;
       } catch (CorruptSegmentException e) {
         if (whole && e.baseOffset() >= scanFrom) {
@@ -190,7 +195,7 @@ public final class LogLoader {
     try {
       if (marked.isEmpty() && segments.size() > 1) {
         FirstSegmentMarker.create(directory, first);
-      } else if (marked.orElse(first) < first && report.lostStartOffset.isEmpty()) {
+      } else if (marked.orElse(first) < first && report.firstMissingOffset.isEmpty()) {
         FirstSegmentMarker.advance(directory, first);
       }
     } catch (IOException e) {
@@ -226,7 +231,14 @@ public final class LogLoader {
       loadProducers(scanFrom);
     }
     epochs =
-        new RecoveryScan(segments, state, config, producers, savedEpochs, report)
+        new RecoveryScan(
+                segments,
+                state,
+                config,
+                compaction.compactedOffset(),
+                producers,
+                savedEpochs,
+                report)
             .run(scanFrom, checkedEnd);
     openActive();
     epochs = epochs.truncatedToEnd(logEndOffset).truncatedFromStart(logStartOffset);

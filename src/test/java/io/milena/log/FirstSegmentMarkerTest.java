@@ -59,7 +59,7 @@ class FirstSegmentMarkerTest {
     log.discard();
     PartitionLog.Opened opened = open(checkpointedStart);
     log = opened.log();
-    return opened.report().lostStartOffset();
+    return opened.report().firstMissingOffset();
   }
 
   private void deleteSegment(long baseOffset) throws IOException {

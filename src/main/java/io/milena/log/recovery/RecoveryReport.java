@@ -20,7 +20,8 @@ import org.apache.kafka.common.TopicPartition;
  * @param faults one sentence for each problem that was found and resolved
  * @param corruptRanges the ranges whose records were written but are lost; the log continues after
  *     them
- * @param lostStartOffset the offset at which the log should start, if its first segments are lost
+ * @param firstMissingOffset the start of a gap before the end of the log, if its first segments are
+ *     lost or if the end of a segment was never flushed
  */
 public record RecoveryReport(
     TopicPartition partition,
@@ -33,7 +34,7 @@ public record RecoveryReport(
     long durationNanos,
     List<String> faults,
     List<CorruptRange> corruptRanges,
-    OptionalLong lostStartOffset) {
+    OptionalLong firstMissingOffset) {
 
   public RecoveryReport {
     faults = List.copyOf(faults);
@@ -108,7 +109,7 @@ public record RecoveryReport(
     public int rebuiltIndexes;
     public final List<String> faults = new ArrayList<>();
     public final List<CorruptRange> corruptRanges = new ArrayList<>();
-    public OptionalLong lostStartOffset = OptionalLong.empty();
+    public OptionalLong firstMissingOffset = OptionalLong.empty();
 
     public RecoveryReport build(TopicPartition partition, int segments, long durationNanos) {
       return new RecoveryReport(
@@ -122,7 +123,7 @@ public record RecoveryReport(
           durationNanos,
           faults,
           corruptRanges,
-          lostStartOffset);
+          firstMissingOffset);
     }
   }
 }

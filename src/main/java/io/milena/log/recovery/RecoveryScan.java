@@ -22,21 +22,23 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.OptionalLong;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Validates every batch in a log's segments, after a crash or after corruption was detected.
  *
- * <p>Invalid data at the end of the log that was never flushed is a torn write, and is truncated.
- * Any other invalid data was once written completely and is therefore corruption. Only the affected
- * batch is lost (see {@link CorruptBatch}), and the log continues after it.
+ * <p>Invalid or missing data at the end of the log that was never flushed is a torn write, and is
+ * truncated. Any other invalid data was once written completely and is therefore corruption. Only
+ * the affected batch is lost (see {@link CorruptBatch}), and the log continues after it.
  */
 public final class RecoveryScan {
 
   private final NavigableMap<Long, Segment> segments;
   private final OpenState state;
   private final int indexIntervalBytes;
+  private final long compactedOffset;
   private final ProducerStates producers;
   private final RecoveryReport.Builder report;
   private LeaderEpochHistory epochs;
@@ -45,18 +47,21 @@ public final class RecoveryScan {
    * Creates a scan.
    *
    * @param segments the log's segments; the scan removes those that it deletes
+   * @param compactedOffset the offset up to which compaction may have left gaps
    * @param producers the producer state at the start of the scan
    */
   public RecoveryScan(
       NavigableMap<Long, Segment> segments,
       OpenState state,
       LogConfig config,
+      long compactedOffset,
       ProducerStates producers,
       LeaderEpochHistory epochs,
       RecoveryReport.Builder report) {
     this.segments = segments;
     this.state = state;
     this.indexIntervalBytes = config.indexIntervalBytes();
+    this.compactedOffset = compactedOffset;
     this.producers = producers;
     this.epochs = epochs;
     this.report = report;
@@ -94,11 +99,30 @@ public final class RecoveryScan {
       if (truncate) {
         report.truncatedBytes += sizeBytes - segment.sizeBytes();
         segment.trimFile();
+      } else if (hasLostUnflushedEnd(segment, nextOffset)) {
+        truncate = !hasValidLaterSegment(segment);
+        report.faults.add(segment.file().getFileName() + " ends early, at offset " + nextOffset);
+        if (!truncate && report.firstMissingOffset.isEmpty()) {
+          report.firstMissingOffset = OptionalLong.of(nextOffset);
+        }
       }
       segment.seal();
       segment.flushTransactions(); // The scan has rewritten entries below the recovery point.
     }
     return epochs;
+  }
+
+  /**
+   * Returns whether a segment ends before the next one begins, because the machine crashed before
+   * the segment was flushed. The file system can persist the creation of a file before the data of
+   * an older one, which then ends at a batch boundary and contains no invalid byte.
+   *
+   * @param nextOffset the offset after the segment's last batch
+   */
+  private boolean hasLostUnflushedEnd(Segment segment, long nextOffset) {
+    long explainedUpTo = Math.max(compactedOffset, state.logStartOffset());
+    return nextOffset >= state.recoveryPoint()
+        && offsetOfNext(segment) > Math.max(nextOffset, explainedUpTo);
   }
 
   /** Quarantines a segment that overlaps its predecessor, because it may hold other records. */

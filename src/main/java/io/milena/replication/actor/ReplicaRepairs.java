@@ -145,20 +145,18 @@ final class ReplicaRepairs {
     PartitionLog log = opened.log();
     List<RecoveryReport.CorruptRange> corruptions = opened.report().corruptRanges();
     Repair repair = repairs.get(handle);
-    OptionalLong lostStart = opened.report().lostStartOffset();
+    OptionalLong missing = opened.report().firstMissingOffset();
     if (repair != null && repair.source() == RepairSource.LEADER) {
-      long end =
-          log.truncateTo(Math.min(repair.firstLostOffset(), lostStart.orElse(Long.MAX_VALUE)));
+      long end = log.truncateTo(Math.min(repair.firstLostOffset(), missing.orElse(Long.MAX_VALUE)));
       rangesBefore(end, opened).forEach(range -> logCorruption(range, handle.partition()));
       LOG.info(
           "Repairing {} by copying its lost records from offset {} on", handle.partition(), end);
       return;
     }
     boolean mayBeElsewhere = handle.hasOthers() && repair == null;
-    if (lostStart.isPresent()) {
-      long from = lostStart.getAsLong();
-      String loss =
-          "it starts at offset " + log.logStartOffset() + ", but had records from " + from;
+    if (missing.isPresent()) {
+      long from = missing.getAsLong();
+      String loss = "records are missing at offset " + from;
       if (mayBeElsewhere) {
         throw LogFailedException.lostRecords(log.directory(), loss, from);
       }

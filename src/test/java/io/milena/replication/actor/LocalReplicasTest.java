@@ -802,7 +802,7 @@ class LocalReplicasTest {
     try (LogCapture logged = LogCapture.of(ReplicaRepairs.class)) {
       restartWithoutFirstSegment(set(0, List.of(1), 1, 4, false));
       awaitTrue(() -> hasRole(ReplicaRole.LEADER, 4));
-      assertThat(logged.contains("it starts at offset 4, but had records from 0")).isTrue();
+      assertThat(logged.contains("records are missing at offset 0")).isTrue();
     }
     assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(8);
   }
