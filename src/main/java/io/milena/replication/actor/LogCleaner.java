@@ -5,6 +5,7 @@ import io.milena.log.CleanableLog;
 import io.milena.log.compaction.ByteRateCompactionThrottle;
 import io.milena.log.scrub.LogScrub;
 import io.milena.log.segment.LogFailedException;
+import io.milena.log.segment.RepairOutcome;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -311,16 +313,17 @@ final class LogCleaner {
 
   /**
    * Starts a repair if the log has lost records that another replica may have. Compaction must wait
-   * for it, because the loss would afterwards look like one of compaction's own gaps.
+   * for it, because the loss would afterwards look like one of compaction's own gaps. It does not
+   * wait if no replica can provide the records, because the log would then grow without limit.
    */
   private boolean awaitsRepair(ReplicaHandle handle) throws IOException, InterruptedException {
     OptionalLong missing = LogScrub.snapshot(handle::onActor).firstMissingOffset();
     if (missing.isEmpty()) {
       return false;
     }
-    if (!handle.hasOthers()) {
+    if (!handle.hasOthers() || isUnrepairable(handle, missing.getAsLong())) {
       LOG.error(
-          "Partition {} has lost records at offset {}, and has no other replica to copy them from",
+          "Partition {} has lost records at offset {}, and no other replica can provide them",
           handle.partition(),
           missing.getAsLong());
       return false;
@@ -329,7 +332,6 @@ final class LogCleaner {
         "Compaction of {} is postponed until the missing records at offset {} are repaired",
         handle.partition(),
         missing.getAsLong());
-    var _ = handle.onCorruptRead(missing.getAsLong());
     synchronized (this) {
       State state = state(handle);
       state.awaitsRepair = true;
@@ -337,6 +339,19 @@ final class LogCleaner {
       state.restUntilNanos = clock.monotonicNanos() + REST_NANOS;
     }
     return true;
+  }
+
+  /** Attempts a repair, and returns whether it has failed although every replica was asked. */
+  private static boolean isUnrepairable(ReplicaHandle handle, long offset)
+      throws IOException, InterruptedException {
+    boolean wasFullyReplicated = handle.isFullyReplicated();
+    try {
+      return handle.repair(offset).toCompletableFuture().get() == RepairOutcome.UNREPAIRABLE
+          && wasFullyReplicated
+          && handle.isFullyReplicated();
+    } catch (ExecutionException failure) {
+      throw new IOException(failure.getCause());
+    }
   }
 
   private void onFailure(Due due, Exception failure) throws InterruptedException {

@@ -807,8 +807,10 @@ class LocalReplicasTest {
     assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(8);
   }
 
-  @Test
-  void logWithoutAMiddleSegmentIsRepairedInsteadOfCompacted() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void logWithoutAMiddleSegmentIsCompactedOnlyIfEveryReplicaLacksIt(boolean isEveryReplicaInSync)
+      throws Exception {
     for (int i = 0; i < 3; i++) {
       appendSealedSegment();
     }
@@ -816,8 +818,12 @@ class LocalReplicasTest {
     awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 12);
     restart(() -> Files.delete(LogFiles.file(directory.resolve("t-0"), 4, LogFiles.LOG)));
     peer = (_, _, _, _, _) -> new VerifiedBatches(0, 12, 4, true, ByteBuffer.allocate(0));
+    List<Integer> isr = List.of(1, 2);
+    List<Integer> assigned = isEveryReplicaInSync ? isr : List.of(1, 2, 3);
     apply(
-        new MetadataRecord.ReplicaSetChanged(set(0, List.of(1, 2), 2, 4, false)),
+        new MetadataRecord.ReplicaSetChanged(
+            new ReplicaSetImage(
+                0, assigned, List.of(), List.of(), 2, 4, isr, List.of(), List.of(), 4, false)),
         new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
     awaitFollower();
     ReplicaHandle replica = (ReplicaHandle) replicas.find(PARTITION);
@@ -830,14 +836,19 @@ class LocalReplicasTest {
             new CleanerSettings(true, 1, Duration.ofHours(1), 1 << 20, 1e9),
             Clock.system());
 
+    LogCapture logged = LogCapture.of(LogCleaner.class);
     cleaner.start();
     try {
-      awaitTrue(() -> replicas.scrubber().status().unrepaired() == 1);
+      awaitTrue(() ->
+          isEveryReplicaInSync
+              ? replica.view().log().compaction().compactedOffset() > 0
+              : logged.contains("Compaction of t-0 is postponed"));
     } finally {
       cleaner.stop();
+      logged.close();
     }
 
-    assertThat(replica.view().log().compaction().compactedOffset()).isZero();
+    assertThat(replicas.scrubber().status().corruptionsTotal()).isOne();
   }
 
   /** Until then its view is OFFLINE, so a delayed offline report would not be corrected. */

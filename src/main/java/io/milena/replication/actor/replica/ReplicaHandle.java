@@ -80,6 +80,7 @@ public final class ReplicaHandle implements Replica {
 
   private volatile boolean hasLog;
   private volatile boolean hasOthers;
+  private volatile boolean isFullyReplicated;
   private volatile @Nullable Repairs repairs;
   private volatile boolean diskFull;
   private volatile long leaderHighWatermark;
@@ -176,6 +177,16 @@ public final class ReplicaHandle implements Replica {
   /** Sets {@link #hasOthers()}. */
   public void hasOthers(boolean others) {
     hasOthers = others;
+  }
+
+  /** Returns whether all replicas of the partition are in the ISR. */
+  public boolean isFullyReplicated() {
+    return isFullyReplicated;
+  }
+
+  /** Sets {@link #isFullyReplicated()}. */
+  public void isFullyReplicated(boolean isFull) {
+    isFullyReplicated = isFull;
   }
 
   /** Repairs the corruption that readers of a replica find. */
