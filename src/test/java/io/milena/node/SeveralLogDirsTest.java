@@ -358,6 +358,36 @@ class SeveralLogDirsTest {
     }
   }
 
+  @Test
+  void lossIsNotAcceptedWhileAFailedDirectoryMayHaveTheLog() throws Exception {
+    Path three = root.resolve("three");
+    Map<String, String> settings = Map.of("log.dirs", one + "," + two + "," + three);
+    List<Integer> intact;
+    try (TestNode node = TestNode.start(data, settings);
+        Admin admin = node.admin()) {
+      create(admin, "t");
+      write(node, "t", 40);
+      allowUncleanElection(admin, new ConfigResource(ConfigResource.Type.TOPIC, "t"));
+      intact = partitionsIn(admin, "t", three);
+      assertThat(intact).isNotEmpty();
+    }
+    Files.move(two, root.resolve("replaced"));
+    Files.createDirectory(two);
+    Path failed = Files.move(three, root.resolve("failed"));
+    Files.createFile(three);
+    try (TestNode node = TestNode.start(data, settings);
+        Admin admin = node.admin()) {
+      create(admin, "later"); // By then the node has applied the reports of its offline replicas.
+      assertThat(placement(admin, "t")).doesNotContainKeys(intact.toArray(Integer[]::new));
+    }
+    Files.delete(three);
+    Files.move(failed, three);
+    try (TestNode node = TestNode.start(data, settings)) {
+      assertThat(read(node, new TopicPartition("t", intact.getFirst())))
+          .isEqualTo(expected(intact.getFirst(), 40));
+    }
+  }
+
   private static List<Integer> partitionsIn(Admin admin, String topic, Path directory)
       throws Exception {
     Map<Integer, String> placement = placement(admin, topic);

@@ -246,6 +246,11 @@ public final class LogDirectories {
     return lost;
   }
 
+  /** Returns whether a directory could not be used at startup, so that its logs are unknown. */
+  boolean hasFailedAtStart() {
+    return anyDeadAtStart;
+  }
+
   /**
    * Ends the startup phase and marks the directories as in use.
    *

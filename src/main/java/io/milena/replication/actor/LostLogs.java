@@ -63,7 +63,9 @@ final class LostLogs {
    */
   boolean release(ReplicaHandle handle, ReplicaSetImage set, ReplicaConfig config) {
     boolean losesRecords = isOnlyElectable(set);
-    if ((losesRecords && !config.allowsUncleanElection()) || !lost.remove(handle)) {
+    // The log may be intact in the directory that has failed.
+    boolean isLossAccepted = config.allowsUncleanElection() && !directories.hasFailedAtStart();
+    if ((losesRecords && !isLossAccepted) || !lost.remove(handle)) {
       return false;
     }
     if (losesRecords) {
@@ -89,11 +91,14 @@ final class LostLogs {
               + " {} were emptied, replaced or removed: {}{}. If a disk is not mounted, stop the"
               + " node, mount the disk and start the node again. To accept the loss of their"
               + " records, run 'bin/milena topics alter TOPIC --config"
-              + " unclean.leader.election.enable=true'. See docs/operations/replace-a-disk.md",
+              + " unclean.leader.election.enable=true'{}. See docs/operations/replace-a-disk.md",
           names.size(),
           directories.lost(),
           names.subList(0, Math.min(names.size(), NAMED_MAX)),
-          names.size() > NAMED_MAX ? " and others" : "");
+          names.size() > NAMED_MAX ? " and others" : "",
+          directories.hasFailedAtStart()
+              ? ", after repairing or removing the log directory that has failed"
+              : "");
     }
   }
 }
