@@ -47,9 +47,9 @@ public final class SecuritySetup {
         String remedy =
             hasJoined
                 ? "The CA of a cluster cannot be replaced: provide the original CA, or remove the"
-                      + " setting"
+                    + " setting"
                 : "The node has not joined a cluster yet: to use the new CA, empty the data"
-                      + " directory "
+                    + " directory "
                     + config.dataDirectory();
         throw StartupException.wrongConfiguration(
             "the CA in %s (%s) differs from this node's CA in %s. %s"
