@@ -110,8 +110,8 @@ public final class LeaderPlacement {
   }
 
   /**
-   * Returns the sets whose entity should move: deleted sets, and sets whose chosen leader is
-   * another node that can host entities. A set without an electable replica stays where it is.
+   * Returns the sets whose entity should move: deleted sets, and sets whose chosen leader does not
+   * lead them yet and can host entities. A set without an electable replica stays where it is.
    *
    * @param placed the sets hosted by each node that can host entities, by node ID
    * @param moving the sets that are already being moved
@@ -151,8 +151,11 @@ public final class LeaderPlacement {
       return false;
     }
     OptionalInt chosen = choose(image, setId);
-    return chosen.isPresent()
-        && chosen.getAsInt() != node
-        && nodesWithEntities.contains(chosen.getAsInt());
+    if (chosen.isPresent() && chosen.getAsInt() == node) {
+      // An entity claims leadership only when it starts. If the quorum has since elected another
+      // node, as it does for a short maintenance, the entity must be restarted on the same node.
+      return set.leader() != node && image.canLead(set.leader()) && mayReturn.test(setId);
+    }
+    return chosen.isPresent() && nodesWithEntities.contains(chosen.getAsInt());
   }
 }

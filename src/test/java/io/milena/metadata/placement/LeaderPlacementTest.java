@@ -151,9 +151,16 @@ class LeaderPlacementTest {
             LeaderPlacement.misplaced(
                 group.image(), Map.of(1, Set.of(set)), Set.of(), 10, _ -> true))
         .isEmpty();
-    assertThat(
-            LeaderPlacement.misplaced(
-                group.image(), Map.of(0, Set.of(set), 1, Set.of()), Set.of(), 10, _ -> true))
+  }
+
+  @Test
+  void anEntityThatStandsByOnThePreferredLeaderIsRestartedWhenLeadershipMayReturn() {
+    MetadataFixture group = preferredIsBack();
+    int set = group.setOf("t", 0).id();
+    Map<Integer, Set<Integer>> placed = Map.of(0, Set.of(set), 1, Set.of());
+    assertThat(LeaderPlacement.misplaced(group.image(), placed, Set.of(), 10, _ -> true))
+        .containsExactly(set);
+    assertThat(LeaderPlacement.misplaced(group.image(), placed, Set.of(), 10, _ -> false))
         .isEmpty();
   }
 
