@@ -164,7 +164,8 @@ class AuthenticationStateTest {
                   ApiKeys.API_VERSIONS.id,
                   ApiKeys.SASL_HANDSHAKE.id,
                   ApiKeys.SASL_AUTHENTICATE.id,
-                  PrivateApi.NODE_PROOF);
+                  PrivateApi.NODE_PROOF,
+                  PrivateApi.JOIN);
         }
         if (!isServed) {
           break;
