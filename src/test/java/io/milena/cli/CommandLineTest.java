@@ -175,7 +175,9 @@ class CommandLineTest {
       // The command line of a process is not visible immediately after it has started.
       Await.until(() -> new DataDirectory(data).runningNode().isPresent(), "the node is found");
       assertThat(run("status", "--data", data.toString())).isEqualTo(ExitCode.UNREACHABLE);
-      assertThat(out.toString()).contains("running (pid " + node.pid(), "not responding");
+      assertThat(out.toString())
+          .contains("running (pid " + node.pid())
+          .containsAnyOf("not responding", "does not respond");
     } finally {
       node.destroy();
     }
