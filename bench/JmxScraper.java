@@ -12,6 +12,7 @@ import javax.management.remote.JMXServiceURL;
 public final class JmxScraper {
 
   private static final Duration INTERVAL = Duration.ofSeconds(15);
+  private static final Duration SLEEP_STEP = Duration.ofMillis(100);
 
   public static void main(String[] arguments) throws Exception {
     JMXServiceURL url = new JMXServiceURL("service:jmx:rmi:///jndi/rmi://127.0.0.1:" + arguments[0] + "/jmxrmi");
@@ -29,7 +30,10 @@ public final class JmxScraper {
           // The topic of the previous workload has been deleted.
         }
       }
-      Thread.sleep(INTERVAL);
+      // The benchmark suspends this process together with its node. A single sleep would count that time, and scrape too often.
+      for (long step = 0; step < INTERVAL.dividedBy(SLEEP_STEP); step++) {
+        Thread.sleep(SLEEP_STEP);
+      }
     }
   }
 }
