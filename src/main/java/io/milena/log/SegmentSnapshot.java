@@ -4,8 +4,9 @@ import io.milena.log.segment.LogView;
 import io.milena.log.segment.Segment;
 import io.milena.log.segment.SegmentReader;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.OptionalLong;
+import java.util.List;
 
 /**
  * The segments of a log at one point in time. The snapshot is taken on the log's owner thread, and
@@ -87,17 +88,25 @@ public final class SegmentSnapshot {
   }
 
   /**
-   * Returns the first offset that is missing after a sealed segment, or empty if there is none.
-   * This reads only the end of each segment.
+   * Offsets whose records are lost.
+   *
+   * @param lastOffset the inclusive end
    */
-  public OptionalLong firstMissingOffset() throws IOException {
+  public record Gap(long firstOffset, long lastOffset) {}
+
+  /**
+   * Returns the offsets that are missing after sealed segments, in ascending order. This reads only
+   * the end of each segment.
+   */
+  public List<Gap> gaps() throws IOException {
+    List<Gap> gaps = new ArrayList<>();
     for (int index = indexOf(view.logStartOffset()); !isActive(index); index++) {
       long nextOffset = Math.max(reader(index).nextOffset(), view.logStartOffset());
       if (isMissingRecordsAfter(index, nextOffset)) {
-        return OptionalLong.of(nextOffset);
+        gaps.add(new Gap(nextOffset, endOffset(index) - 1));
       }
     }
-    return OptionalLong.empty();
+    return gaps;
   }
 
   /**

@@ -60,6 +60,11 @@ public record VerifiedBatches(
     }
   }
 
+  /** Returns whether the replica has no valid copy of an offset, if it was read from there. */
+  public boolean lacks(long offset) {
+    return logEndOffset <= offset || (corrupt && nextOffset <= offset);
+  }
+
   /** Returns the first valid batch that ends at or after an offset, unless that one is corrupt. */
   private static @Nullable BatchHeader firstBatch(SegmentVerifier verifier, long offset)
       throws IOException {

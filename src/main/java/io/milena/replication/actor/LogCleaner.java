@@ -2,10 +2,10 @@ package io.milena.replication.actor;
 
 import io.milena.common.Clock;
 import io.milena.log.CleanableLog;
+import io.milena.log.SegmentSnapshot.Gap;
 import io.milena.log.compaction.ByteRateCompactionThrottle;
 import io.milena.log.scrub.LogScrub;
 import io.milena.log.segment.LogFailedException;
-import io.milena.log.segment.RepairOutcome;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
@@ -17,9 +17,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -314,24 +312,31 @@ final class LogCleaner {
   /**
    * Starts a repair if the log has lost records that another replica may have. Compaction must wait
    * for it, because the loss would afterwards look like one of compaction's own gaps. It does not
-   * wait if no replica can provide the records, because the log would then grow without limit.
+   * wait if every replica lacks the records, because the log would then grow without limit.
    */
   private boolean awaitsRepair(ReplicaHandle handle) throws IOException, InterruptedException {
-    OptionalLong missing = LogScrub.snapshot(handle::onActor).firstMissingOffset();
-    if (missing.isEmpty()) {
+    List<Gap> gaps = LogScrub.snapshot(handle::onActor).gaps();
+    if (gaps.isEmpty()) {
       return false;
     }
-    if (!handle.hasOthers() || isUnrepairable(handle, missing.getAsLong())) {
-      LOG.error(
-          "Partition {} has lost records at offset {}, and no other replica can provide them",
-          handle.partition(),
-          missing.getAsLong());
+    if (handle.hasOthers()) {
+      // The attempt must end first, because it would not find the gap in a compacted log.
+      var _ = handle.repair(gaps.getFirst().firstOffset()).toCompletableFuture().join();
+    }
+    if (!handle.hasOthers() || gaps.stream().allMatch(gap -> othersLack(handle, gap))) {
+      for (Gap gap : gaps) {
+        LOG.error(
+            "Partition {} has lost the records at offsets {} to {}, and no other replica has them",
+            handle.partition(),
+            gap.firstOffset(),
+            gap.lastOffset());
+      }
       return false;
     }
     LOG.warn(
         "Compaction of {} is postponed until the missing records at offset {} are repaired",
         handle.partition(),
-        missing.getAsLong());
+        gaps.getFirst().firstOffset());
     synchronized (this) {
       State state = state(handle);
       state.awaitsRepair = true;
@@ -341,17 +346,9 @@ final class LogCleaner {
     return true;
   }
 
-  /** Attempts a repair, and returns whether it has failed although every replica was asked. */
-  private static boolean isUnrepairable(ReplicaHandle handle, long offset)
-      throws IOException, InterruptedException {
-    boolean wasFullyReplicated = handle.isFullyReplicated();
-    try {
-      return handle.repair(offset).toCompletableFuture().get() == RepairOutcome.UNREPAIRABLE
-          && wasFullyReplicated
-          && handle.isFullyReplicated();
-    } catch (ExecutionException failure) {
-      throw new IOException(failure.getCause());
-    }
+  /** Checks both ends, because another replica may have lost only a part of the same records. */
+  private static boolean othersLack(ReplicaHandle handle, Gap gap) {
+    return handle.othersLack(gap.firstOffset()) && handle.othersLack(gap.lastOffset());
   }
 
   private void onFailure(Due due, Exception failure) throws InterruptedException {

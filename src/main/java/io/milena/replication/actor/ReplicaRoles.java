@@ -62,7 +62,6 @@ final class ReplicaRoles {
    */
   void assign(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
     handle.hasOthers(set.replicas().size() > 1);
-    handle.isFullyReplicated(set.isr().containsAll(set.replicas()));
     if (isOfThisIncarnation(image)) {
       failures.compare(handle, set.offline().contains(nodeId));
     }

@@ -12,6 +12,7 @@ import io.milena.log.Batches;
 import io.milena.log.LogFixtures;
 import io.milena.log.LogLoader;
 import io.milena.log.SegmentSnapshot;
+import io.milena.log.SegmentSnapshot.Gap;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.CorruptSegmentException;
@@ -196,7 +197,9 @@ class LogScrubTest {
   }
 
   private void assertRecopiedFrom(long offset) throws Exception {
-    assertThat(new SegmentSnapshot(local.log).firstMissingOffset()).hasValue(offset);
+    assertThat(new SegmentSnapshot(local.log).gaps())
+        .extracting(Gap::firstOffset)
+        .containsExactly(offset);
     assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
     allowsRecopy = true;
     assertThat(local.scrub(sources)).as("the evidence has remained").containsExactly(RECOPYING);
@@ -235,7 +238,7 @@ class LogScrubTest {
     allowsRecopy = true;
     writeCompactedSegments(60, 1);
     compactEndOfFirstSegment();
-    assertThat(new SegmentSnapshot(local.log).firstMissingOffset()).isEmpty();
+    assertThat(new SegmentSnapshot(local.log).gaps()).isEmpty();
     assertThat(local.scrub(sources)).isEmpty();
     Path offsets = indexFile(LogFiles.OFFSET_INDEX);
     assertNoLossWithField(offsets, 8, 55);

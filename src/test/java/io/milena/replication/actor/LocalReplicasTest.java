@@ -74,6 +74,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that replicas are created, moved between sets and removed according to node 1's images. */
@@ -807,19 +808,36 @@ class LocalReplicasTest {
     assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(8);
   }
 
+  /** The leader lacks the same segment, so only the third replica could have it. */
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void logWithoutAMiddleSegmentIsCompactedOnlyIfEveryReplicaLacksIt(boolean isEveryReplicaInSync)
-      throws Exception {
+  @CsvSource({
+    "same gap, true",
+    "shorter log, true",
+    "intact, false",
+    "shorter gap, false",
+    "down, false"
+  })
+  void logWithoutAMiddleSegmentIsCompactedOnlyIfEveryReplicaLacksIt(
+      String third, boolean isCompacted) throws Exception {
     for (int i = 0; i < 3; i++) {
       appendSealedSegment();
     }
     caughtUp(0, 2);
     awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 12);
     restart(() -> Files.delete(LogFiles.file(directory.resolve("t-0"), 4, LogFiles.LOG)));
-    peer = (_, _, _, _, _) -> new VerifiedBatches(0, 12, 4, true, ByteBuffer.allocate(0));
-    List<Integer> isr = List.of(1, 2);
-    List<Integer> assigned = isEveryReplicaInSync ? isr : List.of(1, 2, 3);
+    ByteBuffer none = ByteBuffer.allocate(0);
+    peer =
+        (node, _, _, offset, _) ->
+            switch (node == 2 ? "same gap" : third) {
+              case "same gap" -> new VerifiedBatches(0, 12, offset, true, none);
+              case "shorter log" -> new VerifiedBatches(0, 4, 4, false, none);
+              case "shorter gap" ->
+                  new VerifiedBatches(0, 12, offset < 6 ? offset : 8, offset < 6, none);
+              case "intact" -> new VerifiedBatches(0, 12, 8, false, none);
+              default -> throw new IOException("node 3 is down");
+            };
+    List<Integer> assigned = List.of(1, 2, 3);
+    List<Integer> isr = third.equals("shorter log") ? List.of(1, 2) : assigned;
     apply(
         new MetadataRecord.ReplicaSetChanged(
             new ReplicaSetImage(
@@ -840,7 +858,7 @@ class LocalReplicasTest {
     cleaner.start();
     try {
       awaitTrue(() ->
-          isEveryReplicaInSync
+          isCompacted
               ? replica.view().log().compaction().compactedOffset() > 0
               : logged.contains("Compaction of t-0 is postponed"));
     } finally {

@@ -80,7 +80,6 @@ public final class ReplicaHandle implements Replica {
 
   private volatile boolean hasLog;
   private volatile boolean hasOthers;
-  private volatile boolean isFullyReplicated;
   private volatile @Nullable Repairs repairs;
   private volatile boolean diskFull;
   private volatile long leaderHighWatermark;
@@ -179,16 +178,6 @@ public final class ReplicaHandle implements Replica {
     hasOthers = others;
   }
 
-  /** Returns whether all replicas of the partition are in the ISR. */
-  public boolean isFullyReplicated() {
-    return isFullyReplicated;
-  }
-
-  /** Sets {@link #isFullyReplicated()}. */
-  public void isFullyReplicated(boolean isFull) {
-    isFullyReplicated = isFull;
-  }
-
   /** Repairs the corruption that readers of a replica find. */
   public interface Repairs {
     /** See {@link Replica#repair}. */
@@ -199,6 +188,9 @@ public final class ReplicaHandle implements Replica {
 
     /** See {@link Replica#hasUnrepairedCorruption}. */
     boolean hasUnrepaired(ReplicaHandle replica);
+
+    /** See {@link ReplicaHandle#othersLack}. */
+    boolean othersLack(ReplicaHandle replica, long offset);
   }
 
   /** Sets the receiver of corruption reports. */
@@ -330,6 +322,15 @@ public final class ReplicaHandle implements Replica {
   public boolean hasUnrepairedCorruption() {
     Repairs present = repairs;
     return present != null && present.hasUnrepaired(this);
+  }
+
+  /**
+   * Returns whether every other replica confirms that it has no valid copy of an offset. A replica
+   * that does not respond may have one. This method blocks on the other replicas.
+   */
+  public boolean othersLack(long offset) {
+    Repairs present = repairs;
+    return present != null && present.othersLack(this, offset);
   }
 
   @Override

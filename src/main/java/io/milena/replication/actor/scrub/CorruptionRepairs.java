@@ -117,6 +117,11 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
         && unrepaired.keySet().stream().anyMatch(each -> each.replica() == replica);
   }
 
+  @Override
+  public boolean othersLack(ReplicaHandle replica, long offset) {
+    return sourcesOf(replica, true).allLack(offset);
+  }
+
   /**
    * Runs the repair of a log that is not in service, and repeats it while an in-sync replica does
    * not respond.

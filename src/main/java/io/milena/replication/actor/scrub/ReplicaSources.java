@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The other replicas of a local replica, according to the metadata.
@@ -27,15 +28,37 @@ record ReplicaSources(
 
   @Override
   public List<Source> list() {
-    MetadataImage image = images.get();
-    TopicImage topic = image.topic(replica.topicId());
+    ReplicaSetImage set = set();
     ReplicaConfig config = replica.config();
-    int partition = replica.partition().partition();
-    if (topic == null || config == null || partition >= topic.partitions().size()) {
+    if (set == null || config == null) {
       return List.of();
     }
-    ReplicaSetImage set = image.replicaSetOf(topic.partitions().get(partition));
     return of(set, nodeId, isUrgent ? 1 : set.minInSyncReplicas(config.minInSyncReplicas()));
+  }
+
+  /** See {@link ReplicaHandle#othersLack}. Unlike {@link #list}, this includes offline replicas. */
+  boolean allLack(long offset) {
+    ReplicaSetImage set = set();
+    return set != null
+        && set.replicas().stream().allMatch(node -> node == nodeId || lacks(node, offset));
+  }
+
+  private boolean lacks(int node, long offset) {
+    try {
+      return read(node, offset, false).lacks(offset);
+    } catch (IOException unavailable) {
+      return false;
+    }
+  }
+
+  /** Returns null if the partition has been deleted. */
+  private @Nullable ReplicaSetImage set() {
+    MetadataImage image = images.get();
+    TopicImage topic = image.topic(replica.topicId());
+    int partition = replica.partition().partition();
+    return topic == null || partition >= topic.partitions().size()
+        ? null
+        : image.replicaSetOf(topic.partitions().get(partition));
   }
 
   /**
