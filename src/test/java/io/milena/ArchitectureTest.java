@@ -51,7 +51,7 @@ class ArchitectureTest {
 
   /** The code that runs only in the SQL server. */
   private static final String SQL_SERVER =
-      "io.milena.sql.[bridge|catalog|engine|flink|kafka|recovery|remote|server]";
+      "io.milena.sql.[bridge|catalog|embedded|engine|flink|kafka|recovery|remote|server]";
 
   /** The code that runs only in a Connect worker, or in a process with its class path. */
   private static final String WORKER =

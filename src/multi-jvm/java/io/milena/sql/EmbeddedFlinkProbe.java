@@ -1,6 +1,6 @@
 package io.milena.sql;
 
-import io.milena.sql.flink.EmbeddedFlink;
+import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.recovery.SyncingFileSystem;
 import java.lang.reflect.Field;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
-import io.milena.sql.flink.EmbeddedFlink;
+import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;

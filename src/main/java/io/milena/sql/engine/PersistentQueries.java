@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
-import io.milena.sql.flink.EmbeddedFlink;
+import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.flink.PlannedJob;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.kafka.Cluster;

@@ -2,7 +2,7 @@ package io.milena.sql.engine;
 
 import io.milena.sql.bridge.FlinkDialect;
 import io.milena.sql.catalog.TopicCatalog;
-import io.milena.sql.flink.EmbeddedFlink;
+import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.JobPlanner;
 import io.milena.sql.flink.Offsets;

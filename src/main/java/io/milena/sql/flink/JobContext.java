@@ -105,11 +105,13 @@ public final class JobContext {
     }
   }
 
-  void register() {
+  /** Makes this context available to the tasks of a job that runs in this process. */
+  public void register() {
     EMBEDDED.put(id, this);
   }
 
-  void unregister() {
+  /** Reverts {@link #register} when the job has ended or could not be submitted. */
+  public void unregister() {
     EMBEDDED.remove(id);
   }
 
@@ -123,11 +125,12 @@ public final class JobContext {
   }
 
   /** Returns the threads that have used this context, which include the sources and the sink. */
-  Set<Long> threadIds() {
+  public Set<Long> threadIds() {
     return threadIds;
   }
 
-  boolean isPersistent() {
+  /** Returns whether the job runs a persistent query rather than a client's query. */
+  public boolean isPersistent() {
     return skipped.isPersistent();
   }
 
@@ -153,7 +156,8 @@ public final class JobContext {
     return progress;
   }
 
-  JobReport report() {
+  /** Returns the progress of the tasks in this process, and the records that they skipped. */
+  public JobReport report() {
     return progress.report(
         skipped.count(), skippedInTables.stream().mapToLong(SkippedRecords::count).sum());
   }

@@ -1,4 +1,4 @@
-package io.milena.sql.flink;
+package io.milena.sql.embedded;
 
 import com.sun.management.ThreadMXBean;
 import io.milena.sql.kafka.StatementException;

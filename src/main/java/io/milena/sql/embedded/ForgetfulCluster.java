@@ -1,4 +1,4 @@
-package io.milena.sql.flink;
+package io.milena.sql.embedded;
 
 import java.time.Duration;
 import java.util.ServiceLoader;

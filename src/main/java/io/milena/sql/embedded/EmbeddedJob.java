@@ -1,5 +1,7 @@
-package io.milena.sql.flink;
+package io.milena.sql.embedded;
 
+import io.milena.sql.flink.JobContext;
+import io.milena.sql.flink.RunningJob;
 import io.milena.sql.recovery.JobReport;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,7 +1,14 @@
-package io.milena.sql.flink;
+package io.milena.sql.embedded;
 
 import io.milena.files.AtomicFileWriter;
 import io.milena.security.CertificateAuthority;
+import io.milena.sql.flink.JobContext;
+import io.milena.sql.flink.JobHost;
+import io.milena.sql.flink.JobPlanner;
+import io.milena.sql.flink.Offsets;
+import io.milena.sql.flink.PlannedJob;
+import io.milena.sql.flink.RunSettings;
+import io.milena.sql.flink.RunningJob;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.plan.Translation;
 import java.io.ByteArrayOutputStream;
