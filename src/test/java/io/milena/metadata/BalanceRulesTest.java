@@ -199,9 +199,7 @@ class BalanceRulesTest {
 
   @Test
   void theFormatOfThePreviousReleaseGetsNoBalanceRecords() {
-    MetadataImage image =
-        MetadataReplay.replay(
-            group.image(), new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, (short) 7));
+    MetadataImage image = imageInPreviousFormat();
     DecisionContext context = new DecisionContext(Map.of(), Uuid::randomUuid);
     for (MetadataCommand<?> command :
         List.of(
@@ -222,9 +220,7 @@ class BalanceRulesTest {
   void aReassignmentThatIsRunningWhenTheFormatIsRaisedCountsAsManual() {
     group.create(topic("orders", 2, 1));
     Uuid topicId = group.image().topic("orders").id();
-    MetadataImage image =
-        MetadataReplay.replay(
-            group.image(), new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, (short) 7));
+    MetadataImage image = imageInPreviousFormat();
     DecisionContext context = new DecisionContext(Map.of(), Uuid::randomUuid);
     for (MetadataCommand<?> command :
         List.of(
@@ -243,6 +239,12 @@ class BalanceRulesTest {
         .as("the planner cannot cancel the reassignment")
         .containsExactly(3);
     assertThat(image.balance().manualPartitions(topicId)).containsExactly(0);
+  }
+
+  /** Returns the current metadata with the format level of release 0.1.0. */
+  private MetadataImage imageInPreviousFormat() {
+    return MetadataReplay.replay(
+        group.image(), new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, (short) 7));
   }
 
   /** Applies the planned membership changes, and returns the voters after each. */
