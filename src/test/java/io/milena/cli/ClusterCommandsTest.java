@@ -40,11 +40,12 @@ class ClusterCommandsTest {
 
   @Test
   void unregisterProtectsRunningNodesAndOnlyCopies() throws Exception {
-    try (TestNode _ =
+    try (TestNode second =
         TestNode.start(
             directory.resolve("2"),
             Map.of("milena.cluster.join", node.bootstrap(), "node.id", "2"))) {
-      admin.createTopics(List.of(new NewTopic("single", Map.of(0, List.of(2))))).all().get();
+      TestNode.createTopics(
+          admin, List.of(node, second), List.of(new NewTopic("single", Map.of(0, List.of(2)))));
       assertThat(run(ExitCode.CONFLICT, "unregister", "2", "--force")).contains("it is running");
     }
     Await.until(() -> admin.describeCluster().nodes().get().size() == 1, "node 2 is fenced");

@@ -45,7 +45,7 @@ class MetadataMajorityTest {
               admin.describeMetadataQuorum().quorumInfo().get(60, TimeUnit.SECONDS).voters().size()
                   >= 3,
           "three voters");
-      admin.createTopics(List.of(new NewTopic("t", 1, (short) 3))).all().get(60, TimeUnit.SECONDS);
+      TestNode.createTopics(admin, nodes, List.of(new NewTopic("t", 1, (short) 3)));
     }
     nodes.removeLast().close();
     nodes.removeLast().close();

@@ -62,14 +62,13 @@ class AnyNodeTest {
     try (Admin admin = nodes.get(1).admin()) {
       Await.until(() -> admin.describeCluster().nodes().get().size() == 3, "three nodes are there");
       // A partition on each node alone, and one on the first two.
-      admin
-          .createTopics(
-              List.of(
-                  new NewTopic("single", Map.of(0, List.of(1), 1, List.of(2), 2, List.of(3))),
-                  new NewTopic("double", Map.of(0, List.of(1, 2))),
-                  new NewTopic("whole", Map.of(0, List.of(1), 1, List.of(2), 2, List.of(3)))))
-          .all()
-          .get(60, TimeUnit.SECONDS);
+      TestNode.createTopics(
+          admin,
+          nodes.values(),
+          List.of(
+              new NewTopic("single", Map.of(0, List.of(1), 1, List.of(2), 2, List.of(3))),
+              new NewTopic("double", Map.of(0, List.of(1, 2))),
+              new NewTopic("whole", Map.of(0, List.of(1), 1, List.of(2), 2, List.of(3)))));
     }
     for (HttpClients each : clients.values()) {
       Await.until(

@@ -63,24 +63,15 @@ class BrowsingTest {
     http = new HttpClients(node.http());
     admin = node.admin();
     Await.until(() -> admin.describeCluster().nodes().get().size() == 2, "both are there");
-    admin
-        .createTopics(
-            Stream.of(
-                    "mixed",
-                    "timed",
-                    "long",
-                    "dead",
-                    "origin",
-                    "encoded",
-                    "wide",
-                    "typed",
-                    "outcomes")
-                .map(name ->
-                    new NewTopic(name, Map.of(0, List.of(1), 1, List.of(2)))
-                        .configs(Map.of("retention.ms", "-1")))
-                .toList())
-        .all()
-        .get();
+    TestNode.createTopics(
+        admin,
+        List.of(node, other),
+        Stream.of(
+                "mixed", "timed", "long", "dead", "origin", "encoded", "wide", "typed", "outcomes")
+            .map(name ->
+                new NewTopic(name, Map.of(0, List.of(1), 1, List.of(2)))
+                    .configs(Map.of("retention.ms", "-1")))
+            .toList());
     producer = node.bytesProducer(Map.of("linger.ms", "0"));
   }
 

@@ -69,16 +69,12 @@ class JobsClusterTest {
     admit("ana");
     admit("bob");
     // A node that knows the topics also knows the earlier changes.
-    admin
-        .createTopics(
-            List.of(
-                new NewTopic("replies", Map.of(0, List.of(3, 2))),
-                new NewTopic("jobs", Map.of(0, List.of(2, 1, 3), 1, List.of(3, 2, 1)))))
-        .all()
-        .get();
-    Await.until(
-        () -> nodes.stream().allMatch(node -> node.knows("jobs") && node.knows("replies")),
-        "the topics");
+    TestNode.createTopics(
+        admin,
+        nodes,
+        List.of(
+            new NewTopic("replies", Map.of(0, List.of(3, 2))),
+            new NewTopic("jobs", Map.of(0, List.of(2, 1, 3), 1, List.of(3, 2, 1)))));
   }
 
   @AfterEach

@@ -64,12 +64,7 @@ class ChangedAddressesTest {
 
   private static Map<String, String> settings(String address, List<String> join) {
     return Map.of(
-        "listeners",
-        "PLAINTEXT://" + address,
-        "milena.cluster.join",
-        String.join(",", join),
-        "milena.cluster.session.timeout",
-        "10 s"); // long enough for a busy machine
+        "listeners", "PLAINTEXT://" + address, "milena.cluster.join", String.join(",", join));
   }
 
   /** Starts the nodes concurrently, because each one waits for a majority. */

@@ -119,7 +119,7 @@ class DeadDirectoryTest {
       }
       Await.until(
           () -> admin.describeCluster().nodes().get(60, TimeUnit.SECONDS).size() == 2, "two nodes");
-      admin.createTopics(List.of(new NewTopic(TOPIC, assignment))).all().get(60, TimeUnit.SECONDS);
+      TestNode.createTopics(admin, nodes.values(), List.of(new NewTopic(TOPIC, assignment)));
       write(producer, 400);
       Await.until(() -> isEverywhereInSync(admin), "all in sync");
       Path two = directory(2, "two");

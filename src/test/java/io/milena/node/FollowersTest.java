@@ -78,10 +78,8 @@ class FollowersTest {
   }
 
   private static void createTopic(Admin admin, String name, Integer... replicas) throws Exception {
-    admin
-        .createTopics(List.of(new NewTopic(name, Map.of(0, List.of(replicas)))))
-        .all()
-        .get(30, TimeUnit.SECONDS);
+    TestNode.createTopics(
+        admin, NODES.values(), List.of(new NewTopic(name, Map.of(0, List.of(replicas)))));
     awaitLeader(admin, name, replicas[0]);
   }
 

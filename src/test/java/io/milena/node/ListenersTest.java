@@ -62,14 +62,14 @@ class ListenersTest {
     second = node(2, first.node().kafkaAddresses().getLast().toString());
     Await.until(ListenersTest::areBothLive, "both nodes live");
     try (Admin admin = inside()) {
-      var created =
-          admin.createTopics(
-              List.of(
-                  new NewTopic(TOPIC, Map.of(0, List.of(2, 1), 1, List.of(1, 2))),
-                  new NewTopic("elsewhere", Map.of(0, List.of(2)))));
-      created.all().get(30, TimeUnit.SECONDS);
-      elsewhere = created.topicId("elsewhere").get();
+      TestNode.createTopics(
+          admin,
+          List.of(first, second),
+          List.of(
+              new NewTopic(TOPIC, Map.of(0, List.of(2, 1), 1, List.of(1, 2))),
+              new NewTopic("elsewhere", Map.of(0, List.of(2)))));
     }
+    elsewhere = first.image().topic("elsewhere").id();
   }
 
   private static boolean areBothLive() {

@@ -95,13 +95,12 @@ class LoadBalancedTest {
       Await.until(
           () -> admin.describeCluster().nodes().get(60, TimeUnit.SECONDS).size() == 3,
           "three live nodes");
-      admin
-          .createTopics(
-              List.of(
-                  new NewTopic("a", Map.of(0, List.of(1, 2, 3))),
-                  new NewTopic("b", Map.of(0, List.of(1, 3, 2)))))
-          .all()
-          .get(60, TimeUnit.SECONDS);
+      TestNode.createTopics(
+          admin,
+          nodes.values(),
+          List.of(
+              new NewTopic("a", Map.of(0, List.of(1, 2, 3))),
+              new NewTopic("b", Map.of(0, List.of(1, 3, 2)))));
 
       AtomicBoolean enough = new AtomicBoolean();
       Future<Integer> producing =
@@ -125,6 +124,7 @@ class LoadBalancedTest {
         LoadInfo.PlacedSet placed = load(3).placed().getFirst();
         assertThat(placed.preferredLeader()).isEqualTo(1);
         assertThat(placed.partitions()).isEqualTo(1);
+        TestNode.awaitSameMetadata(nodes.values());
         String moved = leader(admin, "a") == placed.placedLeader() ? "a" : "b";
         Await.until(
             () -> leader(admin, moved) == placed.placedLeader(),

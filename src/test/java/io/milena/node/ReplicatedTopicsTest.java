@@ -82,12 +82,9 @@ class ReplicatedTopicsTest {
     Await.until(() -> live().equals(Set.of(1, 2, 3)), "three live nodes");
     topic = test.getTestMethod().orElseThrow().getName();
     try (Admin admin = nodes.get(2).admin()) {
-      admin
-          .createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 3)))
-          .all()
-          .get(60, TimeUnit.SECONDS);
+      TestNode.createTopics(
+          admin, nodes.values(), List.of(new NewTopic(topic, PARTITIONS, (short) 3)));
     }
-    Await.until(() -> nodes.values().stream().allMatch(node -> node.knows(topic)), "the topic");
     // After an earlier test's restart, leadership must not move back during this test.
     Await.until(this::everyReplicaIsInSync, "every replica in sync");
     Await.until(
@@ -425,10 +422,8 @@ class ReplicatedTopicsTest {
   void partitionReassignedAwayAndBackSurvivesRestart() throws Exception {
     TopicPartition partition = new TopicPartition("wanderer", 0);
     try (Admin admin = nodes.get(2).admin()) {
-      admin
-          .createTopics(List.of(new NewTopic(partition.topic(), Map.of(0, List.of(1)))))
-          .all()
-          .get(60, TimeUnit.SECONDS);
+      TestNode.createTopics(
+          admin, nodes.values(), List.of(new NewTopic(partition.topic(), Map.of(0, List.of(1)))));
     }
     try (KafkaProducer<String, String> producer = producer()) {
       for (int i = 0; i < 100; i++) {

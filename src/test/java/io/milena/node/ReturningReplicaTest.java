@@ -67,8 +67,10 @@ class ReturningReplicaTest {
     admin = nodes.get(1).admin();
     producer = nodes.get(1).producer(Map.of("linger.ms", "0"));
     Await.until(() -> admin.describeCluster().nodes().get().size() == 3, "three live nodes");
-    admin.createTopics(TOPICS.stream().map(ReturningReplicaTest::compacted).toList()).all().get();
-    admin.createTopics(List.of(new NewTopic(GROWING, Map.of(0, List.of(1))))).all().get();
+    TestNode.createTopics(
+        admin, nodes.values(), TOPICS.stream().map(ReturningReplicaTest::compacted).toList());
+    TestNode.createTopics(
+        admin, nodes.values(), List.of(new NewTopic(GROWING, Map.of(0, List.of(1)))));
 
     Map<String, Long> missedOffsets = stopNodeThreeAndWrite();
     // That this wait ends shows that an absent replica does not stop tombstones from expiring.

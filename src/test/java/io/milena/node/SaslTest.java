@@ -346,7 +346,8 @@ class SaslTest {
     TestNode second = start("PLAIN", Map.of("milena.cluster.join", first.bootstrap()));
     try (Admin admin = admin(second, "PLAIN", plain("ana", "secret"))) {
       Await.until(() -> admin.describeCluster().nodes().get().size() == 2, "both nodes are there");
-      admin.createTopics(List.of(new NewTopic("t", 3, (short) 2))).all().get();
+      TestNode.createTopics(
+          admin, List.of(first, second), List.of(new NewTopic("t", 3, (short) 2)));
       Await.until(
           () ->
               admin

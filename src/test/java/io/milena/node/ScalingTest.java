@@ -73,7 +73,8 @@ class ScalingTest {
     try (Admin admin = survivor().admin();
         KafkaProducer<String, String> producer =
             survivor().producer(Map.of("metadata.max.age.ms", "500"))) {
-      admin.createTopics(List.of(new NewTopic("orders", PARTITIONS, (short) 2))).all().get();
+      TestNode.createTopics(
+          admin, nodes.values(), List.of(new NewTopic("orders", PARTITIONS, (short) 2)));
       IntStream.range(0, PRELOADED).forEach(_ -> send(producer, PAYLOAD));
       producer.flush();
       admin
@@ -204,8 +205,6 @@ class ScalingTest {
     settings.put("replica.rebalance.disk.max.percentage", "100");
     settings.put("milena.balance.interval", "500ms");
     settings.put("milena.balance.load", "false");
-    // A node must not be fenced because the machine is busy.
-    settings.put("milena.cluster.session.timeout", "10s");
     if (id == 1) {
       settings.put("milena.http", "127.0.0.1:0");
     }
@@ -266,11 +265,7 @@ class ScalingTest {
    * Waits until every node has applied what any node has applied, because the CLI uses any node.
    */
   private void awaitSameMetadata() {
-    long index =
-        nodes.values().stream().mapToLong(node -> node.image().appliedIndex()).max().orElseThrow();
-    Await.until(
-        () -> nodes.values().stream().allMatch(node -> node.image().appliedIndex() >= index),
-        "all nodes have the same metadata");
+    TestNode.awaitSameMetadata(nodes.values());
   }
 
   private boolean isSettled() {

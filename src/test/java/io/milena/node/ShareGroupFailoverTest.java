@@ -48,7 +48,7 @@ class ShareGroupFailoverTest {
         Await.until(
             () -> admin.describeMetadataQuorum().quorumInfo().get().voters().size() == 3,
             "three voters");
-        admin.createTopics(List.of(new NewTopic(NAME, 3, (short) 3))).all().get();
+        TestNode.createTopics(admin, nodes, List.of(new NewTopic(NAME, 3, (short) 3)));
         try (var producer = nodes.getFirst().producer(Map.of())) {
           for (int partition = 0; partition < 3; partition++) {
             producer.send(new ProducerRecord<>(NAME, partition, null, "old")).get();

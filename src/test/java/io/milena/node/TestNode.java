@@ -1,5 +1,7 @@
 package io.milena.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.node.settings.NodeConfig;
@@ -14,14 +16,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -32,6 +39,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * node uses free ports by default.
  */
 public final class TestNode implements AutoCloseable {
+
+  private static final int CREATE_ATTEMPTS = 3;
 
   private final Node node;
 
@@ -50,6 +59,8 @@ public final class TestNode implements AutoCloseable {
     overrides.put("akka.cluster.sharding.rebalance-interval", "1s");
     // Replicas stay where a test put them when a node joins or a disk fills up.
     overrides.put("auto.replica.rebalance.enable", "false");
+    // A node must not be fenced because the machine is busy. A node that stops is fenced at once.
+    overrides.put("milena.cluster.session.timeout", "10s");
     overrides.putAll(settings);
     return new TestNode(
         Node.start(
@@ -148,6 +159,55 @@ public final class TestNode implements AutoCloseable {
     }
     properties.putAll(settings);
     return properties;
+  }
+
+  /**
+   * Creates topics in a cluster, and waits until every node knows them, because a client may send
+   * its next request to any node.
+   *
+   * <p>A request that times out is retried. A busy machine can cause an election in the metadata
+   * quorum, which fails a forwarded command with a timeout and leaves its outcome unknown.
+   */
+  public static void createTopics(Admin admin, Collection<TestNode> nodes, List<NewTopic> topics)
+      throws ExecutionException, InterruptedException {
+    List<String> names = topics.stream().map(NewTopic::name).toList();
+    for (TestNode node : nodes) {
+      assertThat(names).as("the names of new topics").noneMatch(node::knows);
+    }
+    for (int attempt = 1; ; attempt++) {
+      try {
+        createMissingTopics(admin, topics);
+        break;
+      } catch (ExecutionException failure) {
+        if (attempt == CREATE_ATTEMPTS || !(failure.getCause() instanceof TimeoutException)) {
+          throw failure;
+        }
+      }
+    }
+    Await.until(
+        () -> nodes.stream().allMatch(node -> names.stream().allMatch(node::knows)),
+        "every node knows " + names);
+  }
+
+  private static void createMissingTopics(Admin admin, List<NewTopic> topics)
+      throws ExecutionException, InterruptedException {
+    for (KafkaFuture<Void> created : admin.createTopics(topics).values().values()) {
+      try {
+        created.get();
+      } catch (ExecutionException failure) {
+        if (!(failure.getCause() instanceof TopicExistsException)) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  /** Waits until every node has applied the metadata that any node has applied by now. */
+  public static void awaitSameMetadata(Collection<TestNode> nodes) {
+    long index = nodes.stream().mapToLong(node -> node.image().appliedIndex()).max().orElseThrow();
+    Await.until(
+        () -> nodes.stream().allMatch(node -> node.image().appliedIndex() >= index),
+        "all nodes have the same metadata");
   }
 
   /**

@@ -57,10 +57,8 @@ class TlsNodesTest {
     second = node(2, Map.of("milena.cluster.join", first.bootstrap()));
     try (Admin admin = Admin.create(client("admin"))) {
       Await.until(() -> liveNodes() == 2, "both nodes live");
-      admin
-          .createTopics(List.of(new NewTopic(TOPIC, 1, (short) 2)))
-          .all()
-          .get(60, TimeUnit.SECONDS);
+      TestNode.createTopics(
+          admin, List.of(first, second), List.of(new NewTopic(TOPIC, 1, (short) 2)));
     }
   }
 

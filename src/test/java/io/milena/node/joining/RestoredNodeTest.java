@@ -40,14 +40,13 @@ class RestoredNodeTest {
       start(id, "node-" + id);
     }
     try (Admin admin = nodes.get(1).admin()) {
-      admin
-          .createTopics(
-              List.of(
-                  new NewTopic("single", Map.of(0, List.of(3))),
-                  new NewTopic("replicated", Map.of(0, List.of(3, 2)))
-                      .configs(Map.of("min.insync.replicas", "2", "durability", "fsync"))))
-          .all()
-          .get();
+      TestNode.createTopics(
+          admin,
+          nodes.values(),
+          List.of(
+              new NewTopic("single", Map.of(0, List.of(3))),
+              new NewTopic("replicated", Map.of(0, List.of(3, 2)))
+                  .configs(Map.of("min.insync.replicas", "2", "durability", "fsync"))));
     }
     produce();
     nodes.remove(3).close();

@@ -424,8 +424,7 @@ class QueueOperationsTest {
   }
 
   private static void createTopic(NewTopic topic) throws Exception {
-    admin.createTopics(List.of(topic)).all().get();
-    Await.until(() -> first.knows(topic.name()) && second.knows(topic.name()), "the topic");
+    TestNode.createTopics(admin, List.of(first, second), List.of(topic));
   }
 
   private static String groups(int exitCode, String... arguments) {
