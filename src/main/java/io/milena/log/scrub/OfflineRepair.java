@@ -1,40 +1,63 @@
 package io.milena.log.scrub;
 
 import io.milena.log.PartitionLog;
+import io.milena.log.SegmentSnapshot;
 import io.milena.log.recovery.RecoveryReport.CorruptRange;
 import io.milena.log.segment.LogFailedException;
 import io.milena.log.segment.LogFiles;
 import io.milena.log.segment.RepairOutcome;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repairs the corrupt ranges that recovery has found, before the log is put into service.
+ * Repairs the corrupt ranges that recovery has found, or decides whether a log that has lost
+ * segment files may be copied again, before the log is put into service.
  *
  * <p>Recovery has built the producer state and the indexes without these ranges. The log must
  * therefore be discarded and opened again afterwards, which scans the repaired segments again. In
  * return, transactional batches can be restored too. One thread at a time may use an instance, and
- * no other thread may use the log.
+ * other threads may read the log only through {@link #snapshot}.
  */
 public final class OfflineRepair {
 
   private final PartitionLog log;
+  private final SegmentSnapshot snapshot;
   private final List<CorruptRange> ranges;
+
+  /** The offset from which the whole log must be copied again, or empty to repair the ranges. */
+  private final OptionalLong recopyOffset;
+
   private @Nullable LogFailedException failure;
 
+  private OfflineRepair(PartitionLog log, List<CorruptRange> ranges, OptionalLong recopyOffset) {
+    this.log = log;
+    this.snapshot = new SegmentSnapshot(log);
+    this.ranges = ranges;
+    this.recopyOffset = recopyOffset;
+  }
+
   /**
-   * Prepares a repair.
+   * Prepares the repair of corrupt ranges.
    *
    * @param ranges the ranges to repair, in offset order; must not be empty
    * @throws LogFailedException if the log cannot be marked for a rescan
    */
-  public OfflineRepair(PartitionLog log, List<CorruptRange> ranges) {
-    this.log = log;
-    this.ranges = ranges;
+  public static OfflineRepair ofRanges(PartitionLog log, List<CorruptRange> ranges) {
     requireRescan(log, ranges.getFirst());
+    return new OfflineRepair(log, ranges, OptionalLong.empty());
+  }
+
+  /**
+   * Prepares the repair of a log that has lost segment files, and must be copied again in full.
+   *
+   * @param firstLostOffset the first offset that may be lost; at most the log start offset
+   */
+  public static OfflineRepair ofMissingFiles(PartitionLog log, long firstLostOffset) {
+    return new OfflineRepair(log, List.of(), OptionalLong.of(firstLostOffset));
   }
 
   /**
@@ -53,34 +76,55 @@ public final class OfflineRepair {
   }
 
   /**
-   * Overwrites the ranges for which another replica has the batches. Blocks on the disk and on the
-   * other replicas.
+   * Overwrites the ranges for which another replica has the batches, or has another replica verify
+   * its log. Blocks on the disk and on the other replicas.
    *
    * @param listener is notified of each corruption, and of the attempt to repair it
-   * @return false if an in-sync replica did not respond, and the attempt should be repeated
+   * @return an {@linkplain RepairOutcome#isUnresolved unresolved} outcome if the log must stay
+   *     offline, and the attempt should be repeated. A corrupt range that no replica can provide is
+   *     no reason for that, because readers cannot skip it.
    * @throws LogFailedException if the log cannot be read or written
    */
-  public boolean attempt(RepairSources sources, BiConsumer<Corruption, RepairOutcome> listener)
+  public RepairOutcome attempt(
+      RepairSources sources, BiConsumer<Corruption, RepairOutcome> listener)
       throws InterruptedException {
-    LogScrub scrub = new LogScrub(this::run, sources, listener, true);
+    try {
+      return recopyOffset.isPresent()
+          ? new SegmentRepair(snapshot, 0, this::run, sources, listener, true)
+              .recopyLog(recopyOffset.getAsLong())
+          : repairRanges(new LogScrub(this::run, sources, listener, true));
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory(), "repairing it", e);
+    }
+  }
+
+  private RepairOutcome repairRanges(LogScrub scrub) throws IOException, InterruptedException {
     for (CorruptRange range : ranges) {
-      RepairOutcome outcome;
-      try {
-        outcome = scrub.repairAt(range.nextOffset() - 1);
-      } catch (IOException e) {
-        throw LogFailedException.of(log.directory(), "repairing " + range.file(), e);
-      }
+      RepairOutcome outcome = scrub.repairAt(range.nextOffset() - 1);
       if (outcome == RepairOutcome.RECOPYING) {
-        return true;
+        return outcome;
       }
       if (failure != null) {
         throw failure;
       }
       if (outcome == RepairOutcome.POSTPONED) {
-        return false;
+        return outcome;
       }
     }
-    return true;
+    return RepairOutcome.REPAIRED;
+  }
+
+  /**
+   * Returns the segments of the log, from which other replicas can repair their own corruption in
+   * the meantime. Any thread may read them.
+   */
+  public SegmentSnapshot snapshot() {
+    return snapshot;
+  }
+
+  /** Returns whether segment files are missing, and no replica has been verified as a source. */
+  public boolean lacksSource() {
+    return recopyOffset.isPresent() && failure == null;
   }
 
   /**

@@ -139,6 +139,25 @@ final class SegmentRepair {
     listener.accept(corruption, repair(corruption));
   }
 
+  /**
+   * Fails a log that has lost segment files, if another replica verifies its own log from the first
+   * offset that may be lost. The segment must be the first one.
+   */
+  RepairOutcome recopyLog(long firstLostOffset) throws IOException, InterruptedException {
+    Corruption corruption =
+        new Corruption(
+            0,
+            0,
+            firstLostOffset,
+            log.view().logEndOffset(),
+            false,
+            false,
+            "a segment file is missing in " + segment.file().getParent());
+    outcome = repair(corruption);
+    listener.accept(corruption, outcome);
+    return outcome;
+  }
+
   private Corruption inIndex(String description) {
     return new Corruption(
         0, 0, segment.baseOffset(), log.endOffset(index), false, true, description);
@@ -219,10 +238,11 @@ final class SegmentRepair {
       throws InterruptedException {
     // Recovery truncates at the first corruption in the segments that it scans, and a compacted
     // log may have to be copied from its start.
+    long scanned = log.segment(Math.min(index, log.indexOf(log.recoveryPoint()))).baseOffset();
     long offset =
         log.isCompacted() || offer.compactedOffset() > 0
             ? 0
-            : log.segment(Math.min(index, log.indexOf(log.recoveryPoint()))).baseOffset();
+            : Math.min(scanned, corruption.firstOffset());
     while (offset < offer.logEndOffset()) {
       VerifiedBatches verified = request(source, offset, false);
       if (verified != null && verified.corrupt()) {

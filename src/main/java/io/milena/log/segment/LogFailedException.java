@@ -138,7 +138,12 @@ public final class LogFailedException extends RuntimeException {
 
   /** Returns whether the log can be repaired on the same disk by copying the lost records again. */
   public boolean isRepairable() {
-    return kind == Kind.CORRUPT || getCause() instanceof MissingLogFileException;
+    return kind == Kind.CORRUPT || isFileMissing();
+  }
+
+  /** Returns whether a segment file was deleted or replaced while the log was open. */
+  public boolean isFileMissing() {
+    return getCause() instanceof MissingLogFileException;
   }
 
   /**

@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * Tracks the replicas of this node that have lost records, and repairs them without a restart. A
  * log may only be truncated at the corruption while its replica is offline (see {@link
  * OfflineReports}), because nothing relies on the replica then. The log is reopened and reported as
- * usable, and the replica catches up. Corrupt batches alone are no reason to truncate, because the
- * log may have the only valid copy of a later batch: an {@link OfflineRepair} decides that. This
- * class is thread-safe.
+ * usable, and the replica catches up. Corrupt batches or missing files alone are no reason to
+ * truncate, because the log may have the only valid copy of a later batch: an {@link OfflineRepair}
+ * decides that. This class is thread-safe.
  */
 final class ReplicaRepairs {
 
@@ -36,10 +36,24 @@ final class ReplicaRepairs {
    * @param firstLostOffset the offset from which the log is copied again, or {@code Long.MAX_VALUE}
    *     if there is none so far
    * @param source where the lost records come from, or null until that is known
-   * @param hasTriedInPlace whether an {@link OfflineRepair} has ended
+   * @param isFileMissing whether a segment file disappeared while the log was open
+   * @param hasEndedOffline whether an {@link OfflineRepair} has ended
    */
   private record Repair(
-      long firstLostOffset, @Nullable RepairSource source, boolean hasTriedInPlace) {}
+      long firstLostOffset,
+      @Nullable RepairSource source,
+      boolean isFileMissing,
+      boolean hasEndedOffline) {
+
+    Repair from(RepairSource newSource) {
+      return new Repair(firstLostOffset, newSource, isFileMissing, false);
+    }
+
+    /** Returns the offset at which a log is truncated if the leader is the source. */
+    long truncationOffset(PartitionLog.Opened opened) {
+      return Math.min(firstLostOffset, opened.report().firstMissingOffset().orElse(Long.MAX_VALUE));
+    }
+  }
 
   private final int nodeId;
   private final Map<ReplicaHandle, Repair> repairs = new ConcurrentHashMap<>();
@@ -54,7 +68,8 @@ final class ReplicaRepairs {
    */
   void onFailure(ReplicaHandle handle, Optional<LogFailedException> failure) {
     if (failure.isPresent() && handle.isRepairable(failure.get())) {
-      repairs.put(handle, new Repair(failure.get().firstLostOffset(), null, false));
+      LogFailedException cause = failure.get();
+      repairs.put(handle, new Repair(cause.firstLostOffset(), null, cause.isFileMissing(), false));
     } else {
       repairs.remove(handle);
     }
@@ -62,7 +77,7 @@ final class ReplicaRepairs {
 
   /** Registers a repair for an offline replica that may replace its lost log by an empty one. */
   void onLogLost(ReplicaHandle handle) {
-    repairs.put(handle, new Repair(0, null, false));
+    repairs.put(handle, new Repair(0, null, false, false));
   }
 
   /**
@@ -77,7 +92,7 @@ final class ReplicaRepairs {
     return repair != null
         && repair.source() == null
         && source != RepairSource.AWAITED
-        && repairs.replace(handle, repair, new Repair(repair.firstLostOffset(), source, false));
+        && repairs.replace(handle, repair, repair.from(source));
   }
 
   /**
@@ -109,11 +124,17 @@ final class ReplicaRepairs {
    */
   @Nullable OfflineRepair offlineRepair(ReplicaHandle handle, PartitionLog.Opened opened) {
     Repair repair = repairs.get(handle);
-    if (repair == null || repair.source() != RepairSource.LEADER || repair.hasTriedInPlace()) {
+    if (repair == null || repair.source() != RepairSource.LEADER || repair.hasEndedOffline()) {
       return null;
     }
+    PartitionLog log = opened.log();
+    long offset = repair.truncationOffset(opened);
+    boolean lacksFiles = repair.isFileMissing() || offset < log.logStartOffset();
+    if (lacksFiles && log.logStartOffset() < log.logEndOffset()) {
+      return OfflineRepair.ofMissingFiles(log, offset);
+    }
     List<RecoveryReport.CorruptRange> ranges = rangesBefore(repair.firstLostOffset(), opened);
-    return ranges.isEmpty() ? null : new OfflineRepair(opened.log(), ranges);
+    return ranges.isEmpty() ? null : OfflineRepair.ofRanges(log, ranges);
   }
 
   /** Records the result of an {@link #offlineRepair}. The caller must then reopen the log. */
@@ -123,7 +144,8 @@ final class ReplicaRepairs {
         (_, repair) ->
             new Repair(
                 Math.min(repair.firstLostOffset(), ended.truncationOffset()),
-                repair.source(),
+                ended.lacksSource() ? RepairSource.NONE : repair.source(),
+                repair.isFileMissing(),
                 true));
   }
 
@@ -147,7 +169,7 @@ final class ReplicaRepairs {
     Repair repair = repairs.get(handle);
     OptionalLong missing = opened.report().firstMissingOffset();
     if (repair != null && repair.source() == RepairSource.LEADER) {
-      long end = log.truncateTo(Math.min(repair.firstLostOffset(), missing.orElse(Long.MAX_VALUE)));
+      long end = log.truncateTo(repair.truncationOffset(opened));
       rangesBefore(end, opened).forEach(range -> logCorruption(range, handle.partition()));
       LOG.info(
           "Repairing {} by copying its lost records from offset {} on", handle.partition(), end);

@@ -180,6 +180,32 @@ class LogScrubTest {
     assertThat(local.failure.firstLostOffset()).isEqualTo(2);
   }
 
+  /** A copy would stop at the corrupt batch, even if the local log does not have that batch. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 5})
+  void logWithoutItsFirstSegmentIsRecopiedOnlyFromValidSource(int corruptOffset) throws Exception {
+    allowsRecopy = true;
+    for (int i = 0; i < 6; i++) {
+      appendToBoth(BATCH, 1);
+      peer.log.roll(1);
+      if (i % 2 == 1) {
+        local.log.roll(1);
+      }
+    }
+    Files.delete(LogFiles.file(root.resolve("local"), 0, LogFiles.LOG));
+    local.recover();
+    OfflineRepair repair = OfflineRepair.ofMissingFiles(local.log, 0);
+    Path corrupt = LogFiles.file(root.resolve("peer"), corruptOffset, LogFiles.LOG);
+
+    flipBit(corrupt, BATCH_BYTES - 1);
+    assertThat(repair.attempt(sources, (_, _) -> {})).isEqualTo(UNREPAIRABLE);
+    assertThat(repair.truncationOffset()).isEqualTo(Long.MAX_VALUE);
+
+    flipBit(corrupt, BATCH_BYTES - 1); // This restores the bit.
+    assertThat(repair.attempt(sources, (_, _) -> {})).isEqualTo(RECOPYING);
+    assertThat(repair.truncationOffset()).isZero();
+  }
+
   /** Writes three sealed segments of 60 batches each, as if compacted up to an offset. */
   private void writeCompactedSegments(long compactedOffset, long timestampStepMs) {
     for (int i = 0; i < 180; i++) {
@@ -387,8 +413,8 @@ class LogScrubTest {
   /** Recovers the local log, and repairs it. Returns the offset at which it must be truncated. */
   private long repairOffline() throws InterruptedException {
     local.recover();
-    OfflineRepair repair = new OfflineRepair(local.log, local.corruptRanges);
-    assertThat(repair.attempt(sources, (_, _) -> {})).isTrue();
+    OfflineRepair repair = OfflineRepair.ofRanges(local.log, local.corruptRanges);
+    assertThat(repair.attempt(sources, (_, _) -> {})).isIn(REPAIRED, RECOPYING);
     // With this state, only the repair's marker file makes recovery scan the log.
     local.reopen(new OpenState(local.log.logEndOffset(), 0, false));
     return repair.truncationOffset();

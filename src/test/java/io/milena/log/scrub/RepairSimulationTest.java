@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * compacted or diverged, and repairs them while sources fail, responses are corrupted and writes
  * are torn. No valid byte may ever change, and a replica may only be copied again from a valid one.
  * Without compaction, replicas that are corrupt in different batches must all be restored in place.
+ * A replica that has lost segment files may be discarded only if its source is entirely valid.
  */
 class RepairSimulationTest {
 
@@ -116,6 +117,9 @@ class RepairSimulationTest {
       }
       for (int i = 0; i < STEPS; i++) {
         step(random.nextInt(replicas.size()));
+        if (random.nextInt(4) == 0) {
+          recopyAll(random.nextInt(replicas.size()));
+        }
       }
       hasFaults = false;
       boolean isProgressing = true;
@@ -283,6 +287,16 @@ class RepairSimulationTest {
         recopy(number);
       }
       return List.copyOf(replica.outcomes);
+    }
+
+    /** Decides whether a replica could be discarded if it had lost a file, but leaves it intact. */
+    private void recopyAll(int number) throws Exception {
+      OfflineRepair repair = OfflineRepair.ofMissingFiles(replicas.get(number).log, 0);
+      RepairOutcome outcome = repair.attempt(sourcesOf(number), (_, _) -> {});
+      assertThat(repair.lacksSource()).isEqualTo(outcome.isUnresolved());
+      if (!repair.lacksSource()) {
+        assertThat(isOriginal(sourceOfRecopy(number))).as("the source is valid").isTrue();
+      }
     }
 
     /** Checks that the source has all records that the replica would lose, and restores them. */

@@ -798,6 +798,77 @@ class LocalReplicasTest {
     assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isZero();
   }
 
+  /** Loses the first of two segments, and waits until the leader has reported a corrupt log. */
+  private void loseFirstSegmentWithCorruptLeader(boolean isRunning) throws Exception {
+    CompletableFuture<Void> verified = new CompletableFuture<>();
+    peer =
+        (_, _, _, offset, _) -> {
+          if (offset == 4) {
+            verified.complete(null);
+          }
+          return new VerifiedBatches(0, 8, offset < 4 ? 4 : 6, offset >= 4, ByteBuffer.allocate(0));
+        };
+    if (isRunning) {
+      appendSealedSegment();
+      appendFourBatches();
+      keepsIsr = true;
+      deciding = true;
+      replicas.reportOffline();
+      Files.delete(directory.resolve(LOG_FILE));
+      replicas.maintenance().maintain();
+    } else {
+      restartWithoutFirstSegment(set(0, List.of(1, 2), 2, 4, false));
+    }
+    awaitTrue(verified::isDone);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void replicaWithoutASegmentFileKeepsAndServesItsRecordsUntilTheLeaderIsValid(boolean isRunning)
+      throws Exception {
+    loseFirstSegmentWithCorruptLeader(isRunning);
+
+    assertThat(setOfPartition().offline()).containsExactly(NODE);
+    VerifiedBatches forLeader = replicas.readForPeer(TOPIC, PARTITION, 6, true);
+    assertThat(forLeader.nextOffset()).isEqualTo(8);
+    assertThat(forLeader.bytes().hasRemaining()).isTrue();
+
+    peer = (_, _, _, _, _) -> new VerifiedBatches(0, 8, 8, false, ByteBuffer.allocate(0));
+    awaitFollower();
+    assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isZero();
+  }
+
+  @Test
+  void replicaThatWaitsForAValidLeaderCanBeDeleted() throws Exception {
+    loseFirstSegmentWithCorruptLeader(false);
+    apply(new MetadataRecord.TopicDeleted(TOPIC));
+    awaitTrue(() -> !Files.exists(directory.resolve("t-0")));
+  }
+
+  @Test
+  void replicaThatWaitsForAValidLeaderKeepsItsRecordsIfNoOtherReplicaRemains() throws Exception {
+    loseFirstSegmentWithCorruptLeader(false);
+    ReplicaSetImage set = setOfPartition();
+    List<Integer> self = List.of(NODE);
+    apply(
+        new MetadataRecord.ReplicaSetChanged(
+            new ReplicaSetImage(
+                set.id(),
+                self,
+                List.of(),
+                List.of(),
+                ReplicaSetImage.NO_LEADER,
+                set.leaderEpoch() + 1,
+                self,
+                List.of(),
+                List.of(),
+                set.leaderEpoch() + 1,
+                true,
+                self)));
+    awaitTrue(() -> replicas.find(PARTITION).view().role() != ReplicaRole.OFFLINE);
+    assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(8);
+  }
+
   @Test
   void onlyReplicaWithoutItsFirstSegmentLogsTheLossAndKeepsTheRest() throws Exception {
     try (LogCapture logged = LogCapture.of(ReplicaRepairs.class)) {

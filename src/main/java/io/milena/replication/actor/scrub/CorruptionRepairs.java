@@ -1,6 +1,7 @@
 package io.milena.replication.actor.scrub;
 
 import io.milena.common.Clock;
+import io.milena.log.SegmentSnapshot;
 import io.milena.log.compaction.CompactionThrottle;
 import io.milena.log.scrub.Corruption;
 import io.milena.log.scrub.LogScrub;
@@ -8,19 +9,25 @@ import io.milena.log.scrub.OfflineRepair;
 import io.milena.log.scrub.VerifiedBatches;
 import io.milena.log.segment.RepairOutcome;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.placement.RepairSource;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,6 +76,9 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   private final ScheduledThreadPoolExecutor threads =
       new ScheduledThreadPoolExecutor(
           THREADS, Thread.ofPlatform().daemon().name("milena-repair-", 0).factory());
+
+  /** The logs that an {@link OfflineRepair} holds open. */
+  private final Map<ReplicaHandle, SegmentSnapshot> offlineLogs = new ConcurrentHashMap<>();
 
   /** The requests that are in progress or have failed. Guarded by this, like the next fields. */
   private final Map<Request, Attempt> attempts = new HashMap<>();
@@ -123,44 +133,94 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   }
 
   /**
-   * Runs the repair of a log that is not in service, and repeats it while an in-sync replica does
-   * not respond.
+   * Runs the repair of a log that is not in service, and repeats it until it has ended, or until
+   * there is no replica left to wait for.
    *
    * @return a stage that completes when the repair has ended, unless this instance is stopped first
    */
   public CompletionStage<Void> repairOffline(ReplicaHandle replica, OfflineRepair repair) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    schedule(() -> attemptOffline(replica, repair, done, true), Duration.ZERO);
-    return done;
+    OfflineAttempts offline = new OfflineAttempts(replica, repair);
+    offlineLogs.put(replica, repair.snapshot());
+    schedule(offline, Duration.ZERO);
+    return offline.done.whenComplete((_, _) -> offlineLogs.remove(replica));
   }
 
-  private void attemptOffline(
-      ReplicaHandle replica, OfflineRepair repair, CompletableFuture<Void> done, boolean isFirst) {
-    try {
-      boolean hasEnded =
-          repair.attempt(
-              sourcesOf(replica, true),
-              (corruption, outcome) -> {
-                // Corruption that remains is tracked once the replica is in service.
-                if (!outcome.isUnresolved()) {
-                  onCorruption(replica, corruption, outcome);
-                }
-              });
-      if (hasEnded) {
-        done.complete(null);
-        return;
+  /** The attempts of an {@link OfflineRepair}, of which each schedules the next. */
+  private final class OfflineAttempts implements Runnable {
+    final CompletableFuture<Void> done = new CompletableFuture<>();
+
+    private final ReplicaHandle replica;
+    private final OfflineRepair repair;
+    private final Set<RepairOutcome> logged = EnumSet.noneOf(RepairOutcome.class);
+
+    /** The replica set in which the last attempt has found no valid source, or null. */
+    private @Nullable ReplicaSetImage withoutSource;
+
+    private Duration backoff = OFFLINE_RETRY;
+    private long retryAtNanos;
+
+    OfflineAttempts(ReplicaHandle replica, OfflineRepair repair) {
+      this.replica = replica;
+      this.repair = repair;
+    }
+
+    @Override
+    public void run() {
+      try {
+        if (hasEnded()) {
+          done.complete(null);
+        } else {
+          schedule(this, OFFLINE_RETRY);
+        }
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+      } catch (RuntimeException failure) {
+        done.completeExceptionally(failure);
       }
-      if (isFirst) {
+    }
+
+    private boolean hasEnded() throws InterruptedException {
+      ReplicaSetImage set = ReplicaSources.setOf(replica, images.get());
+      if (set == null
+          || !set.replicas().contains(nodeId)
+          || RepairSource.of(set, nodeId) == RepairSource.NONE) {
+        return true;
+      }
+      if (set.equals(withoutSource) && clock.monotonicNanos() - retryAtNanos < 0) {
+        return false; // An attempt can make the leader read its whole log.
+      }
+      RepairOutcome outcome = repair.attempt(sourcesOf(replica, true), this::onResolved);
+      withoutSource = outcome == RepairOutcome.UNREPAIRABLE ? set : null;
+      if (withoutSource != null) {
+        retryAtNanos = clock.monotonicNanos() + backoff.toNanos();
+        backoff = doubled(backoff);
+      }
+      if (outcome.isUnresolved() && logged.add(outcome)) {
+        logDelay(outcome);
+      }
+      return !outcome.isUnresolved();
+    }
+
+    /** Corruption that remains is tracked once the replica is in service. */
+    private void onResolved(Corruption corruption, RepairOutcome outcome) {
+      if (!outcome.isUnresolved()) {
+        onCorruption(replica, corruption, outcome);
+      }
+    }
+
+    private void logDelay(RepairOutcome outcome) {
+      if (outcome == RepairOutcome.POSTPONED) {
         LOG.warn(
             "Replica {} stays offline until its corruption can be repaired: an in-sync replica is"
                 + " unavailable or runs a release before 0.2.0",
             replica.partition());
+      } else {
+        LOG.error(
+            "Replica {} has lost a segment file, and stays offline until a leader has a valid log"
+                + " to copy. Its remaining records are kept, and the repair is retried. See"
+                + " docs/operations/scrubbing.md",
+            replica.partition());
       }
-      schedule(() -> attemptOffline(replica, repair, done, false), OFFLINE_RETRY);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException failure) {
-      done.completeExceptionally(failure);
     }
   }
 
@@ -172,6 +232,10 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
    */
   public VerifiedBatches readForPeer(ReplicaHandle replica, long offset, boolean withBytes)
       throws IOException, InterruptedException {
+    SegmentSnapshot offline = offlineLogs.get(replica);
+    if (offline != null) {
+      return VerifiedBatches.read(offline, offset, withBytes);
+    }
     if (!replica.isAttached()) {
       throw new IOException("the log of " + replica.partition() + " is not open");
     }
@@ -333,12 +397,16 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     boolean isUndecided = outcome == RepairOutcome.POSTPONED && location.replica().isAttached();
     synchronized (this) {
       if (reportsOf(location) > reports || isUndecided) {
-        Duration delay = lastDelay.multipliedBy(2);
-        scheduleRetry(location, isInIndex, delay.compareTo(RETRY_MAX) < 0 ? delay : RETRY_MAX);
+        scheduleRetry(location, isInIndex, doubled(lastDelay));
       } else {
         unrepaired.remove(location); // It was repaired, truncated or deleted.
       }
     }
+  }
+
+  private static Duration doubled(Duration delay) {
+    Duration next = delay.multipliedBy(2);
+    return next.compareTo(RETRY_MAX) < 0 ? next : RETRY_MAX;
   }
 
   private synchronized int reportsOf(Location location) {

@@ -28,7 +28,7 @@ record ReplicaSources(
 
   @Override
   public List<Source> list() {
-    ReplicaSetImage set = set();
+    ReplicaSetImage set = setOf(replica, images.get());
     ReplicaConfig config = replica.config();
     if (set == null || config == null) {
       return List.of();
@@ -36,9 +36,9 @@ record ReplicaSources(
     return of(set, nodeId, isUrgent ? 1 : set.minInSyncReplicas(config.minInSyncReplicas()));
   }
 
-  /** See {@link ReplicaHandle#othersLack}. Unlike {@link #list}, this includes offline replicas. */
+  /** See {@link ReplicaHandle#othersLack}. */
   boolean allLack(long offset) {
-    ReplicaSetImage set = set();
+    ReplicaSetImage set = setOf(replica, images.get());
     return set != null
         && set.replicas().stream().allMatch(node -> node == nodeId || lacks(node, offset));
   }
@@ -51,9 +51,8 @@ record ReplicaSources(
     }
   }
 
-  /** Returns null if the partition has been deleted. */
-  private @Nullable ReplicaSetImage set() {
-    MetadataImage image = images.get();
+  /** Returns the replica set of a replica's partition, or null if its topic has been deleted. */
+  static @Nullable ReplicaSetImage setOf(ReplicaHandle replica, MetadataImage image) {
     TopicImage topic = image.topic(replica.topicId());
     int partition = replica.partition().partition();
     return topic == null || partition >= topic.partitions().size()
@@ -62,16 +61,17 @@ record ReplicaSources(
   }
 
   /**
-   * Returns the other replicas of a set, the in-sync ones first.
+   * Returns the other replicas of a set, the in-sync ones first. Offline replicas are included,
+   * because one that waits for its own repair may have the only valid copy of a batch.
    *
    * @param othersNeeded how many replicas must remain in the ISR if this node leaves it
    */
   static List<Source> of(ReplicaSetImage set, int nodeId, int othersNeeded) {
     boolean mayLeave = !set.isr().contains(nodeId) || set.isr().size() > othersNeeded;
     return set.replicas().stream()
-        .filter(node -> node != nodeId && !set.offline().contains(node))
+        .filter(node -> node != nodeId)
         .map(node -> {
-          boolean isInSync = set.isr().contains(node);
+          boolean isInSync = set.isr().contains(node) && !set.offline().contains(node);
           // A follower copies from the leader. Any in-sync replica can succeed a leader.
           boolean isCopied = set.leader() == node || set.leader() == nodeId;
           return new Source(node, isInSync, mayLeave && isInSync && isCopied);

@@ -44,6 +44,15 @@ class ScrubRulesTest {
   }
 
   @Test
+  void offlineReplicaMayProvideBatchesButIsNeitherAwaitedNorCopied() {
+    List<Integer> both = List.of(1, 2);
+    ReplicaSetImage set =
+        new ReplicaSetImage(
+            0, both, List.of(), List.of(), 1, 0, both, List.of(), List.of(), 0, false, List.of(2));
+    assertThat(ReplicaSources.of(set, 1, 1)).containsExactly(new Source(2, false, false));
+  }
+
+  @Test
   void replicaThatProducersNeedIsNotRecopied() {
     assertThat(ReplicaSources.of(ledByNode1(1, 2), 2, 2)).noneMatch(Source::allowsRecopy);
     assertThat(ReplicaSources.of(ledByNode1(1, 2), 3, 2)).anyMatch(Source::allowsRecopy);
