@@ -24,4 +24,21 @@ public interface RepairSources {
    * @throws IOException if the replica is unavailable, or its release does not support the request
    */
   VerifiedBatches read(int nodeId, long offset, boolean withBytes) throws IOException;
+
+  /**
+   * Returns whether every other replica confirms that it has no valid copy of an offset. A replica
+   * that does not respond may have one.
+   */
+  default boolean allLack(long offset) {
+    for (Source source : list()) {
+      try {
+        if (!read(source.nodeId(), offset, false).lacks(offset)) {
+          return false;
+        }
+      } catch (IOException unavailable) {
+        return false;
+      }
+    }
+    return true;
+  }
 }

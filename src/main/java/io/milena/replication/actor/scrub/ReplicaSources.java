@@ -36,21 +36,6 @@ record ReplicaSources(
     return of(set, nodeId, isUrgent ? 1 : set.minInSyncReplicas(config.minInSyncReplicas()));
   }
 
-  /** See {@link ReplicaHandle#othersLack}. */
-  boolean allLack(long offset) {
-    ReplicaSetImage set = setOf(replica, images.get());
-    return set != null
-        && set.replicas().stream().allMatch(node -> node == nodeId || lacks(node, offset));
-  }
-
-  private boolean lacks(int node, long offset) {
-    try {
-      return read(node, offset, false).lacks(offset);
-    } catch (IOException unavailable) {
-      return false;
-    }
-  }
-
   /** Returns the replica set of a replica's partition, or null if its topic has been deleted. */
   static @Nullable ReplicaSetImage setOf(ReplicaHandle replica, MetadataImage image) {
     TopicImage topic = image.topic(replica.topicId());
