@@ -130,11 +130,8 @@ final class PublishedView implements LogView {
       SegmentReader reader = reader(i);
       SegmentReader.Located first = reader.find(startOffset);
       if (first == null) {
-        if (reader.hasLostTail(startOffset, endOffset(i))) {
-          throw new CorruptSegmentException(
-              segments[i], "the file ends before the last batch in its index");
-        }
-        continue; // Compaction has removed everything from here to the end of this segment.
+        checkGap(i, reader, startOffset, budget != null);
+        continue;
       }
       int limit = bound >= endOffset(i) ? reader.sizeBytes() : reader.positionOf(bound);
       int available = limit - first.positionBytes();
@@ -159,6 +156,26 @@ final class PublishedView implements LogView {
               reader.segment().channel(), first.positionBytes(), size, first.header().baseOffset());
     }
     return SegmentRegion.empty(startOffset);
+  }
+
+  /**
+   * Checks that a read may skip the offsets from the last batch of a segment to its end.
+   *
+   * @param isForClient whether the read must fail even if the records can never be restored.
+   *     Followers and coordinators continue in that case, because they cannot seek past the gap.
+   * @throws CorruptSegmentException if the records are lost, and were not removed by compaction
+   */
+  private void checkGap(int i, SegmentReader reader, long startOffset, boolean isForClient)
+      throws IOException {
+    if (reader.hasLostTail(startOffset, endOffset(i))) {
+      throw new CorruptSegmentException(
+          segments[i], "the file ends before the last batch in its index");
+    }
+    boolean isLost = i < segments.length - 1 && endOffset(i) > compaction.compactedOffset();
+    if (isLost && (isForClient || !segments[i].precedesPermanentGap())) {
+      throw new CorruptSegmentException(
+          segments[i], "the offsets after it up to " + (endOffset(i) - 1) + " are missing");
+    }
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.milena.log.compaction.CompactedSegmentWriter;
 import io.milena.log.compaction.CompactionSource;
 import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.CheckBudget;
+import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.FileRegion;
 import io.milena.log.segment.LogFailedException;
@@ -394,6 +395,7 @@ class PartitionLogTest {
       writer.append(ByteBuffer.wrap(LogFixtures.readAll(old, 3, 6, 1000).getFirst()));
       writer.finish(NOW_MS);
     }
+    log.updateCompaction(CompactionState.of(end, 0, 0));
     assertThat(log.replaceSegments(log.directory(), replaced, end + 1, NOW_MS)).isFalse();
     assertThat(log.replaceSegments(log.directory(), replaced, end, NOW_MS)).isTrue();
     assertThat(LogFixtures.readAll(log.view(), 0, 60, 300)).hasSize(1 + (60 - (int) end) / 3);

@@ -86,6 +86,10 @@ class ReplicatedTopicsTest {
           admin, nodes.values(), List.of(new NewTopic(topic, PARTITIONS, (short) 3)));
     }
     // After an earlier test's restart, leadership must not move back during this test.
+    awaitPreferredLeaders();
+  }
+
+  private void awaitPreferredLeaders() throws Exception {
     Await.until(this::everyReplicaIsInSync, "every replica in sync");
     Await.until(
         () ->
@@ -340,9 +344,8 @@ class ReplicatedTopicsTest {
     assertEachOnce(3_000);
   }
 
-  /** A standard consumer would fail on every poll after it had received the corrupt batch. */
-  @Test
-  void corruptSealedSegmentIsRepairedOnReadWithoutConsumerErrors() throws Exception {
+  /** Produces records to segments of 1 MiB. Each partition gets about 1.5 MB per 6,000 records. */
+  private void produceToSmallSegments(int count) throws Exception {
     try (Admin admin = nodes.get(2).admin()) {
       ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
       AlterConfigOp small =
@@ -353,8 +356,59 @@ class ReplicatedTopicsTest {
           .get(60, TimeUnit.SECONDS);
     }
     try (KafkaProducer<String, String> producer = producer()) {
-      acknowledged(send(producer, 0, 6_000));
+      acknowledged(send(producer, 0, count));
     }
+  }
+
+  private List<Path> segmentFiles(int node, int partition) throws IOException {
+    try (Stream<Path> files = Files.list(log(node, partition).getParent())) {
+      return files.filter(file -> file.toString().endsWith(LogFiles.LOG)).sorted().toList();
+    }
+  }
+
+  @Test
+  @Tag("extended")
+  void replicaWithoutItsFirstSegmentKeepsTheOnlyValidCopyOfLaterRecords() throws Exception {
+    produceToSmallSegments(6_000);
+    nodes.remove(1).close();
+    Files.delete(log(1, 0));
+    for (int node : nodes.keySet()) {
+      Path last = segmentFiles(node, 0).getLast();
+      flipBit(last, Files.size(last) - 1);
+    }
+
+    start(1);
+
+    Await.until(() -> Files.exists(log(1, 0)), "the log is copied again");
+    Await.until(this::everyReplicaIsInSync, "every replica in sync again");
+    Commands.run(0, "scrub", "--start", "--wait", "--bootstrap", nodes.get(2).bootstrap());
+    assertEachOnce(6_000);
+  }
+
+  @Test
+  @Tag("extended")
+  void leaderWithoutAMiddleSegmentIsRepairedOnReadWithoutConsumerErrors() throws Exception {
+    produceToSmallSegments(12_000);
+    int led =
+        partitions().stream()
+            .filter(each -> each.replicas().getFirst().id() == 1)
+            .findFirst()
+            .orElseThrow()
+            .partition();
+    nodes.remove(1).close();
+    assertThat(segmentFiles(1, led)).hasSizeGreaterThan(2);
+    Files.delete(segmentFiles(1, led).get(1));
+    start(1);
+    awaitPreferredLeaders();
+
+    assertEachOnce(12_000);
+    Await.until(this::everyReplicaIsInSync, "every replica in sync again");
+  }
+
+  /** A standard consumer would fail on every poll after it had received the corrupt batch. */
+  @Test
+  void corruptSealedSegmentIsRepairedOnReadWithoutConsumerErrors() throws Exception {
+    produceToSmallSegments(6_000);
     int leader = partitions().getFirst().leader().id();
     Path segment = log(leader, 0);
     byte[] valid = Files.readAllBytes(segment);

@@ -99,6 +99,12 @@ final class SegmentRepair {
       }
       if (corruption.nextOffset() > firstOffset) {
         outcome = repair(corruption);
+        if (corruption.sizeBytes() == 0) {
+          // Only a copy of another log can fill a gap, and that log must have the whole gap.
+          segment.precedesPermanentGap(
+              outcome == RepairOutcome.UNREPAIRABLE
+                  && sources.allLack(corruption.nextOffset() - 1));
+        }
         listener.accept(corruption, outcome);
         if (outcome == RepairOutcome.REPAIRED) {
           verifier.reread();

@@ -27,6 +27,7 @@ public interface LogView {
    *     clients discard.
    * @param upperBoundOffset the exclusive upper bound; no batch at or after it is returned
    * @param wholeFirstBatch whether to return the first batch even if it exceeds {@code maxBytes}
+   * @throws CorruptSegmentException if the offset is in a lost segment that may still be repaired
    */
   FileRegion read(long startOffset, int maxBytes, long upperBoundOffset, boolean wholeFirstBatch)
       throws IOException;
@@ -37,7 +38,8 @@ public interface LogView {
    * and many clients either ignore checksums or never refetch a batch whose checksum was wrong.
    *
    * @param budget the verification budget of the request
-   * @throws CorruptSegmentException if the first batch is corrupt
+   * @throws CorruptSegmentException if the first batch is corrupt, or the offset is in a lost
+   *     segment
    */
   default FileRegion readVerified(
       long startOffset,

@@ -49,6 +49,7 @@ public final class Segment {
   private volatile @Nullable TransactionIndex transactions;
   private volatile boolean sealed;
   private volatile boolean isDisposed;
+  private volatile boolean precedesPermanentGap;
   private final long fileId;
 
   /** The suffix that is appended to the file names. */
@@ -125,6 +126,19 @@ public final class Segment {
   /** Returns an ID that distinguishes this file from a replacement written by compaction. */
   public long fileId() {
     return fileId;
+  }
+
+  /**
+   * Returns whether records are missing after this segment, and no replica can restore them. This
+   * is not stored, so it is false until a repair has failed since the log was opened.
+   */
+  public boolean precedesPermanentGap() {
+    return precedesPermanentGap;
+  }
+
+  /** Sets {@link #precedesPermanentGap()}. Any thread may call this. */
+  public void precedesPermanentGap(boolean isPermanent) {
+    precedesPermanentGap = isPermanent;
   }
 
   public PositionHints hints() {
@@ -479,6 +493,7 @@ public final class Segment {
     SegmentIndex newOffsets = offsets.truncated(retainedOffsets);
     SegmentIndex newTimes = times.truncated(retainedTimes);
     clearPositionCaches();
+    precedesPermanentGap = false;
     sizeBytes = position;
     TransactionIndex aborted = transactions;
     if (aborted != null) {

@@ -14,6 +14,7 @@ import io.milena.log.LogLoader;
 import io.milena.log.SegmentSnapshot;
 import io.milena.log.SegmentSnapshot.Gap;
 import io.milena.log.recovery.OpenState;
+import io.milena.log.segment.CheckBudget;
 import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.CorruptSegmentException;
 import io.milena.log.segment.LogFiles;
@@ -178,6 +179,75 @@ class LogScrubTest {
     corruptBatch(peer, 0); // This restores the bit.
     assertThat(local.scrub(sources)).containsExactly(RECOPYING);
     assertThat(local.failure.firstLostOffset()).isEqualTo(2);
+  }
+
+  /** Writes three segments of two batches, and loses the second one. */
+  private LogView loseMiddleSegment() throws IOException {
+    for (int i = 0; i < 3; i++) {
+      appendToBoth(BATCH, 2);
+      local.log.roll(1);
+    }
+    local.log.close();
+    Files.delete(LogFiles.file(root.resolve("local"), 2, LogFiles.LOG));
+    local.reopen(new OpenState(6, 0, true));
+    return local.log.view();
+  }
+
+  private static long readAsClient(LogView view, long offset) throws IOException {
+    return view.readVerified(offset, 1_000, Long.MAX_VALUE, true, new CheckBudget())
+        .firstBatchBaseOffset();
+  }
+
+  private static long readAsFollower(LogView view, long offset) throws IOException {
+    return view.read(offset, 1_000, Long.MAX_VALUE, true).firstBatchBaseOffset();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void readInMissingSegmentFailsAndLeadsToItsRepair(int offset) throws Exception {
+    LogView view = loseMiddleSegment();
+    assertThat(readAsClient(view, 1)).isEqualTo(1);
+    assertThat(readAsClient(view, 4)).isEqualTo(4);
+    assertThatThrownBy(() -> readAsClient(view, offset))
+        .hasMessageContaining("up to 3 are missing");
+    assertThatThrownBy(() -> readAsFollower(view, offset))
+        .isInstanceOf(CorruptSegmentException.class);
+
+    allowsRecopy = true;
+    assertThat(local.scrubWith(sources).repairAt(offset)).isEqualTo(RECOPYING);
+    assertThat(local.failure.firstLostOffset()).isEqualTo(2);
+  }
+
+  @Test
+  void followerSkipsMissingSegmentOnlyIfNoReplicaHasItAndClientNever() throws Exception {
+    LogView view = loseMiddleSegment();
+    assertThat(local.scrubWith(sources).repairAt(2)).isEqualTo(UNREPAIRABLE);
+    assertThatThrownBy(() -> readAsFollower(view, 2)).isInstanceOf(CorruptSegmentException.class);
+
+    peer.log.truncateTo(3);
+    assertThat(local.scrubWith(sources).repairAt(2)).isEqualTo(UNREPAIRABLE);
+    assertThat(readAsFollower(view, 2)).isEqualTo(4);
+    assertThatThrownBy(() -> readAsClient(view, 2)).isInstanceOf(CorruptSegmentException.class);
+  }
+
+  /** The topic's cleanup policy is irrelevant, because it may have been changed since. */
+  @Test
+  void gapThatCompactionExplainsIsSkipped() throws Exception {
+    loseMiddleSegment();
+    local.log.updateCompaction(CompactionState.of(4, 0, 0));
+    assertThat(readAsClient(local.log.view(), 2)).isEqualTo(4);
+    assertThat(readAsFollower(local.log.view(), 2)).isEqualTo(4);
+  }
+
+  @Test
+  void logThatRestartsAtAnotherOffsetHasNoGap() throws Exception {
+    loseMiddleSegment();
+    local.log.truncateFullyAndStartAt(100);
+    for (int offset = 100; offset < 103; offset++) {
+      local.append(BATCH, 1);
+      local.log.roll(1);
+      assertThat(readAsClient(local.log.view(), offset)).isEqualTo(offset);
+    }
   }
 
   /** A copy would stop at the corrupt batch, even if the local log does not have that batch. */

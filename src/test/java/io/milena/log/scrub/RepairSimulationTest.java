@@ -7,6 +7,7 @@ import io.milena.log.Batches;
 import io.milena.log.batch.BatchHeader;
 import io.milena.log.batch.BatchLayout;
 import io.milena.log.segment.LogFiles;
+import io.milena.log.segment.LogView;
 import io.milena.log.segment.RepairOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -110,6 +111,7 @@ class RepairSimulationTest {
       write();
       for (int i = 0; i < replicas.size(); i++) {
         assertThat(replicas.get(i).scrub(sourcesOf(i))).as("findings in a valid log").isEmpty();
+        readEveryOffset(replicas.get(i).log.view());
         originals.add(replicas.get(i).files());
       }
       for (int i = 0; i < 2 * replicas.size(); i++) {
@@ -134,6 +136,13 @@ class RepairSimulationTest {
         if (mustBeRestored || step(i).isEmpty()) {
           assertThat(isOriginal(i)).as("replica %d is restored, or reports corruption", i).isTrue();
         }
+      }
+    }
+
+    /** Fails if a read takes a gap that compaction has left for a loss. */
+    private static void readEveryOffset(LogView log) throws IOException {
+      for (long offset = log.logStartOffset(); offset < log.logEndOffset(); offset++) {
+        var _ = log.read(offset, 1, log.logEndOffset(), true);
       }
     }
 
