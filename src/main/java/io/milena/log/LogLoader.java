@@ -152,8 +152,11 @@ public final class LogLoader {
         report.firstMissingOffset = OptionalLong.of(expected);
       }
     }
-    // A machine crash may have lost the leader epoch checkpoint. Rebuild it from the batches.
-    boolean whole = !state.cleanShutdown() && savedEpochs.entries().isEmpty();
+    // A lost leader epoch checkpoint is rebuilt from the batches. Without it, a leader could not
+    // show its followers that their records match its own.
+    boolean mayHaveRecords =
+        !state.cleanShutdown() || state.recoveryPoint() > state.logStartOffset();
+    boolean whole = mayHaveRecords && savedEpochs.entries().isEmpty();
     long scanFrom = whole && !segments.isEmpty() ? segments.firstKey() : firstOffsetToScan();
     if (!rescans.isEmpty() && !segments.isEmpty()) {
       Long floor = segments.floorKey(rescans.first());

@@ -515,6 +515,13 @@ public final class ReplicaCore {
             Divergence.endOfEpoch(log.view(), diverging.leaderEpoch()).endOffset(),
             diverging.endOffset());
     boolean isLeadersEmpty = diverging.leaderEpoch() < 0;
+    if (isLeadersEmpty && response.logStartOffset() < diverging.endOffset()) {
+      throw new IllegalStateException(
+          "the leader of "
+              + partition
+              + " has records but no leader epochs, so its log cannot be"
+              + " compared with this one. Run 'bin/milena log repair' on the stopped leader");
+    }
     if (isLeadersEmpty || log.logStartOffset() == end) {
       // If the leader's log is empty, its earlier records were deleted. Restart at its end, as
       // offsets are never reused. If this log is empty, this only drops an epoch that the leader

@@ -442,6 +442,26 @@ class PartitionLogRecoveryTest {
     }
   }
 
+  @Test
+  void rebuildsLeaderEpochsIfCheckpointIsLostAfterCleanShutdown() throws Exception {
+    long end = log.logEndOffset();
+    LogView.EpochEnd expected = log.view().endOffsetForEpoch(1);
+    log.close();
+    Path checkpoint = original.resolve(LogLoader.EPOCHS_FILE);
+
+    Files.delete(checkpoint);
+    PartitionLog opened = open(original, end, true).log();
+    assertThat(opened.view().endOffsetForEpoch(1)).isEqualTo(expected);
+    opened.close();
+
+    Files.writeString(checkpoint, "");
+    opened = open(original, end, true).log();
+    assertThat(opened.view().endOffsetForEpoch(1)).isEqualTo(expected);
+    opened.close();
+
+    assertThat(open(original, end, true).report().scannedBytes()).as("the next startup").isZero();
+  }
+
   /** A log can be truncated on a full disk, where the epoch checkpoint cannot be updated. */
   @Test
   void ignoresCheckpointedLeaderEpochsThatWereTruncated() throws Exception {

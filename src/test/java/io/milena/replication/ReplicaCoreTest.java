@@ -167,6 +167,29 @@ class ReplicaCoreTest {
     assertThat(log.logEndOffset()).isEqualTo(5);
   }
 
+  /** Release 0.1.0 responds like this if its leader epoch checkpoint has been deleted. */
+  @Test
+  void followerKeepsItsLogIfTheLeaderHasRecordsButNoEpochs() {
+    append(log, 1, 4);
+    core.follow(4, 2);
+    LeaderResponse withoutEpochs =
+        new LeaderResponse(
+            4,
+            4,
+            1,
+            Errors.NONE,
+            4,
+            0,
+            new DivergingEpoch(-1, 4),
+            CompactionState.NONE,
+            MemoryRecords.EMPTY);
+
+    assertThatThrownBy(() -> core.onLeaderResponse(withoutEpochs, 0))
+        .hasMessageContaining("has records but no leader epochs");
+    assertThat(log.logStartOffset()).isZero();
+    assertThat(log.logEndOffset()).isEqualTo(4);
+  }
+
   @Test
   void followerTruncatesToDivergencePoint() {
     append(log, 1, 4);
