@@ -3,6 +3,7 @@ package io.milena.log;
 import io.milena.files.AtomicFileWriter;
 import io.milena.log.segment.LeaderEpochHistory;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.CRC32C;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
@@ -23,10 +25,15 @@ import org.apache.kafka.common.Uuid;
  * topic-a 0 4711          topic, partition, offset      (offset checkpoints)
  * 3 1200                  leader epoch, start offset    (leader-epoch-checkpoint)
  * </pre>
+ *
+ * <p>The last entry of an offset checkpoint is {@code #crc32c 0 CHECKSUM}, because a single wrong
+ * digit in a log start offset would delete records on all replicas. It has the form of a partition,
+ * so that release 0.1.0 can read the file. It is optional, because that release does not write it.
  */
 public final class CheckpointFile {
 
   private static final String VERSION = "0";
+  private static final String CHECKSUM_PREFIX = "#crc32c 0 ";
 
   /**
    * Thrown if a checkpoint file is malformed. The message names the file and the first bad line.
@@ -44,7 +51,7 @@ public final class CheckpointFile {
   public static Map<TopicPartition, Long> readOffsets(Path file) throws IOException {
     Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
     Map<String, String> topics = new HashMap<>(); // Deduplicates topic names to save memory.
-    for (String line : readEntries(file)) {
+    for (String line : verified(file, readEntries(file))) {
       String[] parts = line.split(" ", -1);
       if (parts.length != 3) {
         throw new MalformedException(file, line);
@@ -65,7 +72,30 @@ public final class CheckpointFile {
     List<String> lines = new ArrayList<>(offsets.size());
     offsets.forEach((partition, offset) ->
         lines.add(partition.topic() + " " + partition.partition() + " " + offset));
+    lines.add(checksumEntry(lines));
     AtomicFileWriter.write(file, text(lines));
+  }
+
+  /** Verifies the checksum of offset entries, if there is one, and returns the other entries. */
+  private static List<String> verified(Path file, List<String> entries) throws IOException {
+    if (entries.isEmpty() || !entries.getLast().startsWith(CHECKSUM_PREFIX)) {
+      return entries;
+    }
+    List<String> offsets = entries.subList(0, entries.size() - 1);
+    if (!entries.getLast().equals(checksumEntry(offsets))) {
+      throw new IOException(
+          "checkpoint file "
+              + file
+              + " does not match its checksum. Check the disk, then delete the file and restart the"
+              + " node");
+    }
+    return offsets;
+  }
+
+  private static String checksumEntry(List<String> entries) {
+    CRC32C crc = new CRC32C();
+    entries.forEach(entry -> crc.update((entry + "\n").getBytes(StandardCharsets.UTF_8)));
+    return CHECKSUM_PREFIX + crc.getValue();
   }
 
   /** Reads lines of a topic name and its ID. A missing file has no entries. */

@@ -2,6 +2,7 @@ package io.milena.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
@@ -11,7 +12,6 @@ import io.milena.log.recovery.OpenState;
 import io.milena.log.segment.LogFailedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
@@ -42,9 +42,28 @@ class LogDirectoryTest {
   void checkpointsUseKafkasTextFormat() throws Exception {
     directory.writeHighWatermarks(Map.of(ORDERS, 4711L));
     assertThat(Files.readAllLines(path.resolve("replication-offset-checkpoint")))
-        .isEqualTo(List.of("0", "1", "my-orders 12 4711"));
+        .hasSize(4)
+        .startsWith("0", "2", "my-orders 12 4711")
+        .last(STRING)
+        .matches("#crc32c 0 \\d+");
     assertThat(directory.highWatermarks()).isEqualTo(Map.of(ORDERS, 4711L));
     assertThat(directory.recoveryPoints()).isEmpty();
+  }
+
+  @Test
+  void rejectsCheckpointWithOneWrongDigit() throws Exception {
+    directory.writeLogStartOffsets(Map.of(ORDERS, 142L));
+    Path file = path.resolve("log-start-offset-checkpoint");
+    Files.writeString(file, Files.readString(file).replace(" 142\n", " 942\n"));
+    assertThatThrownBy(directory::logStartOffsets)
+        .isInstanceOf(LogFailedException.class)
+        .hasMessageContaining("does not match its checksum");
+  }
+
+  @Test
+  void readsCheckpointWithoutChecksum() throws Exception {
+    Files.writeString(path.resolve("log-start-offset-checkpoint"), "0\n1\nmy-orders 12 142\n");
+    assertThat(directory.logStartOffsets()).isEqualTo(Map.of(ORDERS, 142L));
   }
 
   @Test
