@@ -575,6 +575,44 @@ class LocalReplicasTest {
   }
 
   @Test
+  void scrubWaitsForReplicaThatItsRepairTakesOffline() throws Exception {
+    appendSealedSegment();
+    byte[] bytes = appendFourBatches();
+    bytes[bytes.length * 3 / 4 - 1] ^= 1;
+    Files.write(directory.resolve(LOG_FILE), bytes);
+    keepsIsr = true;
+    deciding = true;
+    replicas.reportOffline();
+    mayStartActors = new CompletableFuture<>();
+    Scrubber scrubber = replicas.scrubber();
+
+    scrubber.requestPass();
+    scrubber.start();
+    awaitTrue(() -> setOfPartition().offline().contains(NODE));
+    mayStartActors.complete(null);
+
+    awaitTrue(() -> !scrubber.status().running());
+    assertThat(scrubber.status())
+        .returns(1L, ScrubStatus::repairsTotal)
+        .returns(0, ScrubStatus::skipped);
+  }
+
+  @Test
+  void scrubSkipsAndNamesReplicaThatIsAlreadyOffline() throws Exception {
+    loseFirstSegmentWithCorruptLeader(false);
+    ReplicaHandle other = (ReplicaHandle) replicas.find(new TopicPartition("t", 1));
+    awaitTrue(other::isAttached);
+    Scrubber scrubber = replicas.scrubber();
+    try (LogCapture logged = LogCapture.of(Scrubber.class)) {
+      scrubber.requestPass();
+      scrubber.start();
+      awaitTrue(() -> !scrubber.status().running());
+      assertThat(logged.contains("Scrubbing skipped t-0 from offset 0 on")).isTrue();
+    }
+    assertThat(scrubber.status().skipped()).isOne();
+  }
+
+  @Test
   void moveBetweenDirectoriesStartsTheRepairOfCorruptionAndThenSucceeds(@TempDir Path target)
       throws Exception {
     for (int i = 0; i < 3; i++) {

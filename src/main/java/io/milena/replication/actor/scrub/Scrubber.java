@@ -37,6 +37,11 @@ public final class Scrubber {
   /** Each segment counts as this many additional bytes, which paces a node with many small logs. */
   private static final int SEGMENT_COST_BYTES = 64 * 1024;
 
+  /** How long a pass waits for a replica that goes offline while it is being verified. */
+  private static final Duration REOPEN_TIMEOUT = Duration.ofMinutes(2);
+
+  private static final long REOPEN_POLL_MS = 100;
+
   private static final long STOP_TIMEOUT_MS = 2_000;
 
   private static final Comparator<TopicPartition> ORDER =
@@ -206,6 +211,10 @@ public final class Scrubber {
     }
   }
 
+  private static boolean isOpen(ReplicaHandle replica) {
+    return replica.isAttached() && replica.view().role() != ReplicaRole.OFFLINE;
+  }
+
   /** The work of the scrubber's thread on one pass. */
   private final class Pass {
     private final int number;
@@ -241,7 +250,7 @@ public final class Scrubber {
     /** Verifies a replica from an offset on. Returns false if the pass has been abandoned. */
     private boolean verify(ReplicaHandle replica, long fromOffset) throws InterruptedException {
       TopicPartition partition = replica.partition();
-      boolean isOpen = replica.isAttached() && replica.view().role() != ReplicaRole.OFFLINE;
+      boolean isOpen = isOpen(replica);
       if (isOpen && replica.view().log().sizeBytes() == 0) {
         return true;
       }
@@ -249,7 +258,11 @@ public final class Scrubber {
       long endOffset = replica.view().log().logEndOffset();
       OptionalLong offset = OptionalLong.of(fromOffset);
       while (offset.isPresent()) {
-        Step step = isOpen ? verifySegment(replica, offset.getAsLong()) : Step.SKIPPED;
+        // The pass does not wait for a replica that is already offline, as on a failed disk.
+        Step step =
+            isOpen
+                ? verifySegment(replica, offset.getAsLong(), true)
+                : skip(replica, offset.getAsLong());
         offset = step.next().orElse(endOffset) < endOffset ? step.next() : OptionalLong.empty();
         TopicPartition next =
             offset.isPresent()
@@ -269,7 +282,8 @@ public final class Scrubber {
       return true;
     }
 
-    private Step verifySegment(ReplicaHandle replica, long offset) throws InterruptedException {
+    private Step verifySegment(ReplicaHandle replica, long offset, boolean mayRetry)
+        throws InterruptedException {
       try {
         return new Step(repairs.scrubOf(replica, false).verifySegment(offset, this::onBytes), 0);
       } catch (UnreadableSegmentException failure) {
@@ -277,12 +291,48 @@ public final class Scrubber {
             "Failed to scrub {}; check the disk: {}", replica.partition(), failure.getMessage());
         return new Step(failure.nextOffset(), 1);
       } catch (IOException unavailable) {
-        // A replica that has gone offline reports that itself. A deleted one needs no verification.
-        return replicas.get().contains(replica) ? Step.SKIPPED : new Step(OptionalLong.empty(), 0);
+        // The repair of an earlier segment may have taken the replica offline to reopen its log.
+        return mayRetry && awaitOpen(replica)
+            ? verifySegment(replica, offset, false)
+            : skip(replica, offset);
       } catch (RuntimeException defect) {
         LOG.error("Failed to scrub {}; this is a bug in Milena", replica.partition(), defect);
         return Step.SKIPPED;
       }
+    }
+
+    /** Returns false if the timeout expires, the replica is deleted or the pass is abandoned. */
+    private boolean awaitOpen(ReplicaHandle replica) throws InterruptedException {
+      long deadlineNanos = clock.monotonicNanos() + REOPEN_TIMEOUT.toNanos();
+      while (!isOpen(replica)) {
+        if (clock.monotonicNanos() - deadlineNanos >= 0 || !replicas.get().contains(replica)) {
+          return false;
+        }
+        synchronized (Scrubber.this) {
+          if (!isCurrent()) {
+            return false;
+          }
+          Scrubber.this.wait(REOPEN_POLL_MS);
+        }
+      }
+      return true;
+    }
+
+    /** Leaves out the rest of a replica whose log is not open. */
+    private Step skip(ReplicaHandle replica, long offset) {
+      if (!replicas.get().contains(replica)) {
+        return new Step(OptionalLong.empty(), 0); // A deleted replica needs no verification.
+      }
+      synchronized (Scrubber.this) {
+        if (isCurrent()) {
+          LOG.warn(
+              "Scrubbing skipped {} from offset {} on, because the replica is offline. When it is"
+                  + " online again, run 'bin/milena scrub --start'",
+              replica.partition(),
+              offset);
+        }
+      }
+      return Step.SKIPPED;
     }
 
     private boolean onBytes(long bytes) {
