@@ -50,6 +50,12 @@ final class SegmentRepair {
   /** The position that was overwritten last. If it is still corrupt, the disk lost the write. */
   private int overwritten = -1;
 
+  /**
+   * The {@link Segment#overwrites} that the verifier has seen. If there are more, a concurrent
+   * repair may already have restored and reported the range that the verifier has found corrupt.
+   */
+  private int seenOverwrites;
+
   SegmentRepair(
       SegmentSnapshot log,
       int index,
@@ -64,6 +70,7 @@ final class SegmentRepair {
     this.sources = sources;
     this.listener = listener;
     this.isOffline = isOffline;
+    this.seenOverwrites = segment.overwrites();
   }
 
   /** Returns the outcome for the last corruption that was found. */
@@ -98,7 +105,13 @@ final class SegmentRepair {
         return null;
       }
       if (corruption.nextOffset() > firstOffset) {
-        outcome = repair(corruption);
+        RepairOutcome attempted = repair(corruption);
+        if (attempted.isUnresolved() && segment.overwrites() != seenOverwrites) {
+          seenOverwrites = segment.overwrites();
+          verifier.reread();
+          continue;
+        }
+        outcome = attempted;
         if (corruption.sizeBytes() == 0) {
           // Only a copy of another log can fill a gap, and that log must have the whole gap.
           segment.precedesPermanentGap(
@@ -222,9 +235,17 @@ final class SegmentRepair {
   /** Writes on the owner thread, so that no truncation can intervene, and flushes on this one. */
   private RepairOutcome overwrite(int position, ByteBuffer batches)
       throws IOException, InterruptedException {
-    if (!writeIfCurrent(() -> segment.overwrite(position, batches))) {
+    boolean[] isWritten = new boolean[1];
+    writeIfCurrent(() -> {
+      if (segment.overwrites() == seenOverwrites) {
+        segment.overwrite(position, batches);
+        isWritten[0] = true;
+      }
+    });
+    if (!isWritten[0]) {
       return RepairOutcome.POSTPONED;
     }
+    seenOverwrites++;
     overwritten = position;
     try {
       segment.channel().force(false);

@@ -50,6 +50,7 @@ public final class Segment {
   private volatile boolean sealed;
   private volatile boolean isDisposed;
   private volatile boolean precedesPermanentGap;
+  private volatile int overwrites;
   private final long fileId;
 
   /** The suffix that is appended to the file names. */
@@ -361,6 +362,13 @@ public final class Segment {
       at += target.write(batches, at);
     }
     clearPositionCaches(); // A corrupt base offset may have produced a wrong hint.
+    int before = overwrites; // Volatile for readers; only the owner writes it.
+    overwrites = before + 1;
+  }
+
+  /** Returns how often {@link #overwrite} has completed. Any thread may call this. */
+  public int overwrites() {
+    return overwrites;
   }
 
   /** Replaces the indexes of a sealed segment with those of {@link #reindexed}, and syncs them. */

@@ -6,6 +6,7 @@ import static io.milena.log.segment.RepairOutcome.REPAIRED;
 import static io.milena.log.segment.RepairOutcome.UNREPAIRABLE;
 import static io.milena.log.segment.RepairOutcome.VALID;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.log.Batches;
@@ -132,6 +133,36 @@ class LogScrubTest {
     beforeResponse = () -> {};
     assertThat(local.scrubWith(sources).repairAt(0)).isEqualTo(VALID);
     assertThat(local.scrubWith(sources).repairAt(1)).isEqualTo(REPAIRED);
+  }
+
+  /** Makes another repair of an offset complete while the next repair waits for the peer. */
+  private void repairConcurrently(long offset) {
+    beforeResponse =
+        () -> {
+          beforeResponse = () -> {};
+          assertThatCode(() -> local.scrubWith(sources).repairAt(offset))
+              .doesNotThrowAnyException();
+        };
+  }
+
+  @Test
+  void concurrentRepairsOfTheSameRangeReportItOnce() throws Exception {
+    appendToBoth(BATCH, 3);
+    corruptBatch(local, 1);
+    repairConcurrently(1);
+    assertThat(local.scrub(sources)).containsExactly(REPAIRED);
+    assertThat(local.log.verify()).isEmpty();
+  }
+
+  @Test
+  void concurrentRepairOfAnotherRangeDoesNotPreventTheRepair() throws Exception {
+    appendToBoth(LogFixtures.batch(1, 1, 5_000), 6);
+    Path file = local.files().firstKey();
+    flipBit(file, 100);
+    flipBit(file, (int) Files.size(file) - 1);
+    repairConcurrently(5);
+    assertThat(local.scrub(sources)).containsExactly(REPAIRED, REPAIRED);
+    assertThat(local.log.verify()).isEmpty();
   }
 
   @Test
