@@ -297,6 +297,8 @@ public final class LogLoader {
         if (transactions != null && transactions.wasCorrupt()) {
           rescans.add(segment.baseOffset());
           report.rebuiltIndexes++;
+          report.faults.add(
+              "the transaction index of " + prefix + LogFiles.LOG + " was empty or corrupt");
         }
       }
       if (segment.sizeBytes() > 0

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PartitionLogTest {
 
@@ -346,8 +346,63 @@ class PartitionLogTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void rebuildsCorruptTransactionIndexOfFlushedSegment(boolean isInterrupted) throws Exception {
+  @CsvSource({"7, 20, false", "7, 20, true", "0, 20, false", "0, 20, true", "0, 0, false"})
+  void rebuildsCorruptOrEmptyTransactionIndexOfFlushedSegment(
+      int indexBytes, int laterBatches, boolean isInterrupted) throws Exception {
+    appendAbortedTransaction();
+    for (int i = 0; i < laterBatches; i++) {
+      append(0);
+    }
+    long end = log.logEndOffset();
+    Path directory = log.directory();
+    log.close();
+    Path index = LogFiles.file(directory, 0, LogFiles.TRANSACTION_INDEX);
+    Files.write(index, new byte[indexBytes]);
+    if (isInterrupted) {
+      TransactionIndex.open(index, 0).close(); // A startup truncated the index and then crashed.
+    }
+
+    PartitionLog again = openAfterCleanShutdown(directory, end).log();
+    assertThat(again.view().abortedTransactions(0, end))
+        .containsExactly(new LogView.AbortedTransaction(9, 0));
+    assertThat(again.logEndOffset()).isEqualTo(end);
+    assertThat(LogFiles.file(directory, 0, LogFiles.RESCAN)).doesNotExist();
+  }
+
+  @Test
+  void emptyTransactionIndexIsRescannedOnlyOnce() throws Exception {
+    append(0);
+    long end = log.logEndOffset();
+    Path directory = log.directory();
+    log.close();
+    Files.createFile(LogFiles.file(directory, 0, LogFiles.TRANSACTION_INDEX));
+
+    PartitionLog.Opened first = openAfterCleanShutdown(directory, end);
+    first.log().discard();
+    PartitionLog.Opened second = openAfterCleanShutdown(directory, end);
+    second.log().discard();
+
+    assertThat(first.report().summary()).contains("transaction index");
+    assertThat(second.report().rebuiltIndexes()).isZero();
+    assertThat(second.report().scannedBytes()).isZero();
+  }
+
+  @Test
+  void transactionIndexThatTruncationHasEmptiedCausesNoRescan() throws Exception {
+    append(0);
+    long end = log.logEndOffset();
+    appendAbortedTransaction();
+    assertThat(log.truncateTo(end)).isEqualTo(end);
+    Path directory = log.directory();
+    log.close();
+
+    PartitionLog.Opened again = openAfterCleanShutdown(directory, end);
+    again.log().discard();
+
+    assertThat(again.report().untouched()).isTrue();
+  }
+
+  private void appendAbortedTransaction() {
     log.appendAsLeader(
         Batches.batch().by(9, 0, 0).transactional().of(Batches.record(NOW_MS, "k", "v")),
         0,
@@ -355,31 +410,16 @@ class PartitionLogTest {
         NOW_MS);
     log.appendAsLeader(
         Batches.marker(0, 9, 0, 0, ControlRecordType.ABORT), 0, AppendOrigin.COORDINATOR, NOW_MS);
-    for (int i = 0; i < 20; i++) {
-      append(0);
-    }
-    long end = log.logEndOffset();
-    Path directory = log.directory();
-    log.close();
-    Path index = LogFiles.file(directory, 0, LogFiles.TRANSACTION_INDEX);
-    Files.write(index, new byte[7]);
-    if (isInterrupted) {
-      TransactionIndex.open(index, 0).close(); // A startup truncated the index and then crashed.
-    }
+  }
 
-    PartitionLog again =
-        PartitionLog.open(
-                directory,
-                PARTITION,
-                Optional.empty(),
-                LogConfig.of(Map.of()),
-                Clock.system(),
-                new OpenState(end, 0, true))
-            .log();
-    assertThat(again.view().abortedTransactions(0, end))
-        .containsExactly(new LogView.AbortedTransaction(9, 0));
-    assertThat(again.logEndOffset()).isEqualTo(end);
-    assertThat(LogFiles.file(directory, 0, LogFiles.RESCAN)).doesNotExist();
+  private static PartitionLog.Opened openAfterCleanShutdown(Path directory, long endOffset) {
+    return PartitionLog.open(
+        directory,
+        PARTITION,
+        Optional.empty(),
+        LogConfig.of(Map.of()),
+        Clock.system(),
+        new OpenState(endOffset, 0, true));
   }
 
   @Test

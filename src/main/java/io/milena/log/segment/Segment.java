@@ -664,6 +664,11 @@ public final class Segment {
     addTimeEntry();
     writeIndexes(true);
     closeQuietly();
+    TransactionIndex aborted = transactions;
+    if (aborted != null && aborted.isEmpty()) {
+      // A truncation has removed all entries. The next startup would suspect that they were lost.
+      Files.deleteIfExists(path(LogFiles.TRANSACTION_INDEX));
+    }
   }
 
   /** Closes the files without flushing, because they are about to be deleted. */

@@ -75,9 +75,9 @@ public final class TransactionIndex implements Closeable {
   }
 
   /**
-   * Opens an index, whose file need not exist. An incomplete or invalid tail is truncated. In that
-   * case {@link #wasCorrupt} returns true, and a {@link LogFiles#RESCAN} file makes recovery
-   * restore the missing entries.
+   * Opens an index, whose file need not exist. An incomplete or invalid tail is truncated, and a
+   * file without entries is deleted. In both cases {@link #wasCorrupt} returns true, and a {@link
+   * LogFiles#RESCAN} file makes recovery restore the missing entries.
    *
    * @param segmentBaseOffset the lowest valid offset of a marker
    */
@@ -95,11 +95,16 @@ public final class TransactionIndex implements Closeable {
         lastOffset = entry.lastOffset();
         sane++;
       }
-      index.corrupt = (long) sane * ENTRY_BYTES != sizeBytes;
+      index.corrupt = sane == 0 || (long) sane * ENTRY_BYTES != sizeBytes;
       if (index.corrupt) {
         LogFiles.requireRescan(requireNonNull(file.getParent()), segmentBaseOffset);
       }
-      index.truncateEntries(sane);
+      if (sane == 0) {
+        // If the segment has no aborted transactions, an empty file would cause another rescan.
+        index.delete();
+      } else {
+        index.truncateEntries(sane);
+      }
     }
     return index;
   }
@@ -112,7 +117,7 @@ public final class TransactionIndex implements Closeable {
     }
   }
 
-  /** Returns whether {@link #open} truncated an invalid tail. */
+  /** Returns whether {@link #open} found an invalid tail or an empty file. */
   public boolean wasCorrupt() {
     return corrupt;
   }
