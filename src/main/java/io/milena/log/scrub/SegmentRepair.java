@@ -112,11 +112,12 @@ final class SegmentRepair {
           continue;
         }
         outcome = attempted;
-        if (corruption.sizeBytes() == 0) {
-          // Only a copy of another log can fill a gap, and that log must have the whole gap.
-          segment.precedesPermanentGap(
-              outcome == RepairOutcome.UNREPAIRABLE
-                  && sources.allLack(corruption.nextOffset() - 1));
+        // Only a copy of another log can fill a gap, and that log must have the whole gap.
+        if (corruption.sizeBytes() == 0
+            && outcome == RepairOutcome.UNREPAIRABLE
+            && !segment.precedesPermanentGap()
+            && sources.allLack(corruption.nextOffset() - 1)) {
+          segment.markPermanentGap();
         }
         listener.accept(corruption, outcome);
         if (outcome == RepairOutcome.REPAIRED) {

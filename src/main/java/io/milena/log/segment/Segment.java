@@ -138,8 +138,8 @@ public final class Segment {
   }
 
   /** Sets {@link #precedesPermanentGap()}. Any thread may call this. */
-  public void precedesPermanentGap(boolean isPermanent) {
-    precedesPermanentGap = isPermanent;
+  public void markPermanentGap() {
+    precedesPermanentGap = true;
   }
 
   public PositionHints hints() {

@@ -259,6 +259,13 @@ class LogScrubTest {
     assertThat(local.scrubWith(sources).repairAt(2)).isEqualTo(UNREPAIRABLE);
     assertThat(readAsFollower(view, 2)).isEqualTo(4);
     assertThatThrownBy(() -> readAsClient(view, 2)).isInstanceOf(CorruptSegmentException.class);
+
+    beforeResponse =
+        () -> {
+          throw new IOException("the replica is down");
+        };
+    assertThat(local.scrubWith(sources).repairAt(2)).isEqualTo(POSTPONED);
+    assertThat(readAsFollower(view, 2)).isEqualTo(4);
   }
 
   /** The topic's cleanup policy is irrelevant, because it may have been changed since. */
