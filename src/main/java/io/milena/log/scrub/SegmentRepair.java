@@ -196,7 +196,8 @@ final class SegmentRepair {
       if (replacement.hasRemaining()) {
         return overwrite(corruption.position(), replacement);
       }
-      if (source.allowsRecopy() && !offer.corrupt()) {
+      // The offer for a missing file may begin with corrupt records that have since been deleted.
+      if (source.allowsRecopy() && (corruption.sizeBytes() == 0 || !offer.corrupt())) {
         candidates.put(source, offer);
       }
     }

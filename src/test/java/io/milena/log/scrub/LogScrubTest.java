@@ -314,6 +314,24 @@ class LogScrubTest {
     assertThat(repair.truncationOffset()).isZero();
   }
 
+  @Test
+  void logWithoutItsFirstSegmentIsRecopiedOnceTheSourceHasDeletedItsCorruptRecords()
+      throws Exception {
+    allowsRecopy = true;
+    appendToBoth(BATCH, 2);
+    local.log.roll(1);
+    appendToBoth(BATCH, 2);
+    Files.delete(LogFiles.file(root.resolve("local"), 0, LogFiles.LOG));
+    local.recover();
+    OfflineRepair repair = OfflineRepair.ofMissingFiles(local.log, 0);
+    corruptBatch(peer, 1);
+    assertThat(repair.attempt(sources, (_, _) -> {})).isEqualTo(UNREPAIRABLE);
+
+    peer.log.onHighWatermark(4);
+    peer.log.advanceLogStartOffset(2);
+    assertThat(repair.attempt(sources, (_, _) -> {})).isEqualTo(RECOPYING);
+  }
+
   /** Writes three sealed segments of 60 batches each, as if compacted up to an offset. */
   private void writeCompactedSegments(long compactedOffset, long timestampStepMs) {
     for (int i = 0; i < 180; i++) {
