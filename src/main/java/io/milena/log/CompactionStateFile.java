@@ -68,7 +68,8 @@ public final class CompactionStateFile {
         "its file "
             + NAME
             + " cannot be parsed. Stop the node and delete the directory to copy the log from"
-            + " another replica. If there is no other replica, delete only the file");
+            + " another replica. If there is no other replica, delete only the file."
+            + " Consumers may then receive CORRUPT_MESSAGE until the log has been compacted again");
   }
 
   /** Durably replaces the state of the log in a directory. */
