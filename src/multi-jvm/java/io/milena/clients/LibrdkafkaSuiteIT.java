@@ -34,15 +34,16 @@ class LibrdkafkaSuiteIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(20);
 
   /**
-   * Three subtests of 0045 are left out. One expects the topics of a pattern to be assigned later
+   * Four subtests of 0045 are left out. One expects the topics of a pattern to be assigned later
    * than those subscribed by name, whereas Milena assigns them together. The two that delete and
-   * enlarge a topic expect an eager rebalance, which revokes all partitions, unlike KIP-848.
+   * enlarge a topic expect an eager rebalance, which revokes all partitions, unlike KIP-848. The
+   * one with many updates often hits races in librdkafka, and then fails against Apache Kafka too.
    */
   private static final String CONSUMER_GROUPS =
       """
       0018 0026 0029 0030 0033 0050 0056 0069 0083 0089 0091 0093 0099 0102 0103 0107
       0109 0113 0118 0122 0130 0137 0140 0081:Group 0081:Configs_groups
-      0045:test_regex 0045:many_updates
+      0045:test_regex
       """;
 
   /**
