@@ -190,8 +190,15 @@ public record PartitionHealthIssue(
   private static String whyNoLeader(PartitionState partition, Map<Integer, NodeState> nodes) {
     Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
     complete.addAll(partition.eligible());
+    if (complete.isEmpty() && partition.replicas().size() == 1) {
+      return ("reads and writes fail: the only replica, on node %d, may have lost its records. If a"
+              + " disk is not mounted, stop the node, mount the disk and start the node again."
+              + " Otherwise check the node's log, and see docs/operations/replace-a-disk.md")
+          .formatted(partition.replicas().getFirst());
+    }
     if (complete.isEmpty()) {
-      return "reads and writes fail: no replica is known to have all records. Set the topic's"
+      return "reads and writes fail: no replica is known to have all records. Start the nodes of"
+          + " all replicas. If there is still no leader, set the topic's"
           + " unclean.leader.election.enable=true to elect another replica and lose the"
           + " records it lacks";
     }

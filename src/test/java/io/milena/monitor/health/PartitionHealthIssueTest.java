@@ -89,6 +89,13 @@ class PartitionHealthIssueTest {
   }
 
   @Test
+  void doesNotAdviseAnUncleanElectionForTheOnlyReplica() {
+    assertThat(reason(partition(0, -1, List.of(2), List.of())))
+        .contains("the only replica, on node 2", "mount the disk")
+        .doesNotContain("unclean");
+  }
+
+  @Test
   void theDiskThatIsFullIsNamed() {
     PartitionState alone = partition(0, 1, List.of(1), List.of(1));
     PartitionState led = partition(1, 2, List.of(1, 2, 3), List.of(2, 3));
