@@ -268,9 +268,9 @@ final class LogOpener {
       return;
     }
     LOG.error(
-        "Failed to open the log of {}, which {}; other partitions are not affected: {}",
+        "Failed to open the log of {}, so its replica is offline; other partitions are not"
+            + " affected: {}",
         handle.partition(),
-        handle.isRepairable(failure) ? "is copied from another replica" : "stays offline",
         failure.getMessage(),
         ofLog.isPresent() ? null : failure);
     handle.fail();

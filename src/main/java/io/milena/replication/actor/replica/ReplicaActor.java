@@ -711,7 +711,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
           handle.partition(),
           failure.getMessage(),
           handle.isRepairable(failure)
-              ? "It will be copied from another replica."
+              ? "It will be repaired once another replica is the leader."
               : "Repair the disk or its directory and restart the node.");
     }
     if (ofLog.isEmpty()) {
