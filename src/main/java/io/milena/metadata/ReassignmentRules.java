@@ -101,8 +101,14 @@ final class ReassignmentRules {
           Errors.INVALID_REPLICATION_FACTOR,
           "The replication factor is changed from " + size + " to " + target.size());
     }
-    checkEligible(
-        set, Stream.concat(original.stream(), target.stream()).toList(), reassignment.partition());
+    // The last known ELR needs no unclean election. If it has lost records, keeping only that
+    // replica is how an operator accepts the loss (see RepairSource).
+    if (!target.equals(set.lastKnownElr())) {
+      checkEligible(
+          set,
+          Stream.concat(original.stream(), target.stream()).toList(),
+          reassignment.partition());
+    }
     return target;
   }
 

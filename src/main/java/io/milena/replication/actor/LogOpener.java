@@ -186,7 +186,7 @@ final class LogOpener {
     if (opened.report().truncatedBytes() > 0 || !opened.report().faults().isEmpty()) {
       LOG.warn("{}", opened.report().summary());
     }
-    if (!settle(handle, config, opened)) {
+    if (!settle(handle, config, opened, checkpoints)) {
       return;
     }
     if (directories.isStarting()) {
@@ -210,11 +210,15 @@ final class LogOpener {
    *
    * @return false if the log is being repaired, and will be opened again afterwards
    */
-  private boolean settle(ReplicaHandle handle, ReplicaConfig config, PartitionLog.Opened opened) {
+  private boolean settle(
+      ReplicaHandle handle,
+      ReplicaConfig config,
+      PartitionLog.Opened opened,
+      StartCheckpoints checkpoints) {
     try {
       OfflineRepair repair = repairs.offlineRepair(handle, opened);
       if (repair == null) {
-        repairs.settle(handle, opened);
+        repairs.settle(handle, opened, checkpoints);
         return true;
       }
       var _ =

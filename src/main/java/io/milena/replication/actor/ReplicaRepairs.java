@@ -7,11 +7,13 @@ import io.milena.log.scrub.OfflineRepair;
 import io.milena.log.segment.LogFailedException;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.RepairSource;
+import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +26,11 @@ import org.slf4j.LoggerFactory;
  * OfflineReports}), because nothing relies on the replica then. The log is reopened and reported as
  * usable, and the replica catches up. Corrupt batches or missing files alone are no reason to
  * truncate, because the log may have the only valid copy of a later batch: an {@link OfflineRepair}
- * decides that. This class is thread-safe.
+ * decides that.
+ *
+ * <p>If no other replica can be elected, the replica normally continues with what it has. It stays
+ * offline instead if it would make the other replicas discard records that it is known to have
+ * lost. This class is thread-safe.
  */
 final class ReplicaRepairs {
 
@@ -58,6 +64,15 @@ final class ReplicaRepairs {
   private final int nodeId;
   private final Map<ReplicaHandle, Repair> repairs = new ConcurrentHashMap<>();
 
+  /**
+   * The replicas under repair that may lack the start or the end of their log for another reason
+   * than a machine crash. Followers adopt both bounds from their leader, so these must not lead.
+   */
+  private final Set<ReplicaHandle> incomplete = ConcurrentHashMap.newKeySet();
+
+  /** The incomplete replicas for which the error about the missing leader has been logged. */
+  private final Set<ReplicaHandle> explained = ConcurrentHashMap.newKeySet();
+
   ReplicaRepairs(int nodeId) {
     this.nodeId = nodeId;
   }
@@ -69,9 +84,12 @@ final class ReplicaRepairs {
   void onFailure(ReplicaHandle handle, Optional<LogFailedException> failure) {
     if (failure.isPresent() && handle.isRepairable(failure.get())) {
       LogFailedException cause = failure.get();
+      if (cause.isFileMissing()) {
+        incomplete.add(handle);
+      }
       repairs.put(handle, new Repair(cause.firstLostOffset(), null, cause.isFileMissing(), false));
     } else {
-      repairs.remove(handle);
+      end(handle);
     }
   }
 
@@ -86,9 +104,17 @@ final class ReplicaRepairs {
    * @param set the replica set, which lists the replica as offline
    * @return true if the caller must reopen the log, which happens once per failure
    */
-  boolean begin(ReplicaHandle handle, ReplicaSetImage set) {
+  boolean begin(ReplicaHandle handle, ReplicaSetImage set, ReplicaConfig config) {
     Repair repair = repairs.get(handle);
     RepairSource source = RepairSource.of(set, nodeId);
+    if (source == RepairSource.NONE
+        && incomplete.contains(handle)
+        && !RepairSource.isLossAccepted(set, nodeId, config.allowsUncleanElection())) {
+      if (explained.add(handle)) {
+        logMissingLeader(handle.partition(), set);
+      }
+      return false;
+    }
     return repair != null
         && repair.source() == null
         && source != RepairSource.AWAITED
@@ -163,7 +189,7 @@ final class ReplicaRepairs {
    * @throws LogFailedException if another replica may have the lost records; this replica then
    *     stays offline until the source of the repair is known
    */
-  void settle(ReplicaHandle handle, PartitionLog.Opened opened) {
+  void settle(ReplicaHandle handle, PartitionLog.Opened opened, StartCheckpoints atStart) {
     PartitionLog log = opened.log();
     List<RecoveryReport.CorruptRange> corruptions = opened.report().corruptRanges();
     Repair repair = repairs.get(handle);
@@ -176,6 +202,16 @@ final class ReplicaRepairs {
       return;
     }
     boolean mayBeElsewhere = handle.hasOthers() && repair == null;
+    ReplicaHandle.Offsets known = handle.offsets();
+    long end = Math.max(known.recoveryPoint(), known.highWatermark());
+    // A machine crash explains the loss of unflushed records, and the node's registration reports
+    // it.
+    boolean lacksEnd =
+        log.logEndOffset() < (atStart.mayHaveLostUnflushed() ? known.recoveryPoint() : end);
+    boolean lacksStart = missing.orElse(Long.MAX_VALUE) < log.logStartOffset();
+    if (mayBeElsewhere && (lacksStart || lacksEnd)) {
+      incomplete.add(handle);
+    }
     if (missing.isPresent()) {
       long from = missing.getAsLong();
       String loss = "records are missing at offset " + from;
@@ -190,8 +226,6 @@ final class ReplicaRepairs {
           log.directory(), corruptions.getFirst().toString(), Long.MAX_VALUE);
     }
     corruptions.forEach(corruption -> logCorruption(corruption, handle.partition()));
-    ReplicaHandle.Offsets known = handle.offsets();
-    long end = Math.max(known.recoveryPoint(), known.highWatermark());
     boolean isEmpty = log.logStartOffset() == log.logEndOffset();
     if (log.logEndOffset() >= end) {
       return;
@@ -199,17 +233,28 @@ final class ReplicaRepairs {
     String description =
         "it ends at offset " + log.logEndOffset() + ", but had records up to " + end;
     if (mayBeElsewhere) {
-      if (isEmpty || log.logEndOffset() < known.recoveryPoint()) {
+      if (isEmpty || lacksEnd) {
         throw LogFailedException.lostRecords(log.directory(), description, log.logEndOffset());
       }
-      return; // Only unflushed records were lost, in a machine crash that the node's registration
-      // reports.
+      return;
     }
     logLoss(handle.partition(), description);
     if (isEmpty) {
       // Do not reuse offsets, or consumers that have read up to there would miss new records.
       log.truncateFullyAndStartAt(end);
     }
+  }
+
+  private void logMissingLeader(TopicPartition partition, ReplicaSetImage set) {
+    LOG.error(
+        "Replica {} stays offline, because it has lost records that nodes {} may still have. Start"
+            + " those nodes. If the partition then has no leader, run 'bin/milena topics alter {}"
+            + " --config unclean.leader.election.enable=true' to elect one of them, which loses any"
+            + " records that were written after it left the ISR. See"
+            + " docs/operations/scrubbing.md",
+        partition,
+        set.replicas().stream().filter(node -> node != nodeId).toList(),
+        partition.topic());
   }
 
   private static void logLoss(TopicPartition partition, String description) {
@@ -238,6 +283,8 @@ final class ReplicaRepairs {
 
   /** Ends the repair of a replica. Returns false if it was not being repaired. */
   boolean end(ReplicaHandle handle) {
+    incomplete.remove(handle);
+    explained.remove(handle);
     return repairs.remove(handle) != null;
   }
 }

@@ -70,7 +70,7 @@ final class ReplicaRoles {
       if (config != null && lost.release(handle, set, config)) {
         repairs.onLogLost(handle);
       }
-      if (config != null && repairs.begin(handle, set)) {
+      if (config != null && repairs.begin(handle, set, config)) {
         handle.reopen();
         opener.open(handle, config);
       }

@@ -17,6 +17,7 @@ final class StartCheckpoints {
   static final StartCheckpoints NONE = new StartCheckpoints();
 
   private final boolean cleanShutdown;
+  private final boolean mayHaveLostUnflushed;
   private final Map<TopicPartition, Long> recoveryPoints;
   private final Map<TopicPartition, Long> logStartOffsets;
   private final Map<TopicPartition, Long> highWatermarks;
@@ -24,6 +25,7 @@ final class StartCheckpoints {
 
   private StartCheckpoints() {
     this.cleanShutdown = false;
+    this.mayHaveLostUnflushed = true;
     this.recoveryPoints = new ConcurrentHashMap<>();
     this.logStartOffsets = new ConcurrentHashMap<>();
     this.highWatermarks = new ConcurrentHashMap<>();
@@ -32,6 +34,7 @@ final class StartCheckpoints {
 
   private StartCheckpoints(LogDirectory directory) {
     this.cleanShutdown = directory.wasShutDownCleanly();
+    this.mayHaveLostUnflushed = directory.mayHaveLostRecords();
     this.recoveryPoints = new ConcurrentHashMap<>(directory.recoveryPoints());
     this.logStartOffsets = new ConcurrentHashMap<>(directory.logStartOffsets());
     this.highWatermarks = new ConcurrentHashMap<>(directory.highWatermarks());
@@ -52,6 +55,11 @@ final class StartCheckpoints {
   /** Returns whether the last run closed every log. */
   boolean cleanShutdown() {
     return cleanShutdown;
+  }
+
+  /** Returns whether the last run may have ended in a machine crash. */
+  boolean mayHaveLostUnflushed() {
+    return mayHaveLostUnflushed;
   }
 
   /**

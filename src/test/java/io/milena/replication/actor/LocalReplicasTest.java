@@ -790,19 +790,7 @@ class LocalReplicasTest {
     byte[] original = appendFourBatches();
     peer = corruptInThirdBatch(original);
 
-    recoverCorruptLog(
-        new ReplicaSetImage(
-            0,
-            List.of(1, 2),
-            List.of(),
-            List.of(),
-            1,
-            4,
-            List.of(1),
-            List.of(),
-            List.of(),
-            4,
-            false));
+    recoverCorruptLog(withOnlyThisNodeInSync());
 
     awaitTrue(() -> replicas.scrubber().status().repairsTotal() == 1);
     awaitTrue(() -> hasRole(ReplicaRole.LEADER, setOfPartition().leaderEpoch()));
@@ -915,6 +903,68 @@ class LocalReplicasTest {
       assertThat(logged.contains("records are missing at offset 0")).isTrue();
     }
     assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(8);
+  }
+
+  /** Restarts the last in-sync replica with an empty log, of which no record had been flushed. */
+  private void restartWithoutUnflushedRecords(boolean hasMachineCrashed) throws Exception {
+    appendFourBatches();
+    caughtUp(0, 2);
+    awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 4);
+    restart(() -> {
+      Files.write(directory.resolve(LOG_FILE), new byte[0]);
+      try (LogDirectory crashed = LogDirectory.open(directory)) {
+        crashed.writeRecoveryPoints(Map.of());
+        crashed.markInUse();
+      }
+      if (hasMachineCrashed) {
+        Files.writeString(directory.resolve(".boot-id"), "an earlier boot");
+      }
+    });
+    keepsIsr = true;
+    deciding = true;
+    apply(
+        new MetadataRecord.ReplicaSetChanged(withOnlyThisNodeInSync()),
+        new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
+    replicas.reportOffline();
+  }
+
+  private static ReplicaSetImage withOnlyThisNodeInSync() {
+    return new ReplicaSetImage(
+        0, List.of(1, 2), List.of(), List.of(), 1, 4, List.of(1), List.of(), List.of(), 4, false);
+  }
+
+  private void awaitOfflineWithoutLeader(LogCapture logged) {
+    awaitTrue(() -> logged.contains("t-0 stays offline, because it has lost records"));
+    assertThat(setOfPartition().leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
+    assertThat(setOfPartition().offline()).containsExactly(NODE);
+  }
+
+  @Test
+  void lastInSyncReplicaLeadsAfterAMachineCrashHasLostUnflushedRecords() throws Exception {
+    restartWithoutUnflushedRecords(true);
+    awaitTrue(() -> hasRole(ReplicaRole.LEADER, setOfPartition().leaderEpoch()));
+  }
+
+  @Test
+  void lastInSyncReplicaStaysOfflineIfNoMachineCrashExplainsItsLoss() throws Exception {
+    try (LogCapture logged = LogCapture.of(ReplicaRepairs.class)) {
+      restartWithoutUnflushedRecords(false);
+      awaitOfflineWithoutLeader(logged);
+    }
+  }
+
+  @Test
+  void lastInSyncReplicaStaysOfflineIfASegmentIsDeletedWhileItRuns() throws Exception {
+    appendSealedSegment();
+    keepsIsr = true;
+    deciding = true;
+    apply(new MetadataRecord.ReplicaSetChanged(withOnlyThisNodeInSync()));
+    replicas.reportOffline();
+    try (LogCapture logged = LogCapture.of(ReplicaRepairs.class)) {
+      Files.delete(directory.resolve(LOG_FILE));
+      replicas.maintenance().maintain();
+      awaitOfflineWithoutLeader(logged);
+    }
   }
 
   /** The leader lacks the same segment, so only the third replica could have it. */
