@@ -865,6 +865,37 @@ class LocalReplicasTest {
   }
 
   @Test
+  void replicaThatWaitsForAValidLeaderKeepsWaitingIfTheLeadersMachineCrashes() throws Exception {
+    loseFirstSegmentWithCorruptLeader(false);
+    ReplicaSetImage set = setOfPartition();
+    CompletableFuture<Void> retried = new CompletableFuture<>();
+    apply(
+        new MetadataRecord.ReplicaSetChanged(
+            new ReplicaSetImage(
+                set.id(),
+                set.replicas(),
+                List.of(),
+                List.of(),
+                ReplicaSetImage.NO_LEADER,
+                set.leaderEpoch() + 1,
+                List.of(),
+                List.of(),
+                List.of(2),
+                set.leaderEpoch() + 1,
+                true,
+                List.of(NODE))));
+    peer =
+        (_, _, _, _, _) -> {
+          retried.complete(null);
+          throw new IOException("node 2 is starting");
+        };
+
+    awaitTrue(retried::isDone);
+
+    assertThat(setOfPartition().offline()).containsExactly(NODE);
+  }
+
+  @Test
   void replicaThatWaitsForAValidLeaderCanBeDeleted() throws Exception {
     loseFirstSegmentWithCorruptLeader(false);
     apply(new MetadataRecord.TopicDeleted(TOPIC));

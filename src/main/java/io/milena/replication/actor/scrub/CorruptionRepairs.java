@@ -11,6 +11,7 @@ import io.milena.log.segment.RepairOutcome;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.RepairSource;
+import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.io.IOException;
 import java.time.Duration;
@@ -181,9 +182,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
 
     private boolean hasEnded() throws InterruptedException {
       ReplicaSetImage set = ReplicaSources.setOf(replica, images.get());
-      if (set == null
-          || !set.replicas().contains(nodeId)
-          || RepairSource.of(set, nodeId) == RepairSource.NONE) {
+      if (set == null || !set.replicas().contains(nodeId) || mayContinueAlone(set)) {
         return true;
       }
       if (set.equals(withoutSource) && clock.monotonicNanos() - retryAtNanos < 0) {
@@ -199,6 +198,15 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
         logDelay(outcome);
       }
       return !outcome.isUnresolved();
+    }
+
+    /** A log without some of its files would pass the loss on to the others when it leads. */
+    private boolean mayContinueAlone(ReplicaSetImage set) {
+      ReplicaConfig config = replica.config();
+      boolean allowsUncleanElection = config != null && config.allowsUncleanElection();
+      return RepairSource.of(set, nodeId) == RepairSource.NONE
+          && (!repair.lacksSource()
+              || RepairSource.isLossAccepted(set, nodeId, allowsUncleanElection));
     }
 
     /** Corruption that remains is tracked once the replica is in service. */
