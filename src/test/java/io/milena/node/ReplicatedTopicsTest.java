@@ -7,6 +7,7 @@ import io.milena.cli.Commands;
 import io.milena.log.segment.LogFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -155,11 +156,14 @@ class ReplicatedTopicsTest {
    */
   private Map<String, byte[]> segments(int node) throws IOException {
     Map<String, byte[]> found = new TreeMap<>();
-    try (Stream<Path> files = Files.walk(directory.resolve("node-" + node).resolve("partitions"))) {
-      for (Path file : (Iterable<Path>) files::iterator) {
-        String parent = String.valueOf(file.getParent().getFileName());
-        if (parent.startsWith(topic + "-") && file.toString().endsWith(".log")) {
-          found.put(parent + "/" + file.getFileName(), Files.readAllBytes(file));
+    // Walking the whole directory would fail on a temporary file that has been renamed meanwhile.
+    Path partitions = directory.resolve("node-" + node).resolve("partitions");
+    try (DirectoryStream<Path> logs = Files.newDirectoryStream(partitions, topic + "-*")) {
+      for (Path log : logs) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(log, "*.log")) {
+          for (Path file : files) {
+            found.put(log.getFileName() + "/" + file.getFileName(), Files.readAllBytes(file));
+          }
         }
       }
     }
