@@ -43,8 +43,9 @@ final class ReplicaSetAllocation extends ShardCoordinator.AbstractShardAllocatio
   /**
    * Creates the strategy.
    *
-   * @param nowhere an actor that is not a shard region. The coordinator silently ignores an
-   *     allocation to it, and retries when a region requests the shard again.
+   * @param nowhere the system's {@code ignoreRef}, which is the requester of the coordinator's own
+   *     allocations. The coordinator silently ignores an allocation to it, and retries when a
+   *     region requests the shard again.
    * @param balance determines when leadership returns to preferred replicas
    */
   ReplicaSetAllocation(
@@ -63,9 +64,15 @@ final class ReplicaSetAllocation extends ShardCoordinator.AbstractShardAllocatio
   @Override
   public Future<ActorRef> allocateShard(
       ActorRef requester, String shardId, Map<ActorRef, IndexedSeq<String>> regions) {
+    MetadataImage now = image.get();
+    int setId = Integer.parseInt(shardId);
+    if (requester.equals(nowhere) && !now.replicaSets().containsKey(setId)) {
+      // The coordinator itself requests every shard that was rebalanced or has lost its region.
+      // The shard of a deleted set would then be rebalanced again, indefinitely.
+      return Futures.successful(nowhere);
+    }
     Map<Integer, ActorRef> regionsByNode = regionsByNode(regions.keySet());
-    OptionalInt node =
-        LeaderPlacement.place(image.get(), Integer.parseInt(shardId), regionsByNode.keySet());
+    OptionalInt node = LeaderPlacement.place(now, setId, regionsByNode.keySet());
     return Futures.successful(
         node.isPresent() ? regionsByNode.getOrDefault(node.getAsInt(), nowhere) : nowhere);
   }

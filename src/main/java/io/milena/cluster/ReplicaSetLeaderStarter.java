@@ -143,7 +143,7 @@ final class ReplicaSetLeaderStarter
                     new ReplicaSetAllocation(
                         Cluster.get(context.getSystem()),
                         node.metadata()::image,
-                        Adapter.toClassic(context.getSystem()).deadLetters(),
+                        Adapter.toClassic(context.getSystem().ignoreRef()),
                         balance,
                         Clock.system())));
   }

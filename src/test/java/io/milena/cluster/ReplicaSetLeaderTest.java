@@ -11,6 +11,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
@@ -97,6 +98,25 @@ class ReplicaSetLeaderTest {
             List.of(new MetadataCommand.TopicReference(Optional.of("t"), Optional.empty()))));
     metadata.apply(List.of(new MetadataRecord.ReplicaSetRemoved(set)));
     member.eventually(() -> assertThat(member.shardIds()).containsExactly(other));
+  }
+
+  /** Sharding allocates each shard again after a rebalance, which used to keep these moving. */
+  @Test
+  void stopsShardsOfMoreRemovedSetsThanMoveAtOnce() {
+    List<Integer> sets = new ArrayList<>();
+    for (int node = 3; sets.size() <= ReplicaSetAllocation.MOVES_MAX; node++) {
+      metadata.start(new MemberIdentity(node, new Uuid(node, 1)));
+      sets.add(metadata.createTopic("t" + node, 1, node));
+    }
+    member.eventually(() -> assertThat(member.entities()).containsExactlyElementsOf(sets));
+
+    for (int i = 0; i < sets.size(); i++) {
+      var topic = new MetadataCommand.TopicReference(Optional.of("t" + (i + 3)), Optional.empty());
+      metadata.submit(new MetadataCommand.DeleteTopics(List.of(topic)));
+      metadata.apply(List.of(new MetadataRecord.ReplicaSetRemoved(sets.get(i))));
+    }
+
+    member.eventually(() -> assertThat(member.shardIds()).isEmpty());
   }
 
   @Test

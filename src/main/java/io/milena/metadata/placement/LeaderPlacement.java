@@ -2,12 +2,13 @@ package io.milena.metadata.placement;
 
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 
 /**
  * Chooses the leader of a replica set. The same rule determines the leader after a failure, the
@@ -125,15 +126,18 @@ public final class LeaderPlacement {
       Set<Integer> moving,
       int movesMax,
       IntPredicate mayReturn) {
-    Set<Integer> misplaced = new HashSet<>();
-    placed.forEach((node, sets) ->
-        sets.stream()
-            .sorted()
-            .filter(set -> !moving.contains(set))
-            .filter(set -> isMisplaced(image, set, node, placed.keySet(), mayReturn))
-            .limit(Math.max(0, movesMax - moving.size() - misplaced.size()))
-            .forEach(misplaced::add));
-    return misplaced;
+    return placed.entrySet().stream()
+        .flatMap(hosted ->
+            hosted.getValue().stream()
+                .filter(set -> !moving.contains(set))
+                .filter(
+                    set -> isMisplaced(image, set, hosted.getKey(), placed.keySet(), mayReturn)))
+        // Deleted sets come last, because no client waits for them.
+        .sorted(
+            Comparator.comparing((Integer set) -> !image.replicaSets().containsKey(set))
+                .thenComparing(Comparator.naturalOrder()))
+        .limit(Math.max(0, movesMax - moving.size()))
+        .collect(Collectors.toSet());
   }
 
   private static boolean isMisplaced(

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -176,6 +177,15 @@ class LeaderPlacementTest {
         .doesNotContain(100);
     assertThat(LeaderPlacement.misplaced(group.image(), placed, Set.of(100, 101), 1, _ -> true))
         .isEmpty();
+  }
+
+  @Test
+  void removedSetsDoNotDelayTheReturnOfLeadership() {
+    MetadataFixture group = preferredIsBack();
+    int set = group.setOf("t", 0).id();
+    Map<Integer, Set<Integer>> placed = new TreeMap<>(Map.of(0, Set.of(100, 101), 1, Set.of(set)));
+    assertThat(LeaderPlacement.misplaced(group.image(), placed, Set.of(), 2, _ -> true))
+        .containsExactlyInAnyOrder(set, 100);
   }
 
   @Test
