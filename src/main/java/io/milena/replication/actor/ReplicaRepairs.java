@@ -212,6 +212,10 @@ final class ReplicaRepairs {
     if (mayBeElsewhere && (lacksStart || lacksEnd)) {
       incomplete.add(handle);
     }
+    if (mayBeElsewhere && !corruptions.isEmpty()) {
+      // The repair must find these ranges again, even if it is started for a later gap.
+      OfflineRepair.requireRescan(log, corruptions.getFirst());
+    }
     if (missing.isPresent()) {
       long from = missing.getAsLong();
       String loss = "records are missing at offset " + from;
@@ -221,7 +225,6 @@ final class ReplicaRepairs {
       logLoss(handle.partition(), loss);
     }
     if (mayBeElsewhere && !corruptions.isEmpty()) {
-      OfflineRepair.requireRescan(log, corruptions.getFirst());
       throw LogFailedException.lostRecords(
           log.directory(), corruptions.getFirst().toString(), Long.MAX_VALUE);
     }

@@ -705,13 +705,19 @@ class LocalReplicasTest {
 
   /** Restarts the node with a recovery that finds the second of four batches corrupt. */
   private void recoverCorruptLog(ReplicaSetImage set) throws IOException {
+    restart(this::corruptSecondBatch);
+    joinAfterRecovery(set);
+  }
+
+  private void corruptSecondBatch() throws IOException {
     Path log = directory.resolve(LOG_FILE);
     byte[] bytes = Files.readAllBytes(log);
     bytes[bytes.length / 2 - 1] ^= 1;
-    restart(() -> {
-      Files.write(log, bytes);
-      LogFiles.requireRescan(log.getParent(), 0);
-    });
+    Files.write(log, bytes);
+    LogFiles.requireRescan(log.getParent(), 0);
+  }
+
+  private void joinAfterRecovery(ReplicaSetImage set) {
     keepsIsr = true;
     deciding = true;
     apply(
@@ -749,6 +755,30 @@ class LocalReplicasTest {
 
     awaitFollower();
     assertThat(directory.resolve(LOG_FILE)).hasBinaryContent(original);
+  }
+
+  @Test
+  void recoveredLogIsRepairedInPlaceBeforeAGapThatAMachineCrashHasLeft() throws Exception {
+    appendSealedSegment();
+    appendSealedSegment();
+    appendFourBatches();
+    byte[] original = Files.readAllBytes(directory.resolve(LOG_FILE));
+    peer = corruptInThirdBatch(original);
+    restart(() -> {
+      Path second = LogFiles.file(directory.resolve("t-0"), 4, LogFiles.LOG);
+      Files.write(second, Arrays.copyOf(Files.readAllBytes(second), original.length / 2));
+      try (LogDirectory crashed = LogDirectory.open(directory)) {
+        crashed.writeRecoveryPoints(Map.of(PARTITION, 4L));
+        crashed.markInUse();
+      }
+      corruptSecondBatch();
+    });
+
+    joinAfterRecovery(set(0, List.of(1, 2), 2, 4, false));
+
+    awaitFollower();
+    assertThat(directory.resolve(LOG_FILE)).hasBinaryContent(original);
+    assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(6);
   }
 
   @Test
@@ -807,12 +837,7 @@ class LocalReplicasTest {
     appendSealedSegment();
     appendFourBatches();
     restart(() -> Files.delete(directory.resolve(LOG_FILE)));
-    keepsIsr = true;
-    deciding = true;
-    apply(
-        new MetadataRecord.ReplicaSetChanged(set),
-        new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
-    replicas.reportOffline();
+    joinAfterRecovery(set);
   }
 
   @Test
@@ -951,12 +976,7 @@ class LocalReplicasTest {
         Files.writeString(directory.resolve(".boot-id"), "an earlier boot");
       }
     });
-    keepsIsr = true;
-    deciding = true;
-    apply(
-        new MetadataRecord.ReplicaSetChanged(withOnlyThisNodeInSync()),
-        new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
-    replicas.reportOffline();
+    joinAfterRecovery(withOnlyThisNodeInSync());
   }
 
   private static ReplicaSetImage withOnlyThisNodeInSync() {
