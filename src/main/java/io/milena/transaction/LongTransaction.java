@@ -36,7 +36,7 @@ public record LongTransaction(
    * producers within seconds. The default transaction timeout of 60 s would be too late for an
    * operator who is investigating blocked consumers.
    */
-  static final long OPEN_MS_MIN = 10_000;
+  public static final long OPEN_MS_MIN = 10_000;
 
   /**
    * The maximum number of transactions, and of partitions per transaction, that are shown by name.

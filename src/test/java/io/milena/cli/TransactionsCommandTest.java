@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.node.HangingTransaction;
 import io.milena.node.TestNode;
+import io.milena.transaction.LongTransaction;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ class TransactionsCommandTest {
     try (TestNode node = TestNode.start(data, HangingTransaction.SETTINGS)) {
       assertThat(run(node, "transactions list")).isEqualTo(ExitCode.OK);
       assertThat(err.toString()).contains("no transactional ids");
+      long beganMs = System.currentTimeMillis();
       HangingTransaction.begin(node);
       assertThat(run(node, "transactions list")).isEqualTo(ExitCode.OK);
       assertThat(out.toString()).containsPattern("pay +0 +Ongoing +till +127.0.0.1");
@@ -33,7 +35,12 @@ class TransactionsCommandTest {
           .contains("pay: Ongoing since 2", "in epoch 0, client 'till' at 127.0.0.1", "t-0");
       assertThat(err.toString()).contains("'unknown': it does not exist");
       assertThat(run(node, "cluster")).isEqualTo(ExitCode.OK);
-      assertThat(out.toString()).as("a transaction that has just begun").doesNotContain("wait in");
+      // On a busy machine, the transaction may really be long by now.
+      if (System.currentTimeMillis() - beganMs < LongTransaction.OPEN_MS_MIN) {
+        assertThat(out.toString())
+            .as("a transaction that has just begun")
+            .doesNotContain("wait in");
+      }
       assertThat(run(node, "transactions find-hanging")).isEqualTo(ExitCode.OK);
       assertThat(err.toString()).contains("no hanging transactions; 1 are open");
       assertThat(run(node, "transactions abort t 0 --producer 0")).isEqualTo(ExitCode.CONFLICT);
