@@ -348,6 +348,12 @@ public final class ReplicaCore {
       return false;
     }
     current.trackCatchUp(position, log.view().compaction().compactedOffset());
+    if (position.logEndOffset() == log.logStartOffset()
+        && position.logStartOffset() < position.logEndOffset()) {
+      // This log has deleted all the offsets that the follower holds, so its records may have
+      // diverged unnoticed. It must not join the ISR before it has deleted them too.
+      return false;
+    }
     boolean moved = current.onFollower(position);
     if (moved) {
       followProgress(current);

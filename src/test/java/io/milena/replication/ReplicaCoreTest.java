@@ -7,6 +7,7 @@ import io.milena.log.batch.AppendOutcome;
 import io.milena.log.batch.LogConfig;
 import io.milena.log.segment.CompactionState;
 import io.milena.log.segment.LogView;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -119,6 +120,36 @@ class ReplicaCoreTest {
     assertThat(core.onLeaderResponse(response(9, 6), 0))
         .isEqualTo(FollowerAppendResult.Unchanged.UNCHANGED);
     assertThat(core.highWatermark()).isEqualTo(6);
+  }
+
+  /** The leader cannot tell whether the follower's records at its deleted offsets have diverged. */
+  @Test
+  void followerThatEndsAtLeadersLogStartCatchesUpOnlyOnceItHasDeletedItsRecords() {
+    append(log, 2, 6);
+    log.advanceLogStartOffset(6);
+    List<Integer> caughtUp = new ArrayList<>();
+    IsrListener listener =
+        new IsrListener() {
+          @Override
+          public void onCaughtUp(int leaderEpoch, int nodeId, long nodeEpoch) {
+            caughtUp.add(nodeId);
+          }
+
+          @Override
+          public void onJoined(int leaderEpoch, int nodeId, long nodeEpoch) {}
+
+          @Override
+          public void onLagging(int leaderEpoch, int nodeId) {}
+        };
+    ReplicaConfig config = new ReplicaConfig(LogConfig.of(Map.of()), 1);
+    core = new ReplicaCore(1, new TopicPartition("t", 0), log, config, 6, listener);
+    core.lead(3, List.of(1, 2), List.of(1), 1, 0);
+
+    core.onFollowerPosition(new FollowerPosition(2, 0, 3, 0, 6, 6, 0));
+    assertThat(caughtUp).isEmpty();
+
+    core.onFollowerPosition(new FollowerPosition(2, 0, 3, 6, 6, 6, 0));
+    assertThat(caughtUp).containsExactly(2);
   }
 
   /**
