@@ -1,8 +1,8 @@
 package io.milena.cli;
 
-import io.milena.log.DirectoryOwnership;
 import io.milena.node.Banner;
 import io.milena.node.certificates.ClientProperties;
+import io.milena.storage.DirectoryOwnership;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

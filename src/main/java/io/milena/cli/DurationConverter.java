@@ -1,7 +1,7 @@
 package io.milena.cli;
 
-import io.milena.notation.DurationText;
-import io.milena.notation.InputException;
+import io.milena.common.notation.DurationText;
+import io.milena.common.notation.InputException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.milena.cli;
 
-import io.milena.notation.InputException;
+import io.milena.common.notation.InputException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 
 /**
  * Declares the options of {@code start} for help and tab completion. {@link
- * io.milena.cli.launch.Launcher} implements the command without picocli, which would delay every
+ * io.milena.node.launch.Launcher} implements the command without picocli, which would delay every
  * start.
  */
 @Command(

@@ -1,7 +1,7 @@
 package io.milena.cli;
 
-import io.milena.notation.InputException;
-import io.milena.notation.StartOffset;
+import io.milena.common.notation.InputException;
+import io.milena.common.notation.StartOffset;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 

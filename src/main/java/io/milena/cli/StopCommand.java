@@ -1,7 +1,7 @@
 package io.milena.cli;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.milena.notation.DurationText;
+import io.milena.common.notation.DurationText;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.milena.cli;
 
-import io.milena.notation.DurationText;
-import io.milena.notation.InputException;
+import io.milena.common.notation.DurationText;
+import io.milena.common.notation.InputException;
 import io.milena.security.JoinToken;
 import java.io.Console;
 import java.security.cert.X509Certificate;

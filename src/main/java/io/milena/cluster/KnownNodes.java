@@ -3,7 +3,7 @@ package io.milena.cluster;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import java.io.IOException;
 import java.nio.file.Files;

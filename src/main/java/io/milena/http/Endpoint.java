@@ -1,7 +1,7 @@
 package io.milena.http;
 
 import akka.http.javadsl.model.HttpResponse;
-import io.milena.quota.QuotaType;
+import io.milena.security.quota.QuotaType;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 

@@ -1,7 +1,7 @@
 package io.milena.http;
 
-import io.milena.notation.InputException;
-import io.milena.notation.Utf8;
+import io.milena.common.notation.InputException;
+import io.milena.common.notation.Utf8;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.milena.http;
 
 import akka.actor.typed.Scheduler;
-import io.milena.api.peer.LocalCall;
-import io.milena.api.peer.PeerCalls;
+import io.milena.broker.peer.LocalCall;
+import io.milena.broker.peer.PeerCalls;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
@@ -11,7 +11,7 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.quota.QuotaType;
+import io.milena.security.quota.QuotaType;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.EnumMap;

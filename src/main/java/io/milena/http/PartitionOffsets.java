@@ -1,7 +1,7 @@
 package io.milena.http;
 
+import io.milena.common.notation.StartOffset;
 import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.notation.StartOffset;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

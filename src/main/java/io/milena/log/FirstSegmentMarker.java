@@ -1,7 +1,7 @@
 package io.milena.log;
 
-import io.milena.files.AtomicFileWriter;
-import io.milena.log.segment.LogFiles;
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

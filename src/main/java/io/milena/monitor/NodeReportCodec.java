@@ -1,15 +1,18 @@
 package io.milena.monitor;
 
+import io.milena.broker.group.CommittedOffset;
+import io.milena.broker.group.GroupState;
+import io.milena.broker.group.GroupStatus;
+import io.milena.broker.group.GroupStatus.MemberStatus;
+import io.milena.broker.group.GroupType;
+import io.milena.broker.monitor.NodeReport;
+import io.milena.broker.monitor.NodeReport.Disk;
+import io.milena.broker.monitor.NodeReport.Machine;
+import io.milena.broker.monitor.NodeReport.Partition;
+import io.milena.broker.monitor.Sample;
+import io.milena.broker.monitor.Traffic;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
-import io.milena.group.CommittedOffset;
-import io.milena.group.GroupState;
-import io.milena.group.GroupStatus;
-import io.milena.group.GroupStatus.MemberStatus;
-import io.milena.group.GroupType;
-import io.milena.monitor.NodeReport.Disk;
-import io.milena.monitor.NodeReport.Machine;
-import io.milena.monitor.NodeReport.Partition;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;

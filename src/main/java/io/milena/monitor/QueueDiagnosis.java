@@ -1,10 +1,12 @@
 package io.milena.monitor;
 
-import io.milena.monitor.Finding.Severity;
-import io.milena.monitor.Finding.Subject;
+import io.milena.broker.group.share.PauseReason;
+import io.milena.broker.group.share.SharePartitionStatus;
+import io.milena.broker.monitor.Finding;
+import io.milena.broker.monitor.Finding.Severity;
+import io.milena.broker.monitor.Finding.Subject;
+import io.milena.broker.monitor.GroupDiagnosis;
 import io.milena.monitor.QueueReport.Partition;
-import io.milena.share.PauseReason;
-import io.milena.share.SharePartitionStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,8 +1,10 @@
 package io.milena.monitor;
 
-import io.milena.share.RecordCounts;
-import io.milena.share.SharePartitionStatus;
-import io.milena.share.state.SkipCounts;
+import io.milena.broker.group.share.RecordCounts;
+import io.milena.broker.group.share.SharePartitionStatus;
+import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.Backlog;
+import io.milena.broker.monitor.GroupLag;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;

@@ -1,8 +1,8 @@
 package io.milena.network;
 
-import io.milena.files.OpenFiles;
-import io.milena.files.OsError;
-import io.milena.files.ResourceShortage;
+import io.milena.common.files.OpenFiles;
+import io.milena.common.files.OsError;
+import io.milena.common.files.ResourceShortage;
 import io.milena.network.settings.ListenAddress;
 import io.milena.network.settings.NetworkConfig;
 import java.io.IOException;

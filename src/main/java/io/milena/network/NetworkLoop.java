@@ -4,7 +4,7 @@ import io.milena.common.Clock;
 import io.milena.common.DiskTasks;
 import io.milena.common.LoopThreads;
 import io.milena.common.LoopThreads.ReplacedException;
-import io.milena.files.FileBudget;
+import io.milena.common.files.FileBudget;
 import io.milena.network.handler.ConnectionContext.TimerTask;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;

@@ -2,9 +2,9 @@ package io.milena.network;
 
 import io.milena.network.handler.ConnectionContext.TimerTask;
 import io.milena.network.handler.PrivateApi;
-import io.milena.quota.ClientUsage;
-import io.milena.quota.QuotaManager;
-import io.milena.quota.QuotaType;
+import io.milena.security.quota.ClientUsage;
+import io.milena.security.quota.QuotaManager;
+import io.milena.security.quota.QuotaType;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;

@@ -1,6 +1,6 @@
 package io.milena.node;
 
-import io.milena.api.NodeIdentity;
+import io.milena.broker.NodeIdentity;
 import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.MemberIdentity;
 import io.milena.common.Clock;

@@ -1,7 +1,7 @@
 package io.milena.node;
 
 import io.milena.common.ProcessLocale;
-import io.milena.files.OsError;
+import io.milena.common.files.OsError;
 import io.milena.node.joining.FirstStart;
 import io.milena.node.monitoring.NodeLogging;
 import io.milena.node.settings.NodeConfig;

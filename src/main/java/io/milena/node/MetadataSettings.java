@@ -2,10 +2,10 @@ package io.milena.node;
 
 import io.milena.metadata.actor.MetadataQuorumSettings;
 import io.milena.metadata.membership.PeerActivityTracker;
+import io.milena.metadata.raft.Membership;
+import io.milena.metadata.raft.RaftConfig;
 import io.milena.node.joining.ClusterIdentity;
 import io.milena.node.settings.NodeConfig;
-import io.milena.raft.Membership;
-import io.milena.raft.RaftConfig;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;

@@ -1,9 +1,8 @@
 package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
-import io.milena.api.peer.PeerCalls;
 import io.milena.api.share.jobs.JobApi;
-import io.milena.api.share.state.ShareStateClient;
+import io.milena.broker.peer.PeerCalls;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
 import io.milena.cluster.OtherNodes;
@@ -26,6 +25,7 @@ import io.milena.node.settings.StartupException;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.schema.store.SchemaRegistry;
 import io.milena.security.ServerPlugins;
+import io.milena.share.state.api.ShareStateClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
-import io.milena.api.nodes.ClusterInfoApi;
-import io.milena.api.nodes.JoinApi;
-import io.milena.api.security.ClusterCredentials;
-import io.milena.api.security.TokenHandlers;
+import io.milena.broker.nodes.ClusterInfoApi;
+import io.milena.broker.nodes.JoinApi;
+import io.milena.broker.security.ClusterCredentials;
+import io.milena.broker.security.TokenHandlers;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.PrivateApi;
@@ -17,11 +17,11 @@ import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;
 import io.milena.node.settings.component.AuthorizerSettings;
-import io.milena.quota.QuotaManager;
 import io.milena.security.AclAuthorizer;
 import io.milena.security.Authorizer;
 import io.milena.security.ClusterSecret;
 import io.milena.security.PluginAuthorizer;
+import io.milena.security.quota.QuotaManager;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

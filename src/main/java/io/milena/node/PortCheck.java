@@ -1,6 +1,6 @@
 package io.milena.node;
 
-import io.milena.files.OsError;
+import io.milena.common.files.OsError;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.KafkaListener;

@@ -1,6 +1,6 @@
 package io.milena.node;
 
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.node.disks.StartingFile;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;

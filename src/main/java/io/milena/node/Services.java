@@ -1,20 +1,20 @@
 package io.milena.node;
 
-import io.milena.api.LeaderLookup;
-import io.milena.api.records.FetchSessions;
-import io.milena.api.share.ExpiredMembers;
-import io.milena.api.share.state.ShareStateClient;
-import io.milena.api.telemetry.ClientMetrics;
+import io.milena.broker.LeaderLookup;
+import io.milena.broker.group.actor.GroupCoordinator;
+import io.milena.broker.monitor.report.NodeReporter;
+import io.milena.broker.records.FetchSessions;
+import io.milena.broker.telemetry.ClientMetrics;
+import io.milena.broker.transaction.actor.ProducerIds;
 import io.milena.cluster.MetadataMember;
-import io.milena.group.actor.GroupCoordinator;
 import io.milena.metadata.command.MetadataService;
-import io.milena.monitor.report.NodeReporter;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.disks.NodeLogDirectories;
 import io.milena.node.joining.Registration;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.schema.store.SchemaRegistry;
-import io.milena.transaction.actor.ProducerIds;
+import io.milena.share.api.ExpiredMembers;
+import io.milena.share.state.api.ShareStateClient;
 
 /**
  * The services behind a node's listeners, which have been created but not started.

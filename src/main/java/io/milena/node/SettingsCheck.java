@@ -1,7 +1,7 @@
 package io.milena.node;
 
 import io.milena.common.Clock;
-import io.milena.files.FileBudget;
+import io.milena.common.files.FileBudget;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;

@@ -2,23 +2,23 @@ package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
-import io.milena.api.NodeIdentity;
-import io.milena.api.Policies;
-import io.milena.api.share.DeadLetterWriter;
-import io.milena.api.share.ShareHandlers;
 import io.milena.api.share.jobs.JobApi;
 import io.milena.api.share.jobs.JobEnvironment;
+import io.milena.broker.NodeIdentity;
+import io.milena.broker.Policies;
 import io.milena.common.Clock;
-import io.milena.log.batch.LogConfig;
+import io.milena.common.notation.RoutingFilter;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.group.GroupConfigCache;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.network.handler.ApiHandler;
 import io.milena.node.settings.component.ReplicaSettings;
-import io.milena.notation.RoutingFilter;
 import io.milena.security.Authorizer;
 import io.milena.share.actor.ShareEnvironment;
 import io.milena.share.actor.SharePartitions;
+import io.milena.share.api.DeadLetterWriter;
+import io.milena.share.api.ShareHandlers;
+import io.milena.storage.batch.LogConfig;
 import java.util.List;
 
 /** Assembles the components that deliver records to share groups. */

@@ -1,5 +1,7 @@
 package io.milena.raft;
 
+import io.milena.metadata.raft.LogPosition;
+
 /**
  * Thrown when a server's log lacks entries that it has acknowledged to the leader, for example
  * because its data directory was restored from an older copy. The server may have lost votes too,

@@ -1,6 +1,6 @@
 package io.milena.replication;
 
-import io.milena.log.batch.AppendOutcome;
+import io.milena.storage.batch.AppendOutcome;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

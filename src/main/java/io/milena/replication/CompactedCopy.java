@@ -1,9 +1,9 @@
 package io.milena.replication;
 
-import static io.milena.log.segment.CompactionState.NO_SOURCE;
+import static io.milena.storage.segment.CompactionState.NO_SOURCE;
 
-import io.milena.log.ReplicatedLog;
-import io.milena.log.segment.CompactionState;
+import io.milena.storage.ReplicatedLog;
+import io.milena.storage.segment.CompactionState;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;

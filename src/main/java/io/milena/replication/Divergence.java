@@ -1,6 +1,6 @@
 package io.milena.replication;
 
-import io.milena.log.segment.LogView;
+import io.milena.storage.segment.LogView;
 
 /**
  * Whether a follower's log matches the leader's up to the follower's log end offset (KIP-101,

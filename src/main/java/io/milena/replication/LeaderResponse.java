@@ -1,6 +1,6 @@
 package io.milena.replication;
 
-import io.milena.log.segment.CompactionState;
+import io.milena.storage.segment.CompactionState;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.milena.replication;
 
-import io.milena.log.batch.AppendOrigin;
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.producer.ActiveProducer;
-import io.milena.log.segment.RepairOutcome;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.producer.ActiveProducer;
+import io.milena.storage.segment.RepairOutcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,6 @@
 package io.milena.replication;
 
-import io.milena.log.batch.LogConfig;
+import io.milena.storage.batch.LogConfig;
 
 /**
  * The part of a topic's effective configuration that applies to a replica.

@@ -1,8 +1,8 @@
 package io.milena.replication;
 
-import io.milena.log.ReplicatedLog;
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.batch.LogConfig;
+import io.milena.storage.ReplicatedLog;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.LogConfig;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -452,7 +452,7 @@ public final class ReplicaCore {
    * position and leader epoch.
    *
    * @param nowMs the wall-clock time
-   * @throws io.milena.log.segment.LogFailedException if the log cannot be written
+   * @throws io.milena.storage.segment.LogFailedException if the log cannot be written
    */
   public FollowerAppendResult onLeaderResponse(LeaderResponse response, long nowMs) {
     if (role != ReplicaRole.FOLLOWER || response.leaderEpoch() != leaderEpoch) {

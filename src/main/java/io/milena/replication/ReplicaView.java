@@ -1,6 +1,6 @@
 package io.milena.replication;
 
-import io.milena.log.segment.LogView;
+import io.milena.storage.segment.LogView;
 
 /**
  * A snapshot of a replica that its actor publishes with one volatile write, so that readers need

@@ -1,10 +1,10 @@
 package io.milena.schema;
 
-import io.milena.log.batch.RecordInspection;
 import io.milena.metadata.config.SchemaValidation;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.storage.batch.RecordInspection;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cli.ExitCode;
+import io.milena.common.files.PropertiesFile;
 import io.milena.connect.pipeline.WorkerDirectory;
-import io.milena.files.PropertiesFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

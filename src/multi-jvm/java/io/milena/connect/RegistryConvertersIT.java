@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.FreePorts;
 import io.milena.cli.ExitCode;
+import io.milena.common.files.PropertiesFile;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.pipeline.message.Messages;
-import io.milena.files.PropertiesFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.SmallDisk;
 import io.milena.faults.FaultCluster.Disks;
-import io.milena.log.check.LogCheck;
-import io.milena.log.check.LogCondition.Kind;
 import io.milena.node.Await;
+import io.milena.storage.check.LogCheck;
+import io.milena.storage.check.LogCondition.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

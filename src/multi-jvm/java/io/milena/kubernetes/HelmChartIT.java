@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.cli.sql.SqlLibraries;
 import io.milena.connect.Scripts;
 import io.milena.faults.NamespaceNetwork;
 import io.milena.node.Await;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartOptions;
+import io.milena.sql.cli.SqlLibraries;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.NodeProcess;
-import io.milena.files.PropertiesFile;
+import io.milena.common.files.PropertiesFile;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
 import io.milena.sql.kafka.Credentials;

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.milena.common.notation.DeadLetter;
 import io.milena.node.Await;
-import io.milena.notation.DeadLetter;
 import io.milena.sql.client.SqlClient;
 import java.io.File;
 import java.io.IOException;

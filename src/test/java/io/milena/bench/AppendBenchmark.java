@@ -1,6 +1,6 @@
 package io.milena.bench;
 
-import io.milena.log.batch.AppendOutcome;
+import io.milena.storage.batch.AppendOutcome;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.compress.Compression;

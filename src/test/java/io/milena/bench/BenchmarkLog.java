@@ -1,11 +1,11 @@
 package io.milena.bench;
 
 import io.milena.common.Clock;
-import io.milena.log.PartitionLog;
-import io.milena.log.batch.AppendOrigin;
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.batch.LogConfig;
-import io.milena.log.recovery.OpenState;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.recovery.OpenState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,7 @@
 package io.milena.bench;
 
-import io.milena.api.LeaderLookup;
-import io.milena.api.records.ProduceHandler;
-import io.milena.log.batch.AppendOrigin;
-import io.milena.log.batch.AppendOutcome;
+import io.milena.broker.LeaderLookup;
+import io.milena.broker.records.ProduceHandler;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
@@ -17,6 +15,8 @@ import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.ServedLoad;
 import io.milena.security.Authorizer;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.AppendOutcome;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

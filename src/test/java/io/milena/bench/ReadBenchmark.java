@@ -1,7 +1,7 @@
 package io.milena.bench;
 
-import io.milena.log.segment.FileRegion;
-import io.milena.log.segment.LogView;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LogView;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;

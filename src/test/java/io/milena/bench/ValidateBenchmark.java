@@ -1,9 +1,9 @@
 package io.milena.bench;
 
-import io.milena.log.batch.AppendOrigin;
-import io.milena.log.batch.BatchValidation;
-import io.milena.log.batch.BatchValidator;
-import io.milena.log.batch.LogConfig;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.BatchValidation;
+import io.milena.storage.batch.BatchValidator;
+import io.milena.storage.batch.LogConfig;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.CompressionType;

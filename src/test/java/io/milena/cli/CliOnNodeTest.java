@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.cli.schemas.Decoding;
 import io.milena.network.WireClient;
 import io.milena.node.TestNode;
+import io.milena.node.cli.Main;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.URI;

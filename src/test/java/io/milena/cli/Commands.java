@@ -2,6 +2,7 @@ package io.milena.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.node.cli.Main;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 

@@ -2,9 +2,10 @@ package io.milena.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.broker.transaction.LongTransaction;
 import io.milena.node.HangingTransaction;
 import io.milena.node.TestNode;
-import io.milena.transaction.LongTransaction;
+import io.milena.node.cli.Main;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;

@@ -14,7 +14,7 @@ import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.NodeImage;
-import io.milena.raft.Message;
+import io.milena.metadata.raft.Message;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -4,8 +4,8 @@ import static io.milena.docs.Markdown.code;
 import static io.milena.docs.Markdown.text;
 
 import io.milena.cli.Connection;
-import io.milena.cli.Main;
 import io.milena.cli.Output;
+import io.milena.node.cli.Main;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -3,10 +3,12 @@ package io.milena.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
-import io.milena.log.batch.AppendOrigin;
-import io.milena.log.batch.LogConfig;
-import io.milena.log.recovery.OpenState;
-import io.milena.log.segment.LogFiles;
+import io.milena.storage.LogFixtures;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

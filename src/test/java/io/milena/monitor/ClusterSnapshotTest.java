@@ -1,15 +1,21 @@
 package io.milena.monitor;
 
-import static io.milena.monitor.Reports.group;
-import static io.milena.monitor.Reports.orders;
-import static io.milena.monitor.Reports.report;
-import static io.milena.monitor.Reports.snapshot;
+import static io.milena.broker.monitor.Reports.group;
+import static io.milena.broker.monitor.Reports.orders;
+import static io.milena.broker.monitor.Reports.report;
+import static io.milena.broker.monitor.Reports.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.broker.group.GroupState;
+import io.milena.broker.group.GroupStatus;
+import io.milena.broker.group.GroupType;
+import io.milena.broker.monitor.ClusterSnapshot;
+import io.milena.broker.monitor.Load;
+import io.milena.broker.monitor.NodeReport;
+import io.milena.broker.monitor.Reports;
+import io.milena.broker.monitor.Sample;
+import io.milena.broker.monitor.Traffic;
 import io.milena.common.Clock;
-import io.milena.group.GroupState;
-import io.milena.group.GroupStatus;
-import io.milena.group.GroupType;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

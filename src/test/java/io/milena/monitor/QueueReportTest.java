@@ -2,11 +2,13 @@ package io.milena.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.share.DeliveryTotals;
-import io.milena.share.PauseReason;
-import io.milena.share.RecordCounts;
-import io.milena.share.SharePartitionStatus;
-import io.milena.share.state.SkipCounts;
+import io.milena.broker.group.share.DeliveryTotals;
+import io.milena.broker.group.share.PauseReason;
+import io.milena.broker.group.share.RecordCounts;
+import io.milena.broker.group.share.SharePartitionStatus;
+import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.Backlog;
+import io.milena.broker.monitor.GroupLag;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

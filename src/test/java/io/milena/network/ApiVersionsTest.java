@@ -2,9 +2,9 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.nodes.ApiVersionsHandler;
-import io.milena.api.nodes.ApiVersionsHandler.Feature;
-import io.milena.api.nodes.ApiVersionsHandler.Features;
+import io.milena.broker.nodes.ApiVersionsHandler;
+import io.milena.broker.nodes.ApiVersionsHandler.Feature;
+import io.milena.broker.nodes.ApiVersionsHandler.Features;
 import io.milena.common.Clock;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.PeerSecurity;

@@ -3,7 +3,7 @@ package io.milena.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.api.PrivateApiKeys;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.settings.ListenAddress;
 import java.io.IOException;

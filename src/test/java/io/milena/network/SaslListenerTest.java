@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.LogCapture;
 import io.milena.Seeds;
-import io.milena.api.security.SaslHandlers;
+import io.milena.broker.security.SaslHandlers;
 import io.milena.common.Clock;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApi;

@@ -2,7 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.log.CompactionStateFile;
+import io.milena.storage.CompactionStateFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

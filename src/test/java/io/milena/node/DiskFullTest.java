@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
-import io.milena.api.PrivateApiKeys;
-import io.milena.api.nodes.ReplicaStallsApi;
+import io.milena.broker.nodes.ReplicaStallsApi;
 import io.milena.monitor.health.ReplicaStallReason;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import java.io.InputStream;
 import java.net.InetSocketAddress;

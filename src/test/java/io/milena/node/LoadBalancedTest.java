@@ -2,9 +2,9 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.PrivateApiKeys;
-import io.milena.api.nodes.ClusterLoadApi;
+import io.milena.broker.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

@@ -4,7 +4,7 @@ import static io.milena.node.RequiredPermissions.NAME;
 import static io.milena.node.RequiredPermissions.authorizationErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.TestConnection;
+import io.milena.broker.TestConnection;
 import io.milena.network.handler.ApiHandler;
 import io.milena.security.Authorizer;
 import java.net.InetAddress;

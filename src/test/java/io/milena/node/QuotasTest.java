@@ -3,7 +3,7 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.quota.QuotaType;
+import io.milena.security.quota.QuotaType;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

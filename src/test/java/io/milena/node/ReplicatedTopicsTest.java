@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.InvariantViolation;
 import io.milena.cli.Commands;
-import io.milena.log.segment.LogFiles;
+import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.DirectoryStream;

@@ -1,6 +1,6 @@
 package io.milena.node;
 
-import io.milena.api.FilledRequest;
+import io.milena.broker.FilledRequest;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;

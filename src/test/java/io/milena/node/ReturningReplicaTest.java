@@ -3,7 +3,7 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cli.Commands;
-import io.milena.log.CompactionStateFile;
+import io.milena.storage.CompactionStateFile;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.FreePorts;
-import io.milena.api.PrivateApiKeys;
 import io.milena.http.HttpClients;
 import io.milena.network.TestCertificates;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.SaslConfig;

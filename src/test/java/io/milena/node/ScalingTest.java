@@ -3,7 +3,7 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.api.balance.BalanceApi;
+import io.milena.broker.balance.BalanceApi;
 import io.milena.cli.Commands;
 import io.milena.cli.ExitCode;
 import io.milena.metadata.balance.BalanceStatus;

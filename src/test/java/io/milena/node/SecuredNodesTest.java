@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.ClientAccess;
 import io.milena.Seeds;
-import io.milena.api.PrivateApiKeys;
 import io.milena.network.TlsFuzzer;
 import io.milena.network.WireClient;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.transport.TlsContext;

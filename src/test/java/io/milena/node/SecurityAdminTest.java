@@ -3,9 +3,9 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.api.PrivateApiKeys;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.security.Acl;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.settings.StartupException;
 import java.net.InetSocketAddress;

@@ -3,15 +3,15 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.group.share.SkipCounts;
 import io.milena.cli.Commands;
 import io.milena.cli.ExitCode;
 import io.milena.network.WireClient;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.LogHistory;
-import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
-import io.milena.share.state.SkipCounts;
 import io.milena.share.state.StateRange;
 import java.net.URI;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.log.Batches;
 import io.milena.network.WireClient;
+import io.milena.storage.Batches;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

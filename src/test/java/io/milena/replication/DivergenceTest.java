@@ -2,8 +2,8 @@ package io.milena.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.log.segment.LeaderEpochHistory;
-import io.milena.log.segment.LogView;
+import io.milena.storage.segment.LeaderEpochHistory;
+import io.milena.storage.segment.LogView;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package io.milena.replication;
 
-import io.milena.log.segment.CompactionState;
+import io.milena.storage.segment.CompactionState;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,7 +14,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 
 /**
- * Compacts a {@link ModelLog} by the rules of {@link io.milena.log.compaction.LogCompactor}. {@link
+ * Compacts a {@link ModelLog} by the rules of {@link io.milena.storage.compaction.LogCompactor}. {@link
  * CompactedCopyTest} runs the real cleaner instead, with fewer faults.
  */
 final class ModelCleaner extends RecordFilter {

@@ -1,11 +1,11 @@
 package io.milena.replication;
 
-import io.milena.log.ReplicatedLog;
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.FileRegion;
-import io.milena.log.segment.LeaderEpochHistory;
-import io.milena.log.segment.LogView;
+import io.milena.storage.ReplicatedLog;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LeaderEpochHistory;
+import io.milena.storage.segment.LogView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -23,7 +23,7 @@ import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * An in-memory log that follows the rules of {@link io.milena.log.PartitionLog}. It tracks which
+ * An in-memory log that follows the rules of {@link io.milena.storage.PartitionLog}. It tracks which
  * data is flushed and can lose the rest. It serves as its own view, which is always current.
  */
 final class ModelLog implements ReplicatedLog, LogView {

@@ -3,10 +3,10 @@ package io.milena.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.batch.LogConfig;
-import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.LogView;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.LogView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package io.milena.replication;
 
-import io.milena.log.segment.CompactionState;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.MetadataImage;
@@ -11,6 +10,7 @@ import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.IsrSufficiency;
 import io.milena.metadata.placement.NodeUptimeTracker;
 import io.milena.metadata.placement.RepairSource;
+import io.milena.storage.segment.CompactionState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.milena.replication;
 
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.segment.CompactionState;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.segment.CompactionState;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicIdPartition;

@@ -1,6 +1,5 @@
 package io.milena.replication;
 
-import io.milena.log.batch.LogConfig;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.ClusterFeatures;
@@ -9,6 +8,7 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.storage.batch.LogConfig;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

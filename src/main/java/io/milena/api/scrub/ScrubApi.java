@@ -1,10 +1,10 @@
 package io.milena.api.scrub;
 
-import io.milena.api.PrivateApiKeys;
 import io.milena.api.peer.JsonFrames;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;

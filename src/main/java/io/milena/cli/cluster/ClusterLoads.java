@@ -1,8 +1,8 @@
 package io.milena.cli.cluster;
 
-import io.milena.api.PrivateApiKeys;
-import io.milena.api.nodes.ClusterLoadApi;
+import io.milena.broker.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,10 +1,10 @@
 package io.milena.cli.cluster;
 
+import io.milena.broker.monitor.health.NodeState;
+import io.milena.broker.monitor.health.PartitionState;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
-import io.milena.monitor.health.NodeState;
-import io.milena.monitor.health.PartitionState;
 import io.milena.monitor.health.ReplicaStallReason;
 import java.util.ArrayList;
 import java.util.Collection;

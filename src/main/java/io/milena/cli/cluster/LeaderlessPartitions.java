@@ -1,12 +1,12 @@
 package io.milena.cli.cluster;
 
+import io.milena.broker.monitor.health.NodeState;
+import io.milena.broker.monitor.health.PartitionHealthIssue;
+import io.milena.broker.monitor.health.PartitionState;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
-import io.milena.monitor.health.NodeState;
-import io.milena.monitor.health.PartitionHealthIssue;
-import io.milena.monitor.health.PartitionState;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.milena.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.api.nodes.NodeDiagnosticsClient;
+import io.milena.broker.monitor.health.QuarantinedLogs;
+import io.milena.broker.nodes.NodeDiagnosticsClient;
 import io.milena.cli.Connection;
-import io.milena.monitor.health.QuarantinedLogs;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.milena.cli.cluster;
 
-import io.milena.api.balance.BalanceApi;
+import io.milena.broker.balance.BalanceApi;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;

@@ -7,7 +7,7 @@ import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.notation.DurationText;
+import io.milena.common.notation.DurationText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -2,6 +2,8 @@ package io.milena.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.monitor.GroupLag;
+import io.milena.broker.monitor.report.GroupReportApi.GroupReport;
 import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
@@ -9,9 +11,7 @@ import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
 import io.milena.cli.Table;
-import io.milena.monitor.GroupLag;
 import io.milena.monitor.QueueReport;
-import io.milena.monitor.report.GroupReportApi.GroupReport;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

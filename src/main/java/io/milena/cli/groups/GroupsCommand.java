@@ -1,5 +1,8 @@
 package io.milena.cli.groups;
 
+import io.milena.share.cli.DeadLettersCommand;
+import io.milena.share.cli.RedriveCommand;
+import io.milena.share.cli.UnblockCommand;
 import picocli.CommandLine.Command;
 
 /** The parent of the {@code groups} subcommands. */

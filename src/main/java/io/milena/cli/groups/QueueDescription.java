@@ -2,13 +2,13 @@ package io.milena.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.group.share.RecordCounts;
+import io.milena.broker.group.share.SharePartitionStatus;
+import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.Finding;
 import io.milena.cli.Table;
-import io.milena.monitor.Finding;
 import io.milena.monitor.QueueDiagnosis;
 import io.milena.monitor.QueueReport;
-import io.milena.share.RecordCounts;
-import io.milena.share.SharePartitionStatus;
-import io.milena.share.state.SkipCounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -10,7 +10,7 @@ import io.milena.cli.PartitionOffsets;
 import io.milena.cli.StartOffsetConverter;
 import io.milena.cli.Table;
 import io.milena.cli.records.ReadPlan;
-import io.milena.notation.StartOffset;
+import io.milena.common.notation.StartOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.milena.cli.groups;
 
+import io.milena.broker.monitor.Backlog;
 import io.milena.cli.Connection;
-import io.milena.monitor.Backlog;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;

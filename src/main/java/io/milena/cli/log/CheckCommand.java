@@ -2,8 +2,8 @@ package io.milena.cli.log;
 
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
-import io.milena.log.check.LogCheck;
-import io.milena.log.check.LogCondition;
+import io.milena.storage.check.LogCheck;
+import io.milena.storage.check.LogCondition;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -3,9 +3,9 @@ package io.milena.cli.log;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
-import io.milena.log.check.LogCondition;
-import io.milena.log.check.LogCondition.Finding;
-import io.milena.log.check.LogCondition.Kind;
+import io.milena.storage.check.LogCondition;
+import io.milena.storage.check.LogCondition.Finding;
+import io.milena.storage.check.LogCondition.Kind;
 import java.util.List;
 import java.util.Locale;
 

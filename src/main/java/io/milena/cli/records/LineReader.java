@@ -1,7 +1,7 @@
 package io.milena.cli.records;
 
 import io.milena.cli.CliException;
-import io.milena.notation.Utf8;
+import io.milena.common.notation.Utf8;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.apache.kafka.clients.producer.ProducerRecord;

@@ -6,7 +6,7 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.schemas.SchemaOptions;
-import io.milena.notation.InputException;
+import io.milena.common.notation.InputException;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.cluster.LeaderlessPartitions;
-import io.milena.notation.StartOffset;
+import io.milena.common.notation.StartOffset;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

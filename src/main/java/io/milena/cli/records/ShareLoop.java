@@ -1,13 +1,13 @@
 package io.milena.cli.records;
 
+import io.milena.broker.group.share.RecordCounts;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.groups.GroupReports;
-import io.milena.files.OsError;
+import io.milena.common.files.OsError;
 import io.milena.monitor.QueueReport;
-import io.milena.share.RecordCounts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

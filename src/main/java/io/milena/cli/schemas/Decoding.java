@@ -2,10 +2,10 @@ package io.milena.cli.schemas;
 
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
+import io.milena.common.notation.CsvRecord;
+import io.milena.common.notation.DataFormat;
+import io.milena.common.notation.InputException;
 import io.milena.metadata.config.SubjectStrategy;
-import io.milena.notation.CsvRecord;
-import io.milena.notation.DataFormat;
-import io.milena.notation.InputException;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;

@@ -9,7 +9,7 @@ import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
 import io.milena.cli.Table;
-import io.milena.notation.DurationText;
+import io.milena.common.notation.DurationText;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,10 +1,10 @@
 package io.milena.cli.transactions;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.api.nodes.NodeDiagnosticsClient;
+import io.milena.broker.nodes.NodeDiagnosticsClient;
+import io.milena.broker.transaction.ProducerReport;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
-import io.milena.transaction.ProducerReport;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;

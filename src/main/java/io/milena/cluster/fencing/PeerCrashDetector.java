@@ -1,6 +1,6 @@
 package io.milena.cluster.fencing;
 
-import io.milena.files.OsError;
+import io.milena.common.files.OsError;
 import io.milena.metadata.command.MetadataService.MetadataListener;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;

@@ -1,10 +1,10 @@
 package io.milena.connect.worker;
 
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.connect.pipeline.message.Messages;
 import io.milena.connect.pipeline.message.PipelineStatus;
 import io.milena.connect.pipeline.message.WorkerReport;
 import io.milena.connect.search.SearchSinkTask;
-import io.milena.files.AtomicFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

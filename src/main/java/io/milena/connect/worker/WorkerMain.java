@@ -1,6 +1,10 @@
 package io.milena.connect.worker;
 
 import io.milena.common.ProcessLocale;
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.OsError;
+import io.milena.common.files.PidFile;
+import io.milena.common.files.PropertiesFile;
 import io.milena.connect.converters.ClusterRegistry;
 import io.milena.connect.dryrun.DryRunContext;
 import io.milena.connect.pipeline.Causes;
@@ -9,10 +13,6 @@ import io.milena.connect.pipeline.WorkerGroup;
 import io.milena.connect.pipeline.message.Overview;
 import io.milena.connect.pipeline.message.PipelineStatus;
 import io.milena.connect.pipeline.message.WorkerReport;
-import io.milena.files.AtomicFileWriter;
-import io.milena.files.OsError;
-import io.milena.files.PidFile;
-import io.milena.files.PropertiesFile;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.metadata.image.TopicImage;
+import io.milena.share.http.WaitingTakes;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;

@@ -1,10 +1,10 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.monitor.Finding;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.Responses;
-import io.milena.monitor.Finding;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;

@@ -1,16 +1,16 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.group.GroupStatus;
+import io.milena.broker.group.GroupStatus;
+import io.milena.broker.group.share.RecordCounts;
+import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.Backlog;
+import io.milena.broker.monitor.Backlog.Position;
+import io.milena.broker.monitor.GroupDiagnosis;
+import io.milena.broker.monitor.GroupLag;
 import io.milena.http.Client;
 import io.milena.http.Responses;
-import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Position;
-import io.milena.monitor.GroupDiagnosis;
-import io.milena.monitor.GroupLag;
 import io.milena.monitor.QueueReport;
-import io.milena.share.RecordCounts;
-import io.milena.share.state.SkipCounts;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.group.GroupStatus;
+import io.milena.broker.group.GroupStatus;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.Responses;

@@ -1,12 +1,12 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.monitor.ClusterSnapshot;
+import io.milena.broker.monitor.NodeReport;
+import io.milena.broker.monitor.Traffic;
 import io.milena.http.Responses;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.monitor.ClusterSnapshot;
-import io.milena.monitor.NodeReport;
-import io.milena.monitor.Traffic;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

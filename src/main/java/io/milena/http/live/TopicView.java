@@ -1,7 +1,10 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.group.GroupStatus;
+import io.milena.broker.group.GroupStatus;
+import io.milena.broker.monitor.ClusterSnapshot;
+import io.milena.broker.monitor.NodeReport;
+import io.milena.broker.monitor.Traffic;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
@@ -10,9 +13,6 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.monitor.ClusterSnapshot;
-import io.milena.monitor.NodeReport;
-import io.milena.monitor.Traffic;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.monitor.ClusterSnapshot;
+import io.milena.broker.monitor.Traffic;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.Responses;
-import io.milena.monitor.ClusterSnapshot;
-import io.milena.monitor.Traffic;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

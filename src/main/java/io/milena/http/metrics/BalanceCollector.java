@@ -1,6 +1,6 @@
 package io.milena.http.metrics;
 
-import io.milena.api.balance.BalanceMetrics;
+import io.milena.broker.balance.BalanceMetrics;
 import io.milena.http.HttpNode;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;

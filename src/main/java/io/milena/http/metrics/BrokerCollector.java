@@ -1,10 +1,10 @@
 package io.milena.http.metrics;
 
-import io.milena.api.nodes.LogDirectories.LogDirectory;
-import io.milena.monitor.TopicTraffic.Measure;
-import io.milena.monitor.broker.BrokerMetrics;
-import io.milena.monitor.broker.BrokerSnapshot;
-import io.milena.monitor.broker.PartitionIsr;
+import io.milena.broker.monitor.TopicTraffic.Measure;
+import io.milena.broker.monitor.metrics.BrokerMetrics;
+import io.milena.broker.monitor.metrics.BrokerSnapshot;
+import io.milena.broker.monitor.metrics.PartitionIsr;
+import io.milena.broker.nodes.LogDirectories.LogDirectory;
 import io.milena.network.LoopReport;
 import io.milena.network.NetworkMetrics;
 import io.prometheus.metrics.model.registry.MultiCollector;

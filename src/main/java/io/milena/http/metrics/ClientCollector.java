@@ -1,8 +1,8 @@
 package io.milena.http.metrics;
 
-import io.milena.api.telemetry.ClientInstance;
-import io.milena.api.telemetry.ClientMetrics;
-import io.milena.api.telemetry.ClientSample;
+import io.milena.broker.telemetry.ClientInstance;
+import io.milena.broker.telemetry.ClientMetrics;
+import io.milena.broker.telemetry.ClientSample;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;

@@ -1,6 +1,6 @@
 package io.milena.http.metrics;
 
-import io.milena.group.GroupStatus;
+import io.milena.broker.group.GroupStatus;
 import io.milena.http.HttpNode;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;

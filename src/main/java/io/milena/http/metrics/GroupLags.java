@@ -1,13 +1,13 @@
 package io.milena.http.metrics;
 
-import io.milena.group.GroupStatus;
+import io.milena.broker.group.GroupStatus;
+import io.milena.broker.monitor.Backlog;
+import io.milena.broker.monitor.Backlog.Position;
+import io.milena.broker.monitor.GroupLag;
+import io.milena.broker.monitor.report.ReportClient;
 import io.milena.http.HttpNode;
 import io.milena.http.group.Groups;
-import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Position;
-import io.milena.monitor.GroupLag;
 import io.milena.monitor.QueueReport;
-import io.milena.monitor.report.ReportClient;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;

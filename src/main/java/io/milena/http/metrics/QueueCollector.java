@@ -1,12 +1,12 @@
 package io.milena.http.metrics;
 
-import io.milena.group.GroupStatus;
-import io.milena.group.GroupType;
+import io.milena.broker.group.GroupStatus;
+import io.milena.broker.group.GroupType;
+import io.milena.broker.group.share.PauseReason;
+import io.milena.broker.group.share.RecordCounts;
+import io.milena.broker.group.share.SharePartitionStatus;
 import io.milena.http.HttpNode;
 import io.milena.monitor.QueueReport;
-import io.milena.share.PauseReason;
-import io.milena.share.RecordCounts;
-import io.milena.share.SharePartitionStatus;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;

@@ -1,7 +1,7 @@
 package io.milena.http.peer;
 
-import io.milena.api.PrivateApiKeys;
 import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;

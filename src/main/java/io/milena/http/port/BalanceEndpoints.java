@@ -4,7 +4,7 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.milena.api.balance.BalanceOperations;
+import io.milena.broker.balance.BalanceOperations;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;

@@ -1,13 +1,13 @@
 package io.milena.http.port;
 
 import akka.http.javadsl.model.HttpResponse;
+import io.milena.broker.monitor.health.NodeHealth;
+import io.milena.broker.monitor.health.NodeHealth.StopImpact;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
 import io.milena.http.Responses;
 import io.milena.http.console.ConsoleEndpoints;
-import io.milena.monitor.health.NodeHealth;
-import io.milena.monitor.health.NodeHealth.StopImpact;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -2,12 +2,12 @@ package io.milena.http.produce;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.common.notation.InputException;
+import io.milena.common.notation.JsonRecord;
+import io.milena.common.notation.NewRecord;
+import io.milena.common.notation.StrictJson;
 import io.milena.http.HttpFailure;
 import io.milena.http.JsonDocument;
-import io.milena.notation.InputException;
-import io.milena.notation.JsonRecord;
-import io.milena.notation.NewRecord;
-import io.milena.notation.StrictJson;
 import java.io.IOException;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;

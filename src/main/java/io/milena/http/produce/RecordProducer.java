@@ -1,13 +1,13 @@
 package io.milena.http.produce;
 
 import io.milena.common.Clock;
+import io.milena.common.notation.NewRecord;
 import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
-import io.milena.log.batch.BatchLayout;
 import io.milena.metadata.image.TopicImage;
-import io.milena.notation.NewRecord;
-import io.milena.quota.QuotaType;
+import io.milena.security.quota.QuotaType;
+import io.milena.storage.batch.BatchLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,10 +2,10 @@ package io.milena.http.produce;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.milena.notation.InputException;
-import io.milena.notation.JsonRecord;
-import io.milena.notation.NewRecord;
-import io.milena.notation.StrictJson;
+import io.milena.common.notation.InputException;
+import io.milena.common.notation.JsonRecord;
+import io.milena.common.notation.NewRecord;
+import io.milena.common.notation.StrictJson;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.milena.http.rest;
 
+import io.milena.common.notation.NewRecord;
 import io.milena.http.Client;
 import io.milena.http.HttpFailure;
 import io.milena.http.schema.RecordEncoder;
-import io.milena.notation.NewRecord;
 import io.milena.schema.store.SchemaChoice;
 import java.util.ArrayList;
 import java.util.List;

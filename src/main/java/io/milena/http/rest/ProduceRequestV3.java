@@ -2,12 +2,12 @@ package io.milena.http.rest;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.milena.common.notation.NewRecord;
+import io.milena.common.notation.StrictJson;
 import io.milena.http.Body;
 import io.milena.http.Client;
 import io.milena.http.HttpFailure;
 import io.milena.http.schema.RecordEncoder;
-import io.milena.notation.NewRecord;
-import io.milena.notation.StrictJson;
 import io.milena.schema.SchemaVersion;
 import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;

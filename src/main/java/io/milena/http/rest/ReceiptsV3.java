@@ -1,9 +1,9 @@
 package io.milena.http.rest;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.milena.common.notation.NewRecord;
 import io.milena.http.HttpFailure;
 import io.milena.http.produce.ProduceResult;
-import io.milena.notation.NewRecord;
 import io.milena.schema.SchemaVersion;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,12 +2,12 @@ package io.milena.http.rest;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.milena.common.notation.DataFormat;
+import io.milena.common.notation.InputException;
+import io.milena.common.notation.JsonKey;
+import io.milena.common.notation.NewRecord;
+import io.milena.common.notation.StrictJson;
 import io.milena.http.HttpFailure;
-import io.milena.notation.DataFormat;
-import io.milena.notation.InputException;
-import io.milena.notation.JsonKey;
-import io.milena.notation.NewRecord;
-import io.milena.notation.StrictJson;
 import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;
 import java.nio.ByteBuffer;

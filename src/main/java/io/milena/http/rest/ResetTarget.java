@@ -1,10 +1,10 @@
 package io.milena.http.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.common.notation.StartOffset;
 import io.milena.http.HttpFailure;
 import io.milena.http.PartitionOffsets;
 import io.milena.http.group.Groups.Committed;
-import io.milena.notation.StartOffset;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.milena.http.rest;
 
 import com.fasterxml.jackson.core.JsonParser;
+import io.milena.common.notation.InputException;
+import io.milena.common.notation.StrictJson;
 import io.milena.metadata.config.SubjectStrategy;
-import io.milena.notation.InputException;
-import io.milena.notation.StrictJson;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;

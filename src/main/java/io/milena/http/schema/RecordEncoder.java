@@ -1,10 +1,10 @@
 package io.milena.http.schema;
 
 import io.milena.common.Clock;
+import io.milena.common.notation.NewRecord;
 import io.milena.http.Client;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
-import io.milena.notation.NewRecord;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaVersion;
 import io.milena.schema.payload.Codec;

@@ -15,7 +15,7 @@ import akka.util.ByteString;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
-import io.milena.log.segment.FileRegion;
+import io.milena.storage.segment.FileRegion;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.milena.http.stream;
 
 import akka.util.ByteString;
+import io.milena.common.notation.CsvRecord;
 import io.milena.http.HttpFailure;
 import io.milena.http.view.DecodedRecord;
-import io.milena.notation.CsvRecord;
 import java.io.ByteArrayOutputStream;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;

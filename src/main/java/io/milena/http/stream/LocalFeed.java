@@ -1,13 +1,13 @@
 package io.milena.http.stream;
 
-import io.milena.log.segment.CheckBudget;
-import io.milena.log.segment.CorruptSegmentException;
-import io.milena.log.segment.FileRegion;
-import io.milena.log.segment.LogView;
-import io.milena.log.segment.RegionReader;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.segment.CheckBudget;
+import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.ToLongFunction;

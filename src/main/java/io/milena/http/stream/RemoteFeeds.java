@@ -2,12 +2,12 @@ package io.milena.http.stream;
 
 import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
-import io.milena.log.segment.RegionReader;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.storage.segment.RegionReader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,5 +1,6 @@
 package io.milena.http.stream;
 
+import io.milena.common.notation.StartOffset;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.PartitionOffsets;
@@ -9,7 +10,6 @@ import io.milena.http.schema.RecordDecoder;
 import io.milena.http.view.Decoding;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.notation.StartOffset;
 import io.milena.replication.ReplicaView;
 import java.io.IOException;
 import java.io.UncheckedIOException;

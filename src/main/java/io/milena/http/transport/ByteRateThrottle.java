@@ -1,7 +1,7 @@
 package io.milena.http.transport;
 
-import io.milena.quota.ClientUsage;
-import io.milena.quota.QuotaType;
+import io.milena.security.quota.ClientUsage;
+import io.milena.security.quota.QuotaType;
 import org.jspecify.annotations.Nullable;
 
 /**

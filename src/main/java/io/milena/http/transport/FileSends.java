@@ -1,7 +1,7 @@
 package io.milena.http.transport;
 
 import akka.util.ByteString;
-import io.milena.log.segment.FileRegion;
+import io.milena.storage.segment.FileRegion;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.milena.http.transport;
 
 import io.milena.common.Clock;
-import io.milena.files.FileBudget;
-import io.milena.files.OpenFiles;
-import io.milena.files.ResourceShortage;
+import io.milena.common.files.FileBudget;
+import io.milena.common.files.OpenFiles;
+import io.milena.common.files.ResourceShortage;
 import io.milena.network.PeerLog;
 import io.milena.network.transport.TlsContext;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.milena.http.transport;
 
 import io.milena.common.Clock;
-import io.milena.quota.ClientUsage;
-import io.milena.quota.QuotaManager;
-import io.milena.quota.QuotaType;
+import io.milena.security.quota.ClientUsage;
+import io.milena.security.quota.QuotaManager;
+import io.milena.security.quota.QuotaType;
 import java.net.InetAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ObjIntConsumer;

@@ -2,7 +2,6 @@ package io.milena.http.transport;
 
 import akka.util.ByteString;
 import io.milena.common.Clock;
-import io.milena.log.segment.FileRegion;
 import io.milena.network.PeerLog;
 import io.milena.network.transport.BufferPool;
 import io.milena.network.transport.NoTlsException;
@@ -12,7 +11,8 @@ import io.milena.network.transport.TlsContext;
 import io.milena.network.transport.TlsFailure;
 import io.milena.network.transport.TlsTransport;
 import io.milena.network.transport.Transport;
-import io.milena.quota.QuotaType;
+import io.milena.security.quota.QuotaType;
+import io.milena.storage.segment.FileRegion;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;

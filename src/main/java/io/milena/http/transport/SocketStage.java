@@ -10,7 +10,7 @@ import akka.stream.stage.AsyncCallback;
 import akka.stream.stage.GraphStage;
 import akka.stream.stage.GraphStageLogic;
 import akka.util.ByteString;
-import io.milena.log.segment.FileRegion;
+import io.milena.storage.segment.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

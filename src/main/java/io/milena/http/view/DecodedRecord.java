@@ -1,7 +1,7 @@
 package io.milena.http.view;
 
-import io.milena.notation.CsvRecord;
-import io.milena.notation.DataFormat;
+import io.milena.common.notation.CsvRecord;
+import io.milena.common.notation.DataFormat;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;

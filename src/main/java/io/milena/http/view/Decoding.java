@@ -1,11 +1,11 @@
 package io.milena.http.view;
 
+import io.milena.common.notation.DataFormat;
+import io.milena.common.notation.InputException;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.schema.RecordDecoder;
-import io.milena.notation.DataFormat;
-import io.milena.notation.InputException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

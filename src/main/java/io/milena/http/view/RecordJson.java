@@ -2,13 +2,13 @@ package io.milena.http.view;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.common.notation.DataFormat;
+import io.milena.common.notation.JsonRecord;
+import io.milena.common.notation.Utf8;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.JsonDocument;
 import io.milena.http.Responses;
-import io.milena.notation.DataFormat;
-import io.milena.notation.JsonRecord;
-import io.milena.notation.Utf8;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,14 +1,14 @@
 package io.milena.log.check;
 
-import io.milena.log.batch.BatchHeader;
-import io.milena.log.check.LogCondition.Finding;
-import io.milena.log.check.LogCondition.Kind;
-import io.milena.log.recovery.CorruptBatch;
-import io.milena.log.segment.BatchScanner;
-import io.milena.log.segment.LeaderEpochHistory;
-import io.milena.log.segment.LogFiles;
-import io.milena.log.segment.SegmentIndex;
-import io.milena.log.segment.TransactionIndex;
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.check.LogCondition.Finding;
+import io.milena.storage.check.LogCondition.Kind;
+import io.milena.storage.recovery.CorruptBatch;
+import io.milena.storage.segment.BatchScanner;
+import io.milena.storage.segment.LeaderEpochHistory;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.SegmentIndex;
+import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;

@@ -1,6 +1,9 @@
 package io.milena.log.segment;
 
-import io.milena.log.batch.BatchHeader;
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.segment.BatchScanner;
+import io.milena.storage.segment.CheckBudget;
+import io.milena.storage.segment.SegmentReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

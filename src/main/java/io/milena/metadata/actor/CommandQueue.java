@@ -3,8 +3,8 @@ package io.milena.metadata.actor;
 import io.milena.metadata.actor.MetadataQuorum.ForwardResponse;
 import io.milena.metadata.actor.MetadataQuorum.Request;
 import io.milena.metadata.actor.MetadataQuorum.Unavailable;
-import io.milena.raft.HardState;
-import io.milena.raft.core.RaftCore;
+import io.milena.metadata.raft.HardState;
+import io.milena.metadata.raft.core.RaftCore;
 import java.util.ArrayDeque;
 import java.util.List;
 

@@ -14,22 +14,22 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
 import io.milena.common.ClusterMessage;
 import io.milena.common.UnreadableBytesException;
-import io.milena.journal.JournalFailed;
 import io.milena.metadata.DecisionContext;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.NodeImage;
-import io.milena.raft.DurableState;
-import io.milena.raft.Effects;
-import io.milena.raft.Entry;
-import io.milena.raft.HardState;
-import io.milena.raft.Input;
-import io.milena.raft.LogPosition;
+import io.milena.metadata.journal.JournalFailed;
+import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.Effects;
+import io.milena.metadata.raft.Entry;
+import io.milena.metadata.raft.HardState;
+import io.milena.metadata.raft.Input;
+import io.milena.metadata.raft.LogPosition;
+import io.milena.metadata.raft.MembershipChange;
+import io.milena.metadata.raft.Message;
+import io.milena.metadata.raft.RaftStatus;
+import io.milena.metadata.raft.core.RaftCore;
 import io.milena.raft.LostEntriesException;
-import io.milena.raft.MembershipChange;
-import io.milena.raft.Message;
-import io.milena.raft.RaftStatus;
-import io.milena.raft.core.RaftCore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -150,7 +150,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   record Recovered(ActorRef<RaftJournal.Write> journal, DurableState state) implements Command {}
 
   /**
-   * Reports that all state up to a {@link io.milena.raft.Persist} is durable.
+   * Reports that all state up to a {@link io.milena.metadata.raft.Persist} is durable.
    *
    * @param journal the sender
    */

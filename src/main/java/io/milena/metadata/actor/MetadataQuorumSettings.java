@@ -1,8 +1,8 @@
 package io.milena.metadata.actor;
 
 import io.milena.metadata.membership.PeerActivityTracker;
-import io.milena.raft.Membership;
-import io.milena.raft.RaftConfig;
+import io.milena.metadata.raft.Membership;
+import io.milena.metadata.raft.RaftConfig;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Supplier;

@@ -14,8 +14,8 @@ import akka.persistence.typed.javadsl.SignalHandler;
 import io.milena.metadata.actor.MetadataQuorum.Command;
 import io.milena.metadata.actor.MetadataQuorum.Recovered;
 import io.milena.metadata.actor.MetadataQuorum.Written;
-import io.milena.raft.DurableState;
-import io.milena.raft.Persist;
+import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.Persist;
 import java.util.List;
 
 /**

@@ -4,8 +4,8 @@ import akka.serialization.SerializerWithStringManifest;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.metadata.actor.MetadataQuorum.Receive;
-import io.milena.raft.Persist;
-import io.milena.raft.RaftCodec;
+import io.milena.metadata.raft.Persist;
+import io.milena.metadata.raft.RaftCodec;
 import java.io.NotSerializableException;
 
 /**

@@ -1,9 +1,9 @@
 package io.milena.metadata.actor;
 
 import akka.actor.typed.ActorRef;
-import io.milena.raft.Effects;
-import io.milena.raft.Envelope;
-import io.milena.raft.Persist;
+import io.milena.metadata.raft.Effects;
+import io.milena.metadata.raft.Envelope;
+import io.milena.metadata.raft.Persist;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

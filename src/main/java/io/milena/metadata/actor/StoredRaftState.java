@@ -1,10 +1,10 @@
 package io.milena.metadata.actor;
 
 import akka.persistence.typed.SnapshotAdapter;
-import io.milena.raft.DurableState;
-import io.milena.raft.Entry;
-import io.milena.raft.HardState;
-import io.milena.raft.Snapshot;
+import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.Entry;
+import io.milena.metadata.raft.HardState;
+import io.milena.metadata.raft.Snapshot;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 package io.milena.monitor.report;
 
-import io.milena.monitor.Backlog;
-import io.milena.monitor.Backlog.Position;
+import io.milena.broker.monitor.Backlog;
+import io.milena.broker.monitor.Backlog.Position;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

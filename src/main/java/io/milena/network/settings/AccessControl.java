@@ -1,9 +1,9 @@
 package io.milena.network.settings;
 
 import io.milena.network.transport.TlsContext;
-import io.milena.quota.QuotaManager;
 import io.milena.security.Authorizer;
 import io.milena.security.ClusterSecret;
+import io.milena.security.quota.QuotaManager;
 import org.jspecify.annotations.Nullable;
 
 /**

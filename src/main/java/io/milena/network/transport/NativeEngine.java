@@ -1,6 +1,6 @@
 package io.milena.network.transport;
 
-import io.milena.files.FileBudget;
+import io.milena.common.files.FileBudget;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;

@@ -1,6 +1,6 @@
 package io.milena.node.certificates;
 
-import io.milena.api.configs.ConfigCheck;
+import io.milena.broker.configs.ConfigCheck;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataService;

@@ -1,6 +1,6 @@
 package io.milena.node.certificates;
 
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.Pem;

@@ -5,7 +5,7 @@ import static io.milena.node.settings.SecuredDefaults.NODE;
 
 import io.milena.api.nodes.JoinResponse;
 import io.milena.cluster.ClusterInfo;
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.CertificateAuthority.Identity;

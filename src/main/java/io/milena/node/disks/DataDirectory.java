@@ -1,10 +1,10 @@
 package io.milena.node.disks;
 
-import io.milena.log.DirectoryInUseException;
-import io.milena.log.LogDirectory;
-import io.milena.log.segment.LogFailedException;
 import io.milena.node.settings.StartupException;
 import io.milena.replication.actor.LogDirectories;
+import io.milena.storage.DirectoryInUseException;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,9 +7,9 @@ import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import io.milena.common.UnreadableBytesException;
-import io.milena.journal.JournalCorruptedException;
-import io.milena.journal.JournalFailed;
 import io.milena.metadata.image.UnsupportedFormatException;
+import io.milena.metadata.journal.JournalCorruptedException;
+import io.milena.metadata.journal.JournalFailed;
 import io.milena.raft.LostEntriesException;
 import java.util.concurrent.CompletableFuture;
 

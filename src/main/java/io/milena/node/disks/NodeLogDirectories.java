@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Exposes a node's log directories and replicas to the request handlers. */
 public record NodeLogDirectories(LogDirectories directories, LocalReplicas replicas)
-    implements io.milena.api.nodes.LogDirectories {
+    implements io.milena.broker.nodes.LogDirectories {
 
   @Override
   public List<LogDirectory> list() {
     Set<Path> usable =
         directories.usable().stream()
-            .map(io.milena.log.LogDirectory::path)
+            .map(io.milena.storage.LogDirectory::path)
             .collect(Collectors.toSet());
     return directories.paths().stream().map(path -> describe(path, usable.contains(path))).toList();
   }

@@ -2,7 +2,6 @@ package io.milena.node.joining;
 
 import io.milena.cluster.ClusterInfo;
 import io.milena.cluster.KnownNodes;
-import io.milena.log.LogDirectory;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.disks.DataDirectory;
@@ -10,6 +9,7 @@ import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.security.ClusterSecret;
+import io.milena.storage.LogDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.milena.node.joining;
 
-import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.ClusterInfo;
 import io.milena.network.PrivateServer;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.Credentials;
 import io.milena.network.settings.ListenAddress;

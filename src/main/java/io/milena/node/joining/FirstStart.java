@@ -1,7 +1,7 @@
 package io.milena.node.joining;
 
 import com.typesafe.config.ConfigUtil;
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.HostPort;

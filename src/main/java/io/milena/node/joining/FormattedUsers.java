@@ -1,6 +1,6 @@
 package io.milena.node.joining;
 
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.image.security.ScramCredentialImage;
 import io.milena.node.disks.DataDirectory;

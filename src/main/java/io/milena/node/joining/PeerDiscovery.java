@@ -1,11 +1,11 @@
 package io.milena.node.joining;
 
-import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.MetadataMember;
 import io.milena.cluster.NodeAddressInfo;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.image.NodeImage.Endpoint;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.settings.HostPort;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.milena.node.joining;
 
 import akka.actor.typed.ActorSystem;
-import io.milena.api.PrivateApiKeys;
 import io.milena.cluster.ClusterInfo;
 import io.milena.cluster.MetadataMember;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;

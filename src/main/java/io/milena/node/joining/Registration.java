@@ -13,6 +13,7 @@ import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.node.disks.RegistrationFile;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.StartupException;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.milena.node.monitoring;
 
+import io.milena.broker.monitor.jmx.BeanRegistry;
+import io.milena.broker.monitor.jmx.JmxAccess;
+import io.milena.broker.monitor.jmx.JmxPort;
+import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.common.Clock;
-import io.milena.monitor.broker.BrokerMetrics;
-import io.milena.monitor.jmx.BeanRegistry;
-import io.milena.monitor.jmx.JmxAccess;
-import io.milena.monitor.jmx.JmxPort;
 import io.milena.network.PeerLog;
 import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.network.transport.TlsContext;

@@ -3,7 +3,7 @@ package io.milena.node.monitoring;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import io.milena.api.configs.LogLevels;
+import io.milena.broker.configs.LogLevels;
 import io.milena.security.ClusterSecret;
 import java.util.HashMap;
 import java.util.Map;

@@ -10,7 +10,7 @@ import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
-import io.milena.files.RollingLog;
+import io.milena.common.files.RollingLog;
 import io.milena.node.settings.StartupException;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,7 +1,7 @@
 package io.milena.node.settings;
 
-import io.milena.log.DirectoryOwnership;
-import io.milena.log.LogDirectory;
+import io.milena.storage.DirectoryOwnership;
+import io.milena.storage.LogDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.milena.node.settings;
 
 import io.milena.metadata.balance.BalancePolicy;
 import io.milena.network.settings.ConnectionLimits;
-import io.milena.quota.QuotaManager;
-import io.milena.quota.QuotaWindow;
 import io.milena.replication.actor.CleanerSettings;
+import io.milena.security.quota.QuotaManager;
+import io.milena.security.quota.QuotaWindow;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.milena.replication.actor;
 
-import io.milena.log.LogDirectory;
-import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.segment.LogFailedException;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,14 +1,14 @@
 package io.milena.replication.actor;
 
 import io.milena.common.Clock;
-import io.milena.log.CleanableLog;
-import io.milena.log.SegmentSnapshot.Gap;
-import io.milena.log.compaction.ByteRateCompactionThrottle;
-import io.milena.log.scrub.LogScrub;
-import io.milena.log.segment.LogFailedException;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.CleanableLog;
+import io.milena.storage.SegmentSnapshot.Gap;
+import io.milena.storage.compaction.ByteRateCompactionThrottle;
+import io.milena.storage.scrub.LogScrub;
+import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;

@@ -1,9 +1,9 @@
 package io.milena.replication.actor;
 
-import io.milena.log.LogDirectory;
-import io.milena.log.segment.LogFailedException;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.segment.LogFailedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,14 +1,14 @@
 package io.milena.replication.actor;
 
 import io.milena.common.Clock;
-import io.milena.log.LogDirectory;
-import io.milena.log.LogMove;
-import io.milena.log.PartitionLog;
-import io.milena.log.compaction.ByteRateCompactionThrottle;
-import io.milena.log.segment.LogFailedException;
-import io.milena.log.segment.LogView;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.LogMove;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.compaction.ByteRateCompactionThrottle;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package io.milena.replication.actor;
 
-import io.milena.log.recovery.RecoveryReport;
+import io.milena.storage.recovery.RecoveryReport;
 
 /** Aggregates the recovery of all logs of a node into one log line. This class is thread-safe. */
 final class RecoverySummary {

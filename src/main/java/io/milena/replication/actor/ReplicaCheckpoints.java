@@ -1,9 +1,9 @@
 package io.milena.replication.actor;
 
 import io.milena.common.Clock;
-import io.milena.log.LogDirectory;
-import io.milena.log.segment.LogFailedException;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.segment.LogFailedException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;

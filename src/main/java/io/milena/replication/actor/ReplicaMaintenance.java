@@ -1,10 +1,10 @@
 package io.milena.replication.actor;
 
-import io.milena.files.OpenFiles;
-import io.milena.log.LogDirectory;
-import io.milena.log.segment.LogFailedException;
+import io.milena.common.files.OpenFiles;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.segment.LogFailedException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

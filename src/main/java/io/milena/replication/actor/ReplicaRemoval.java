@@ -1,9 +1,9 @@
 package io.milena.replication.actor;
 
-import io.milena.log.LogDirectory;
-import io.milena.log.PartitionLog;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.PartitionLog;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

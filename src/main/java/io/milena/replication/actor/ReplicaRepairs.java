@@ -1,14 +1,14 @@
 package io.milena.replication.actor;
 
-import io.milena.log.PartitionLog;
-import io.milena.log.recovery.OpenState;
-import io.milena.log.recovery.RecoveryReport;
-import io.milena.log.scrub.OfflineRepair;
-import io.milena.log.segment.LogFailedException;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.RepairSource;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.recovery.RecoveryReport;
+import io.milena.storage.scrub.OfflineRepair;
+import io.milena.storage.segment.LogFailedException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -7,12 +7,12 @@ import akka.actor.typed.javadsl.AbstractOnMessageBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.milena.log.PartitionLog;
-import io.milena.log.recovery.RecoveryReport.CorruptRange;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaActor;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.recovery.RecoveryReport.CorruptRange;
 import java.time.Duration;
 import java.util.List;
 

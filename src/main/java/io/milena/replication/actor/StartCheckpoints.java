@@ -1,7 +1,7 @@
 package io.milena.replication.actor;
 
-import io.milena.log.LogDirectory;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.LogDirectory;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;

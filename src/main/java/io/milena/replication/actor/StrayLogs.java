@@ -1,10 +1,10 @@
 package io.milena.replication.actor;
 
-import io.milena.log.LogDirectory;
-import io.milena.log.segment.LogFailedException;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.RemovedReplicas;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.segment.LogFailedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.milena.replication.transport;
 
-import io.milena.log.segment.FileRegion;
+import io.milena.storage.segment.FileRegion;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

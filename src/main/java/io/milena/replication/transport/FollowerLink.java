@@ -1,10 +1,9 @@
 package io.milena.replication.transport;
 
-import io.milena.api.PrivateApiKeys;
-import io.milena.log.segment.CompactionState;
 import io.milena.network.AsyncPeerConnection;
 import io.milena.network.NetworkLoop;
 import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PeerConnection;
 import io.milena.network.peer.ServedVersions;
 import io.milena.network.transport.ReceivedBytes;
@@ -12,6 +11,7 @@ import io.milena.replication.DivergingEpoch;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.segment.CompactionState;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;

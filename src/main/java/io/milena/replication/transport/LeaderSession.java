@@ -1,8 +1,6 @@
 package io.milena.replication.transport;
 
 import io.milena.common.DiskTasks;
-import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.LogView;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateResponse;
@@ -13,6 +11,8 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.transport.ServedPartition.Pending;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.LogView;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Set;

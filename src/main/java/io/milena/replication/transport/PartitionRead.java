@@ -1,8 +1,8 @@
 package io.milena.replication.transport;
 
-import io.milena.log.segment.FileRegion;
-import io.milena.log.segment.RegionReader;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.jspecify.annotations.Nullable;

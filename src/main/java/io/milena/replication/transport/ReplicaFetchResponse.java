@@ -1,9 +1,9 @@
 package io.milena.replication.transport;
 
-import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.FileRegion;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.DivergingEpoch;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.FileRegion;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import org.apache.kafka.common.protocol.Errors;

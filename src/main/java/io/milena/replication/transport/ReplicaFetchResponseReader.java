@@ -4,9 +4,9 @@ import static io.milena.replication.transport.ReplicaFetchFormat.readLong;
 import static io.milena.replication.transport.ReplicaFetchFormat.readUnsigned;
 import static io.milena.replication.transport.ReplicaFetchFormat.require;
 
-import io.milena.log.segment.CompactionState;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.replication.DivergingEpoch;
+import io.milena.storage.segment.CompactionState;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;

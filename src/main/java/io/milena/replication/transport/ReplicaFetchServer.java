@@ -1,6 +1,5 @@
 package io.milena.replication.transport;
 
-import io.milena.api.PrivateApiKeys;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataDelta;
@@ -10,6 +9,7 @@ import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;

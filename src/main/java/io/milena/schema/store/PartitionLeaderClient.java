@@ -1,13 +1,13 @@
 package io.milena.schema.store;
 
-import io.milena.api.PrivateApiKeys;
-import io.milena.api.peer.LocalCall;
-import io.milena.api.peer.PeerCalls;
+import io.milena.broker.peer.LocalCall;
+import io.milena.broker.peer.PeerCalls;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,12 +1,12 @@
 package io.milena.schema.store;
 
-import io.milena.api.records.BatchInspector;
+import io.milena.broker.records.BatchInspector;
 import io.milena.common.Clock;
-import io.milena.log.batch.AppendOutcome.Rejected;
-import io.milena.log.batch.RecordInspection;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.SchemaValidation;
 import io.milena.schema.SchemaRule;
+import io.milena.storage.batch.AppendOutcome.Rejected;
+import io.milena.storage.batch.RecordInspection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,17 +1,17 @@
 package io.milena.schema.store;
 
-import io.milena.api.PrivateApiKeys;
-import io.milena.log.batch.AppendOrigin;
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.batch.BatchLayout;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.network.handler.SingleVersionApi;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.BatchLayout;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,5 @@
 package io.milena.schema.store;
 
-import io.milena.log.segment.RegionReader;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.MetadataDelta;
@@ -8,6 +7,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.schema.Registry;
+import io.milena.storage.segment.RegionReader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

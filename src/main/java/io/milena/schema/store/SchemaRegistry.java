@@ -1,6 +1,6 @@
 package io.milena.schema.store;
 
-import io.milena.api.records.BatchInspector;
+import io.milena.broker.records.BatchInspector;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.ApiHandler;

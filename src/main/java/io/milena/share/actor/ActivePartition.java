@@ -1,19 +1,19 @@
 package io.milena.share.actor;
 
-import io.milena.coordinator.Moment;
-import io.milena.log.segment.CorruptSegmentException;
+import io.milena.broker.coordinator.Moment;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.group.share.SharePartitionStatus;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import io.milena.share.AcquireLimits;
 import io.milena.share.Acquisition;
-import io.milena.share.SharePartitionStatus;
 import io.milena.share.Unblock;
 import io.milena.share.partition.SharePartition;
 import io.milena.share.partition.StateWrite;
-import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
+import io.milena.storage.segment.CorruptSegmentException;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

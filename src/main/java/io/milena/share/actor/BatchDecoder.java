@@ -1,7 +1,7 @@
 package io.milena.share.actor;
 
-import io.milena.log.batch.CompressedBatches;
-import io.milena.log.segment.RegionReader;
+import io.milena.storage.batch.CompressedBatches;
+import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

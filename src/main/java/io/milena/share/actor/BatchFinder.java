@@ -1,10 +1,10 @@
 package io.milena.share.actor;
 
-import io.milena.log.batch.BatchLayout;
-import io.milena.log.segment.CheckBudget;
-import io.milena.log.segment.FileRegion;
-import io.milena.log.segment.LogView;
-import io.milena.log.segment.RegionReader;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.CheckBudget;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.errors.CorruptRecordException;

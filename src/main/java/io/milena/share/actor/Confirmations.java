@@ -1,6 +1,6 @@
 package io.milena.share.actor;
 
-import io.milena.coordinator.Moment;
+import io.milena.broker.coordinator.Moment;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.TimeoutException;

@@ -1,6 +1,6 @@
 package io.milena.share.actor;
 
-import io.milena.coordinator.Moment;
+import io.milena.broker.coordinator.Moment;
 import io.milena.metadata.config.group.DeadLetterConfig;
 import io.milena.replication.ReplicaView;
 import io.milena.share.FailedRecord;

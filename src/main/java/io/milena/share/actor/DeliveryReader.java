@@ -1,9 +1,9 @@
 package io.milena.share.actor;
 
-import io.milena.log.segment.RegionReader;
 import io.milena.replication.ReplicaView;
 import io.milena.share.AcquiredRange;
 import io.milena.share.Acquisition;
+import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

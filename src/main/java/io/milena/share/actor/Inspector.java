@@ -1,17 +1,17 @@
 package io.milena.share.actor;
 
-import io.milena.coordinator.Moment;
+import io.milena.broker.coordinator.Moment;
+import io.milena.broker.group.share.DeliveryTotals;
+import io.milena.broker.group.share.RecordCounts;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.group.share.SharePartitionStatus;
+import io.milena.broker.group.share.SkipCounts;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
-import io.milena.share.DeliveryTotals;
-import io.milena.share.RecordCounts;
-import io.milena.share.SharePartitionStatus;
 import io.milena.share.partition.SharePartition;
-import io.milena.share.state.SharePartitionKey;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateSummary;
-import io.milena.share.state.SkipCounts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;

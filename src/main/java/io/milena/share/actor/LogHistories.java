@@ -1,9 +1,9 @@
 package io.milena.share.actor;
 
-import io.milena.log.segment.LogView;
 import io.milena.replication.ReplicaView;
 import io.milena.share.state.LogHistory;
 import io.milena.share.state.LogHistory.EpochStart;
+import io.milena.storage.segment.LogView;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,8 +1,6 @@
 package io.milena.share.actor;
 
-import io.milena.coordinator.Moment;
-import io.milena.log.batch.BatchLayout;
-import io.milena.log.segment.LogView;
+import io.milena.broker.coordinator.Moment;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.ReplicaView;
 import io.milena.share.Acquisition;
@@ -10,6 +8,8 @@ import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
 import io.milena.share.Redrive;
 import io.milena.share.partition.SharePartition;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.LogView;
 import java.io.IOException;
 import java.util.function.Consumer;
 import org.apache.kafka.common.IsolationLevel;

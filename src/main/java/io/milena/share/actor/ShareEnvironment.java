@@ -1,7 +1,7 @@
 package io.milena.share.actor;
 
+import io.milena.broker.coordinator.Moment;
 import io.milena.common.Clock;
-import io.milena.coordinator.Moment;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.share.state.ShareStateStore;
 import java.util.concurrent.TimeUnit;

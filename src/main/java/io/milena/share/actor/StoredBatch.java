@@ -1,8 +1,8 @@
 package io.milena.share.actor;
 
-import io.milena.log.batch.BatchLayout;
-import io.milena.log.segment.FileRegion;
 import io.milena.share.Redrive;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.FileRegion;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.apache.kafka.common.compress.Compression;

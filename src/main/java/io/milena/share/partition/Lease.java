@@ -1,6 +1,6 @@
 package io.milena.share.partition;
 
-import io.milena.coordinator.Moment;
+import io.milena.broker.coordinator.Moment;
 import io.milena.share.state.ShareStateWriter;
 
 /**

@@ -1,6 +1,6 @@
 package io.milena.share.partition;
 
-import io.milena.share.DeliveryTotals;
+import io.milena.broker.group.share.DeliveryTotals;
 
 /** The mutable form of {@link DeliveryTotals}. */
 final class Totals {

@@ -1,9 +1,10 @@
 package io.milena.share.state;
 
-import io.milena.coordinator.CoordinatorKind;
-import io.milena.coordinator.CoordinatorRecord;
-import io.milena.coordinator.CoordinatorSettings;
-import io.milena.coordinator.CoordinatorStateMachine;
+import io.milena.broker.coordinator.CoordinatorKind;
+import io.milena.broker.coordinator.CoordinatorRecord;
+import io.milena.broker.coordinator.CoordinatorSettings;
+import io.milena.broker.coordinator.CoordinatorStateMachine;
+import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.metadata.image.MetadataImage;
 import java.nio.ByteBuffer;
 import java.util.Map;

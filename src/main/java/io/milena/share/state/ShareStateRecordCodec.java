@@ -1,6 +1,8 @@
 package io.milena.share.state;
 
-import io.milena.coordinator.RecordWriter;
+import io.milena.broker.coordinator.RecordWriter;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.group.share.SkipCounts;
 import io.milena.share.state.ShareStateRecord.Header;
 import io.milena.share.state.ShareStateRecord.Snapshot;
 import io.milena.share.state.ShareStateRecord.Tombstone;

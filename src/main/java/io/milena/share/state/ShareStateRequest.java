@@ -1,6 +1,8 @@
 package io.milena.share.state;
 
-import io.milena.coordinator.CoordinatorRequest;
+import io.milena.broker.coordinator.CoordinatorRequest;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.group.share.SkipCounts;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 

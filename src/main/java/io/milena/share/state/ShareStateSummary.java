@@ -1,5 +1,7 @@
 package io.milena.share.state;
 
+import io.milena.broker.group.share.SkipCounts;
+
 /**
  * The state of a share-partition without its ranges.
  *

@@ -1,12 +1,14 @@
 package io.milena.share.state;
 
-import io.milena.coordinator.CoordinatorEvent;
-import io.milena.coordinator.CoordinatorRecord;
-import io.milena.coordinator.CoordinatorRequest;
-import io.milena.coordinator.CoordinatorStateMachine;
-import io.milena.coordinator.Effects;
-import io.milena.coordinator.Moment;
-import io.milena.coordinator.WriteErrors;
+import io.milena.broker.coordinator.CoordinatorEvent;
+import io.milena.broker.coordinator.CoordinatorRecord;
+import io.milena.broker.coordinator.CoordinatorRequest;
+import io.milena.broker.coordinator.CoordinatorStateMachine;
+import io.milena.broker.coordinator.Effects;
+import io.milena.broker.coordinator.Moment;
+import io.milena.broker.coordinator.WriteErrors;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.group.share.SkipCounts;
 import io.milena.share.state.ShareStateRecord.Header;
 import io.milena.share.state.ShareStateRecord.Snapshot;
 import io.milena.share.state.ShareStateRecord.Tombstone;

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
-import io.milena.http.sql.SqlRelayApi;
+import io.milena.sql.http.SqlRelayApi;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.MaterializedTable;
 import io.milena.sql.kafka.StatementException;

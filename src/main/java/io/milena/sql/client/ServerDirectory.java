@@ -1,8 +1,8 @@
 package io.milena.sql.client;
 
 import io.milena.common.ServiceDirectory;
-import io.milena.files.AtomicFileWriter;
-import io.milena.files.PropertiesFile;
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.PropertiesFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.milena.sql.embedded;
 
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.security.CertificateAuthority;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.JobHost;

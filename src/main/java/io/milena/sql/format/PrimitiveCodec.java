@@ -2,7 +2,7 @@ package io.milena.sql.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.milena.notation.Utf8;
+import io.milena.common.notation.Utf8;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.SqlType;

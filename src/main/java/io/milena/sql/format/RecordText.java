@@ -1,7 +1,7 @@
 package io.milena.sql.format;
 
-import io.milena.notation.DataFormat;
-import io.milena.notation.Utf8;
+import io.milena.common.notation.DataFormat;
+import io.milena.common.notation.Utf8;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package io.milena.sql.recovery;
 
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.milena.sql.recovery;
 import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.sql.kafka.Credentials;
 import io.milena.sql.kafka.StatementException;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.milena.sql.recovery;
 
 import static java.util.Objects.requireNonNull;
 
-import io.milena.files.AtomicFileWriter;
+import io.milena.common.files.AtomicFileWriter;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;

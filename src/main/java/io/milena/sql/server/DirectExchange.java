@@ -1,7 +1,7 @@
 package io.milena.sql.server;
 
 import com.sun.net.httpserver.HttpExchange;
-import io.milena.http.sql.SqlEndpoints;
+import io.milena.sql.http.SqlEndpoints;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

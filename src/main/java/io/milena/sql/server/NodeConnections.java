@@ -1,10 +1,10 @@
 package io.milena.sql.server;
 
-import io.milena.api.PrivateApiKeys;
 import io.milena.http.sql.RelayMessage;
-import io.milena.http.sql.SqlRelayApi;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PrivateClient;
+import io.milena.sql.http.SqlRelayApi;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;

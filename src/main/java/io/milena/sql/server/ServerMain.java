@@ -2,8 +2,8 @@ package io.milena.sql.server;
 
 import com.sun.net.httpserver.HttpServer;
 import io.milena.common.ProcessLocale;
-import io.milena.files.AtomicFileWriter;
-import io.milena.files.PidFile;
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.PidFile;
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.embedded.EmbeddedFlink;

@@ -1,8 +1,8 @@
 package io.milena.sql.server;
 
-import io.milena.http.sql.SqlRelayApi;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.engine.Setting;
+import io.milena.sql.http.SqlRelayApi;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.remote.RemoteSettings;
 import java.net.InetSocketAddress;

@@ -3,8 +3,8 @@ package io.milena.cli.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cli.ExitCode;
-import io.milena.cli.Main;
 import io.milena.node.TestNode;
+import io.milena.node.cli.Main;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.URI;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
-import io.milena.notation.InputException;
+import io.milena.common.notation.InputException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

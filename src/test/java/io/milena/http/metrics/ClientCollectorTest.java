@@ -2,8 +2,8 @@ package io.milena.http.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.telemetry.ClientInstance;
-import io.milena.api.telemetry.ClientSample;
+import io.milena.broker.telemetry.ClientInstance;
+import io.milena.broker.telemetry.ClientSample;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.ByteArrayOutputStream;

@@ -3,10 +3,10 @@ package io.milena.http.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.common.notation.InputException;
+import io.milena.common.notation.NewRecord;
 import io.milena.http.produce.TransactionBody.Offsets;
 import io.milena.http.produce.TransactionBody.TopicRecord;
-import io.milena.notation.InputException;
-import io.milena.notation.NewRecord;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.cli.Commands;
-import io.milena.log.DirectoryOwnership;
 import io.milena.node.TestNode;
 import io.milena.node.settings.StartupException;
+import io.milena.storage.DirectoryOwnership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,16 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.api.share.UnblockKeyApi;
+import io.milena.broker.monitor.report.GroupReportApi;
 import io.milena.cli.Commands;
 import io.milena.cli.Connection;
 import io.milena.http.Responses;
-import io.milena.monitor.report.GroupReportApi;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import io.milena.share.Redrive;
 import io.milena.share.Unblock;
+import io.milena.share.api.UnblockKeyApi;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -1,13 +1,17 @@
 package io.milena.raft.core;
 
-import io.milena.raft.DurableState;
-import io.milena.raft.Effects;
-import io.milena.raft.Entry;
-import io.milena.raft.Input;
-import io.milena.raft.Membership;
-import io.milena.raft.Persist;
-import io.milena.raft.RaftConfig;
-import io.milena.raft.Snapshot;
+import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.Effects;
+import io.milena.metadata.raft.Entry;
+import io.milena.metadata.raft.Input;
+import io.milena.metadata.raft.Membership;
+import io.milena.metadata.raft.Persist;
+import io.milena.metadata.raft.RaftConfig;
+import io.milena.metadata.raft.Snapshot;
+import io.milena.metadata.raft.core.RaftCore;
+import io.milena.metadata.raft.core.SafetyChecker;
+import io.milena.metadata.raft.core.ShellFault;
+import io.milena.metadata.raft.core.SimulatedCluster;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.milena.replication.actor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.log.LogDirectory;
+import io.milena.storage.LogDirectory;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;

@@ -3,8 +3,8 @@ package io.milena.replication.actor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
-import io.milena.log.LogDirectory;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.LogDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,6 @@ package io.milena.replication.actor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.log.LogDirectory;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -10,6 +9,7 @@ import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.RemovedReplicas;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.storage.LogDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

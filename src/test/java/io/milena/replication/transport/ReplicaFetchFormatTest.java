@@ -2,11 +2,11 @@ package io.milena.replication.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.FileRegion;
-import io.milena.log.segment.RegionReader;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.replication.DivergingEpoch;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

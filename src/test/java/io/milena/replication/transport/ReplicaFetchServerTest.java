@@ -3,9 +3,9 @@ package io.milena.replication.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.api.PrivateApiKeys;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.network.WireServer;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import java.io.IOException;

@@ -1,13 +1,6 @@
 package io.milena.replication.transport;
 
 import io.milena.common.Clock;
-import io.milena.log.PartitionLog;
-import io.milena.log.batch.AppendOrigin;
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.batch.LogConfig;
-import io.milena.log.recovery.OpenState;
-import io.milena.log.segment.CompactionState;
-import io.milena.log.segment.LogFailedException;
 import io.milena.replication.FollowerAppendResult;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.IsrListener;
@@ -17,6 +10,13 @@ import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.ServedLoad;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.LogFailedException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.milena.share.actor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.log.batch.BatchLayout;
-import io.milena.log.segment.SegmentRegion;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.SegmentRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

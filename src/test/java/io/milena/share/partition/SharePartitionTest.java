@@ -2,7 +2,9 @@ package io.milena.share.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.coordinator.Moment;
+import io.milena.broker.coordinator.Moment;
+import io.milena.broker.group.share.PauseReason;
+import io.milena.broker.group.share.SkipCounts;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.share.Acknowledgement;
 import io.milena.share.Acknowledgement.Type;
@@ -13,12 +15,10 @@ import io.milena.share.DeliveryTerms;
 import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
-import io.milena.share.PauseReason;
 import io.milena.share.Unblock;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
-import io.milena.share.state.SkipCounts;
 import io.milena.share.state.StateRange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -2,7 +2,8 @@ package io.milena.share.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.coordinator.Moment;
+import io.milena.broker.coordinator.Moment;
+import io.milena.broker.group.share.RecordCounts;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.share.Acknowledgement;
@@ -13,7 +14,6 @@ import io.milena.share.DeliveryTerms;
 import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
-import io.milena.share.RecordCounts;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
 import io.milena.share.state.StateRange;

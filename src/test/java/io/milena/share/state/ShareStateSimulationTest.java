@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.Seeds;
-import io.milena.coordinator.CoordinatorEvent;
-import io.milena.coordinator.CoordinatorRecord;
-import io.milena.coordinator.Effects;
-import io.milena.coordinator.Moment;
+import io.milena.broker.coordinator.CoordinatorEvent;
+import io.milena.broker.coordinator.CoordinatorRecord;
+import io.milena.broker.coordinator.Effects;
+import io.milena.broker.coordinator.Moment;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.group.share.SkipCounts;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,13 +1,14 @@
 package io.milena.api.share.jobs;
 
-import io.milena.api.PrivateApiKeys;
-import io.milena.api.peer.PeerCalls;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.peer.PeerCalls;
 import io.milena.common.UnreadableBytesException;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.network.handler.SingleVersionApi;
-import io.milena.share.state.SharePartitionKey;
+import io.milena.share.relay.TakeResult;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.milena.api.share.jobs;
 
-import io.milena.api.LeaderLookup;
-import io.milena.api.peer.PeerCalls;
+import io.milena.broker.LeaderLookup;
+import io.milena.broker.coordinator.actor.CoordinatorTopic;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.peer.PeerCalls;
 import io.milena.common.Clock;
-import io.milena.coordinator.actor.CoordinatorTopic;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.Replica;
 import io.milena.share.actor.SharePartitions;
-import io.milena.share.state.SharePartitionKey;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -1,11 +1,12 @@
 package io.milena.api.share.jobs;
 
+import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.share.Acknowledgement;
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
-import io.milena.share.state.SharePartitionKey;
+import io.milena.share.relay.TakeResult;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;

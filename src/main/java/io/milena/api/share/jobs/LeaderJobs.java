@@ -1,11 +1,14 @@
 package io.milena.api.share.jobs;
 
-import io.milena.api.Stages;
-import io.milena.group.share.ShareRequest;
+import io.milena.broker.Stages;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.group.share.ShareRequest;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.Acknowledgement;
-import io.milena.share.state.SharePartitionKey;
+import io.milena.share.relay.LeaderTake;
+import io.milena.share.relay.TakeResult;
+import io.milena.share.relay.WorkerMember;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

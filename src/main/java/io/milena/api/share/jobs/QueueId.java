@@ -1,6 +1,6 @@
 package io.milena.api.share.jobs;
 
-import io.milena.share.state.SharePartitionKey;
+import io.milena.broker.group.share.SharePartitionKey;
 import org.apache.kafka.common.Uuid;
 
 /** A topic as it is consumed by one share group. */

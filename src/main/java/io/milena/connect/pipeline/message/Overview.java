@@ -2,6 +2,7 @@ package io.milena.connect.pipeline.message;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.common.Ranges;
 import io.milena.connect.pipeline.WorkerGroup;
 import io.milena.connect.pipeline.message.PipelineStatus.Part;
 import java.util.ArrayList;

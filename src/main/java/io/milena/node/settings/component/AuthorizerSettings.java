@@ -1,6 +1,6 @@
 package io.milena.node.settings.component;
 
-import io.milena.api.security.TokenHandlers;
+import io.milena.broker.security.TokenHandlers;
 import io.milena.common.Clock;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.ListenerSettings;

@@ -1,6 +1,6 @@
 package io.milena.node.settings.component;
 
-import io.milena.group.GroupConfig;
+import io.milena.broker.group.GroupConfig;
 import java.util.Map;
 
 /** The settings of the group coordinator, from the node's effective configuration. */

@@ -1,11 +1,11 @@
 package io.milena.node.settings.component;
 
-import io.milena.log.batch.LogConfig;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.node.settings.NodeConfig;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.LocalReplicas;
+import io.milena.storage.batch.LogConfig;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.milena.node.settings.component;
 
-import io.milena.transaction.TransactionConfig;
+import io.milena.broker.transaction.TransactionConfig;
 import java.util.Map;
 
 /** The settings of the transaction coordinator, from the node's effective configuration. */

@@ -1,6 +1,6 @@
 package io.milena.replication.actor.replica;
 
-import io.milena.log.PartitionLog;
+import io.milena.storage.PartitionLog;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -1,9 +1,9 @@
 package io.milena.replication.actor.replica;
 
-import io.milena.log.segment.FileRegion;
-import io.milena.log.segment.LogView;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LogView;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.errors.KafkaStorageException;

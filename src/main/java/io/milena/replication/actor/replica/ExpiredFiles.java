@@ -2,8 +2,8 @@ package io.milena.replication.actor.replica;
 
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
-import io.milena.log.PartitionLog;
-import io.milena.log.segment.LogFailedException;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.segment.LogFailedException;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;

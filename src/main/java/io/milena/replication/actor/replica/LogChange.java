@@ -1,6 +1,6 @@
 package io.milena.replication.actor.replica;
 
-import io.milena.log.PartitionLog;
+import io.milena.storage.PartitionLog;
 
 /** A change to a log that only its writer may make. */
 @FunctionalInterface

@@ -1,13 +1,13 @@
 package io.milena.replication.actor.replica;
 
-import io.milena.log.PartitionLog;
-import io.milena.log.batch.AppendOrigin;
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.producer.ActiveProducer;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.producer.ActiveProducer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,13 +1,6 @@
 package io.milena.replication.actor.replica;
 
 import akka.actor.typed.ActorRef;
-import io.milena.log.LogDirectory;
-import io.milena.log.PartitionLog;
-import io.milena.log.batch.AppendOrigin;
-import io.milena.log.batch.AppendOutcome;
-import io.milena.log.producer.ActiveProducer;
-import io.milena.log.segment.LogFailedException;
-import io.milena.log.segment.RepairOutcome;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.Replica;
@@ -15,6 +8,13 @@ import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.ServedLoad;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.producer.ActiveProducer;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,18 +1,18 @@
 package io.milena.replication.actor.scrub;
 
 import io.milena.common.Clock;
-import io.milena.log.SegmentSnapshot;
-import io.milena.log.compaction.CompactionThrottle;
-import io.milena.log.scrub.Corruption;
-import io.milena.log.scrub.LogScrub;
-import io.milena.log.scrub.OfflineRepair;
-import io.milena.log.scrub.VerifiedBatches;
-import io.milena.log.segment.RepairOutcome;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.RepairSource;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.SegmentSnapshot;
+import io.milena.storage.compaction.CompactionThrottle;
+import io.milena.storage.scrub.Corruption;
+import io.milena.storage.scrub.LogScrub;
+import io.milena.storage.scrub.OfflineRepair;
+import io.milena.storage.scrub.VerifiedBatches;
+import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;

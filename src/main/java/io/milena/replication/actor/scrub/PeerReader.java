@@ -1,6 +1,6 @@
 package io.milena.replication.actor.scrub;
 
-import io.milena.log.scrub.VerifiedBatches;
+import io.milena.storage.scrub.VerifiedBatches;
 import java.io.IOException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;

@@ -1,12 +1,12 @@
 package io.milena.replication.actor.scrub;
 
-import io.milena.log.scrub.RepairSources;
-import io.milena.log.scrub.VerifiedBatches;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.scrub.RepairSources;
+import io.milena.storage.scrub.VerifiedBatches;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.milena.replication.actor.scrub;
 
 import io.milena.common.Clock;
-import io.milena.log.compaction.ByteRateCompactionThrottle;
-import io.milena.log.scrub.UnreadableSegmentException;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.compaction.ByteRateCompactionThrottle;
+import io.milena.storage.scrub.UnreadableSegmentException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

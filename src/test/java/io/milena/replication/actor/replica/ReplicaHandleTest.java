@@ -3,11 +3,11 @@ package io.milena.replication.actor.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.TestInbox;
-import io.milena.log.segment.CompactionState;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.segment.CompactionState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;

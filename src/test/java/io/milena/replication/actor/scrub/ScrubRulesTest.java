@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.milena.common.Clock;
-import io.milena.log.scrub.RepairSources.Source;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.node.Await;
+import io.milena.storage.scrub.RepairSources.Source;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

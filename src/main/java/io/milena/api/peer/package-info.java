@@ -1,5 +1,0 @@
-/** Calls to the Kafka APIs of this and other nodes, and batching of such calls. */
-@NullMarked
-package io.milena.api.peer;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Handlers for Produce, Fetch and the other APIs that access the records and offsets of partitions.
- */
-@NullMarked
-package io.milena.api.records;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The inter-node APIs for repairing corrupt batches, and for starting and observing a scrub. */
-@NullMarked
-package io.milena.api.scrub;
-
-import org.jspecify.annotations.NullMarked;

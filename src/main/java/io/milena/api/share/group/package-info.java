@@ -1,8 +1,0 @@
-/**
- * The handlers of the share group APIs that the group coordinator serves, and the runner of the
- * tasks with which it changes share state.
- */
-@NullMarked
-package io.milena.api.share.group;
-
-import org.jspecify.annotations.NullMarked;

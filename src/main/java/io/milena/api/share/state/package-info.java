@@ -1,5 +1,0 @@
-/** The client of the share state coordinator, and the inter-node API that it calls. */
-@NullMarked
-package io.milena.api.share.state;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Handlers for the APIs that manage topics and partition placement, including Metadata. */
-@NullMarked
-package io.milena.api.topics;
-
-import org.jspecify.annotations.NullMarked;

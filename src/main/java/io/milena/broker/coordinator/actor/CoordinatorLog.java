@@ -1,0 +1,299 @@
+package io.milena.broker.coordinator.actor;
+
+import io.milena.broker.coordinator.CoordinatorEvent;
+import io.milena.broker.coordinator.CoordinatorKind;
+import io.milena.broker.coordinator.CoordinatorRecord;
+import io.milena.broker.coordinator.CoordinatorStateMachine;
+import io.milena.broker.coordinator.Effects;
+import io.milena.broker.coordinator.Moment;
+import io.milena.common.Clock;
+import io.milena.replication.Replica;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RegionReader;
+import io.milena.storage.segment.RepairOutcome;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.EndTransactionMarker;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A partition of a coordinator's topic during one leader epoch on this node. The coordinator loads
+ * its state from it and then appends to it. This class is thread-safe.
+ */
+final class CoordinatorLog {
+
+  private static final Logger LOG = LoggerFactory.getLogger(CoordinatorLog.class);
+
+  /** The number of bytes read at a time. A larger batch is still read completely. */
+  private static final int READ_BYTES = 1 << 20;
+
+  /** How long loading waits for the repair of a corrupt batch before it fails and is retried. */
+  private static final long REPAIR_TIMEOUT_SECONDS = 10;
+
+  private static final short ALL_IN_SYNC_REPLICAS = -1;
+
+  /** Sequence numbers are not checked for coordinator writes, but Kafka's classes require one. */
+  private static final int ANY_SEQUENCE = 0;
+
+  private final Replica replica;
+  private final int leaderEpoch;
+  private final CoordinatorKind kind;
+  private final Clock clock;
+
+  /**
+   * @param leaderEpoch the leader epoch that this instance is valid for. Writes are rejected in any
+   *     other epoch.
+   */
+  CoordinatorLog(Replica replica, int leaderEpoch, CoordinatorKind kind, Clock clock) {
+    this.replica = replica;
+    this.leaderEpoch = leaderEpoch;
+    this.kind = kind;
+    this.clock = clock;
+  }
+
+  Replica replica() {
+    return replica;
+  }
+
+  /** Returns the partition index. */
+  int partition() {
+    return replica.partition().partition();
+  }
+
+  int leaderEpoch() {
+    return leaderEpoch;
+  }
+
+  CoordinatorKind kind() {
+    return kind;
+  }
+
+  Moment now() {
+    return new Moment(clock.monotonicNanos() / 1_000_000, clock.wallClockMs());
+  }
+
+  /**
+   * Appends records as one batch.
+   *
+   * @return NONE once every in-sync replica has the records, and otherwise the error. The future
+   *     never completes exceptionally.
+   */
+  CompletableFuture<Errors> append(Effects.Append append) {
+    long timestampMs = clock.wallClockMs();
+    List<CoordinatorRecord> records = append.records();
+    SimpleRecord[] batch = new SimpleRecord[records.size()];
+    for (int i = 0; i < batch.length; i++) {
+      CoordinatorRecord record = records.get(i);
+      batch[i] = new SimpleRecord(timestampMs, kind.encodeKey(record), kind.encodeValue(record));
+    }
+    Effects.Producer producer = append.producer();
+    MemoryRecords encoded =
+        producer == null
+            ? MemoryRecords.withRecords(Compression.NONE, batch)
+            : MemoryRecords.withTransactionalRecords(
+                Compression.NONE, producer.id(), producer.epoch(), ANY_SEQUENCE, batch);
+    return append(
+        append.requiresSync() ? BatchLayout.requireSync(encoded) : encoded,
+        producer == null ? AppendOrigin.COORDINATOR : AppendOrigin.within(producer.verification()));
+  }
+
+  /**
+   * Appends a transaction marker. The result is the same as for {@link #append(Effects.Append)}.
+   */
+  CompletableFuture<Errors> append(TransactionMarker marker) {
+    return append(marker.toRecords(clock.wallClockMs()), marker.origin());
+  }
+
+  private CompletableFuture<Errors> append(MemoryRecords records, AppendOrigin origin) {
+    return replica
+        .append(
+            records, leaderEpoch, origin, ALL_IN_SYNC_REPLICAS, kind.settings().writeTimeoutMs())
+        .handle((outcome, failure) -> {
+          if (failure != null) {
+            return Errors.forException(failure);
+          }
+          return switch (outcome) {
+            case AppendOutcome.Appended _, AppendOutcome.Duplicate _ -> Errors.NONE;
+            case AppendOutcome.Rejected rejected -> rejected.error();
+            case AppendOutcome.Unverified _ -> Errors.INVALID_TXN_STATE; // Already ended.
+          };
+        })
+        .toCompletableFuture();
+  }
+
+  /**
+   * Reads and replays all records. This method blocks on disk I/O.
+   *
+   * @param wanted selects the keys to load
+   * @return the state machines of the existing entities by key, not yet resumed
+   */
+  Map<String, CoordinatorStateMachine> load(Predicate<String> wanted) throws IOException {
+    LogView log = replica.view().log();
+    Replay replay = new Replay(wanted);
+    long offset = log.logStartOffset();
+    long endOffset = log.logEndOffset();
+    while (offset < endOffset) {
+      long nextOffset = replayChunk(log, offset, endOffset, replay);
+      if (nextOffset == offset) {
+        // Compaction may have removed the tail of the log, so there is nothing more to read.
+        break;
+      }
+      offset = nextOffset;
+    }
+    return replay.found();
+  }
+
+  /** Replays the batches of one read, and returns the offset after them. */
+  private long replayChunk(LogView log, long offset, long endOffset, Replay replay)
+      throws IOException {
+    long nextOffset = offset;
+    try {
+      FileRegion region = log.read(offset, READ_BYTES, endOffset, true);
+      for (MutableRecordBatch batch : RegionReader.read(region).batches()) {
+        if (!batch.isValid()) {
+          onCorruptBatch(batch, nextOffset);
+        } else {
+          replay.take(batch, offset);
+        }
+        nextOffset = Math.max(nextOffset, batch.nextOffset());
+      }
+      return nextOffset;
+    } catch (CorruptSegmentException | CorruptRecordException corruptHeader) {
+      var _ = replica.repair(nextOffset);
+      throw corruptHeader;
+    }
+  }
+
+  /**
+   * Skips a corrupt batch if no other replica can provide it. The coordinator then continues with
+   * the valid records.
+   *
+   * @param offset the offset after the preceding batch
+   * @throws IOException if the batch has been or may still be repaired, so that loading must be
+   *     retried
+   */
+  private void onCorruptBatch(MutableRecordBatch corrupt, long offset) throws IOException {
+    RepairOutcome outcome =
+        replica
+            .repair(offset)
+            .toCompletableFuture()
+            .copy()
+            .completeOnTimeout(RepairOutcome.POSTPONED, REPAIR_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .join();
+    if (outcome != RepairOutcome.UNREPAIRABLE) {
+      throw new IOException("the batch at offset " + offset + " is corrupt and is being repaired");
+    }
+    LOG.error(
+        "Skipping corrupt batch in {} at offsets {} to {}: its records are lost, and the"
+            + " coordinator continues from the preceding state",
+        replica.partition(),
+        corrupt.baseOffset(),
+        corrupt.lastOffset());
+  }
+
+  /** Rebuilds state machines from their records. */
+  private final class Replay {
+
+    private final Predicate<String> wanted;
+    private final Map<String, CoordinatorStateMachine> found = new HashMap<>();
+
+    /** The keys that have records in open transactions, by producer ID. */
+    private final Map<Long, Set<String>> undecided = new HashMap<>();
+
+    Replay(Predicate<String> wanted) {
+      this.wanted = wanted;
+    }
+
+    void take(RecordBatch batch, long fromOffset) {
+      if (batch.isControlBatch()) {
+        end(batch);
+        return;
+      }
+      for (Record record : batch) {
+        if (record.offset() >= fromOffset) {
+          take(record, batch);
+        }
+      }
+    }
+
+    private void end(RecordBatch control) {
+      for (Record marker : control) {
+        ControlRecordType type = ControlRecordType.parse(marker.key());
+        if (type == ControlRecordType.COMMIT || type == ControlRecordType.ABORT) {
+          boolean committed =
+              EndTransactionMarker.deserialize(marker).controlType() == ControlRecordType.COMMIT;
+          CoordinatorEvent ended =
+              new CoordinatorEvent.TransactionEnded(control.producerId(), committed);
+          Set<String> keys = undecided.remove(control.producerId());
+          if (keys != null) {
+            keys.forEach(key -> coordinated(key).onEvent(ended, now()));
+          }
+        }
+      }
+    }
+
+    private void take(Record record, RecordBatch batch) {
+      if (!record.hasKey()) {
+        LOG.warn(
+            "Skipping a record without a key in {} at offset {}",
+            replica.partition(),
+            record.offset());
+        return;
+      }
+      CoordinatorRecord decoded;
+      try {
+        decoded = kind.decode(record.key(), record.hasValue() ? record.value() : null);
+      } catch (RuntimeException unreadable) {
+        throw new IllegalStateException(
+            "Failed to read the record at offset " + record.offset() + " of " + replica.partition(),
+            unreadable);
+      }
+      String unknown = decoded.unknown();
+      if (unknown != null) {
+        LOG.warn(
+            "Partition {} contains {} at offset {}; skipping it",
+            replica.partition(),
+            unknown,
+            record.offset());
+      } else if (!wanted.test(decoded.key())) {
+        return;
+      } else if (batch.isTransactional()) {
+        coordinated(decoded.key()).replay(decoded, batch.producerId());
+        undecided.computeIfAbsent(batch.producerId(), _ -> new HashSet<>()).add(decoded.key());
+      } else {
+        coordinated(decoded.key()).replay(decoded);
+      }
+    }
+
+    private CoordinatorStateMachine coordinated(String key) {
+      return found.computeIfAbsent(key, kind::create);
+    }
+
+    Map<String, CoordinatorStateMachine> found() {
+      found.values().removeIf(each -> !each.exists());
+      return found;
+    }
+  }
+}

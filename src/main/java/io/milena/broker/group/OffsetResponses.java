@@ -1,0 +1,110 @@
+package io.milena.broker.group;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Builds OffsetCommit and OffsetFetch responses. */
+final class OffsetResponses {
+
+  private static final long NO_OFFSET = -1;
+  private static final int NO_EPOCH = -1;
+
+  private OffsetResponses() {}
+
+  /** Returns a response with the same error for every partition of the request. */
+  static OffsetCommitResponseData commitError(OffsetCommitRequestData data, Errors error) {
+    OffsetCommitResponseData response = new OffsetCommitResponseData();
+    for (OffsetCommitRequestTopic topic : data.topics()) {
+      OffsetCommitResponseTopic result =
+          new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
+      for (OffsetCommitRequestPartition partition : topic.partitions()) {
+        result
+            .partitions()
+            .add(
+                new OffsetCommitResponsePartition()
+                    .setPartitionIndex(partition.partitionIndex())
+                    .setErrorCode(error.code()));
+      }
+      response.topics().add(result);
+    }
+    return response;
+  }
+
+  /**
+   * Returns the requested offsets, or all offsets if the request names no topics. A partition
+   * without a committed offset has offset -1.
+   *
+   * @param requireStable whether to return UNSTABLE_OFFSET_COMMIT for an offset that an open
+   *     transaction may change (KIP-447)
+   */
+  static OffsetFetchResponseGroup fetched(
+      OffsetFetchRequestGroup request, OffsetTable offsets, boolean requireStable) {
+    OffsetFetchResponseGroup response =
+        new OffsetFetchResponseGroup().setGroupId(request.groupId());
+    if (request.topics() == null) {
+      offsets
+          .all()
+          .forEach((topic, ofTopic) -> {
+            List<OffsetFetchResponsePartitions> partitions = new ArrayList<>(ofTopic.size());
+            for (Map.Entry<Integer, CommittedOffset> entry : ofTopic.entrySet()) {
+              partitions.add(
+                  requireStable && offsets.isPending(new TopicPartition(topic, entry.getKey()))
+                      ? unstable(entry.getKey())
+                      : partition(entry.getKey(), entry.getValue()));
+            }
+            response
+                .topics()
+                .add(new OffsetFetchResponseTopics().setName(topic).setPartitions(partitions));
+          });
+      return response;
+    }
+    for (OffsetFetchRequestTopics topic : request.topics()) {
+      List<OffsetFetchResponsePartitions> partitions = new ArrayList<>();
+      for (int partition : topic.partitionIndexes()) {
+        partitions.add(
+            requireStable && offsets.isPending(new TopicPartition(topic.name(), partition))
+                ? unstable(partition)
+                : partition(partition, offsets.find(topic.name(), partition)));
+      }
+      response
+          .topics()
+          .add(
+              new OffsetFetchResponseTopics()
+                  .setName(topic.name())
+                  .setTopicId(topic.topicId())
+                  .setPartitions(partitions));
+    }
+    return response;
+  }
+
+  private static OffsetFetchResponsePartitions unstable(int partition) {
+    return partition(partition, null).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
+  }
+
+  private static OffsetFetchResponsePartitions partition(
+      int partition, @Nullable CommittedOffset committed) {
+    OffsetFetchResponsePartitions response =
+        new OffsetFetchResponsePartitions().setPartitionIndex(partition);
+    return committed == null
+        ? response.setCommittedOffset(NO_OFFSET).setCommittedLeaderEpoch(NO_EPOCH).setMetadata("")
+        : response
+            .setCommittedOffset(committed.offset())
+            .setCommittedLeaderEpoch(committed.leaderEpoch())
+            .setMetadata(committed.metadata());
+  }
+}

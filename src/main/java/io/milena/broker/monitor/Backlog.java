@@ -1,0 +1,44 @@
+package io.milena.broker.monitor;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records that a group has not yet consumed from a partition, as reported by the partition's
+ * leader.
+ *
+ * @param records the number of offsets from the committed offset to the high watermark; 0 if only
+ *     transaction markers remain
+ * @param oldestMs the timestamp of the oldest unconsumed batch in milliseconds since the epoch, or
+ *     {@link #NONE}
+ */
+public record Backlog(long records, long oldestMs) {
+
+  /** The timestamp that means that there is no such batch. */
+  public static final long NONE = -1;
+
+  private static final int MARKERS_MAX = 64;
+
+  /**
+   * Checks whether a lag is small enough that the offsets are worth checking for transaction
+   * markers. Many clients commit the offset after their last record, which is before its marker.
+   */
+  public static boolean mayBeOnlyMarkers(long lag) {
+    return lag > 0 && lag <= MARKERS_MAX;
+  }
+
+  /**
+   * A group's position in a partition, for which the backlog is requested.
+   *
+   * @param committed the offset that the group reads next
+   */
+  public record Position(TopicPartition partition, long committed) {}
+
+  /** Returns the seconds since the oldest batch was written, or null if that is unknown. */
+  public @Nullable Double ageSeconds(long nowMs) {
+    if (oldestMs == NONE) {
+      return records == 0 ? Double.valueOf(0) : null;
+    }
+    return Math.max(0, nowMs - oldestMs) / 1000.0;
+  }
+}

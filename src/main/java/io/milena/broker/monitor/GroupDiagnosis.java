@@ -1,0 +1,302 @@
+package io.milena.broker.monitor;
+
+import io.milena.broker.group.CommittedOffset;
+import io.milena.broker.group.GroupState;
+import io.milena.broker.group.GroupStatus;
+import io.milena.broker.group.GroupStatus.MemberStatus;
+import io.milena.broker.monitor.Backlog.Position;
+import io.milena.broker.monitor.Finding.Severity;
+import io.milena.broker.monitor.Finding.Subject;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Explains why a consumer group is rebalancing or stalled.
+ *
+ * @param stalledGroups tracks how long each group has been at its committed offsets
+ * @param backlogs looks up the backlog at each position, and omits those that are unknown
+ */
+public record GroupDiagnosis(
+    ClusterSnapshot snapshot,
+    StalledGroupTracker stalledGroups,
+    Function<List<Position>, Map<Position, Backlog>> backlogs) {
+
+  /**
+   * The duration after which a rebalance is slow. Members learn of a rebalance from their next
+   * heartbeat, which is due within 3 seconds.
+   */
+  static final long SLOW_REBALANCE_MS = 10_000;
+
+  /**
+   * The time without progress after which a group is stalled. This is twice the commit interval of
+   * Kafka Streams, which has the longest among common clients.
+   */
+  static final long STALLED_MS = 60_000;
+
+  /** A group rebalances too often if its entire rebalance history falls within this period. */
+  static final long FREQUENT_REBALANCE_WINDOW_MS = 300_000;
+
+  /** Returns the most urgent problem of a group in some topics, if it has one. */
+  public Optional<Finding> of(GroupStatus whole, Predicate<String> topics) {
+    GroupStatus group = whole.within(topics);
+    return notReady(group)
+        .or(() -> slowRebalance(group))
+        .or(() -> frequentRebalances(group))
+        .or(() -> stalled(group))
+        .or(() -> missedRecords(group))
+        .or(() -> noMembers(group, topics))
+        .or(() -> uncommitted(group, topics));
+  }
+
+  private Optional<Finding> notReady(GroupStatus group) {
+    if (group.state() != GroupState.NOT_READY
+        || snapshot.atMs() - group.sinceMs() < SLOW_REBALANCE_MS) {
+      return Optional.empty();
+    }
+    return finding(
+        Severity.CRITICAL,
+        group,
+        "is waiting for its topics",
+        "The application runs no tasks because %s."
+            .formatted(
+                group.rebalances().isEmpty()
+                    ? "topics are missing or have the wrong number of partitions"
+                    : group.rebalances().getFirst().what()),
+        "The application's log names the topics, and the reason if they cannot be created.",
+        group.sinceMs());
+  }
+
+  private Optional<Finding> slowRebalance(GroupStatus group) {
+    List<MemberStatus> awaited = group.members().stream().filter(MemberStatus::isAwaited).toList();
+    if (awaited.isEmpty() || snapshot.atMs() - group.sinceMs() < SLOW_REBALANCE_MS) {
+      return Optional.empty();
+    }
+    return finding(
+        Severity.CRITICAL,
+        group,
+        "is stuck in a rebalance",
+        "The rebalance began because %s, and is waiting for %s%s to %s."
+            .formatted(
+                group.rebalances().isEmpty()
+                    ? "of a change under the previous coordinator"
+                    : group.rebalances().getFirst().what(),
+                awaited.getFirst().name(),
+                andMore(awaited.size()),
+                switch (group.state()) {
+                  case PREPARING_REBALANCE -> "rejoin";
+                  case COMPLETING_REBALANCE -> "assign the partitions";
+                  default -> "give up partitions";
+                }),
+        "A member does that in its next poll. Check what is blocking it, or stop it. After"
+            + " `max.poll.interval.ms`, the group continues without it.",
+        group.sinceMs());
+  }
+
+  private Optional<Finding> frequentRebalances(GroupStatus group) {
+    List<GroupStatus.Cause> causes = group.rebalances();
+    if (group.members().isEmpty()
+        || causes.size() < GroupStatus.REBALANCE_HISTORY_SIZE
+        || snapshot.atMs() - causes.getLast().atMs() > FREQUENT_REBALANCE_WINDOW_MS) {
+      return Optional.empty();
+    }
+    return finding(
+        Severity.WARNING,
+        group,
+        "is rebalancing repeatedly",
+        "The latest rebalance began because %s.".formatted(causes.getFirst().what()),
+        "If members are restarting, give each a `group.instance.id`. If they are slow, lower"
+            + " `max.poll.records` or raise `max.poll.interval.ms`.",
+        causes.getLast().atMs());
+  }
+
+  private Optional<Finding> stalled(GroupStatus group) {
+    long longAgoMs = snapshot.atMs() - STALLED_MS;
+    Map<Position, Long> since = stalledGroups.of(group.groupId());
+    if (since.isEmpty() || group.sinceMs() > longAgoMs) {
+      return Optional.empty();
+    }
+    Map<TopicPartition, MemberStatus> readers = group.readers();
+    List<Position> suspects =
+        positions(group)
+            .filter(place ->
+                readers.containsKey(place.partition())
+                    && since.getOrDefault(place, Long.MAX_VALUE) <= longAgoMs)
+            .toList();
+    // An old offset does not indicate a stall if the next record is recent.
+    List<Map.Entry<Position, Backlog>> stuck =
+        backlogs.apply(suspects).entrySet().stream()
+            .filter(each ->
+                each.getValue().oldestMs() != Backlog.NONE
+                    && each.getValue().oldestMs() <= longAgoMs)
+            .sorted(Comparator.comparingLong(each -> each.getValue().oldestMs()))
+            .toList();
+    if (stuck.isEmpty()) {
+      return Optional.empty();
+    }
+    Position place = stuck.getFirst().getKey();
+    NodeReport.Partition led = Objects.requireNonNull(led(place));
+    long sinceMs = Math.max(since.getOrDefault(place, 0L), stuck.getFirst().getValue().oldestMs());
+    String title = "is stalled in " + place.partition() + andMore(stuck.size());
+    if (place.committed() >= led.lastStableOffset()) {
+      return finding(
+          Severity.WARNING,
+          group,
+          title,
+          "A transaction that began at offset %d is still open.".formatted(led.lastStableOffset()),
+          "Run `bin/milena cluster` to find the transaction's producer.",
+          sinceMs);
+    }
+    return finding(
+        Severity.WARNING,
+        group,
+        title,
+        "Member %s is alive, but has not committed beyond offset %d, with %s waiting."
+            .formatted(
+                Objects.requireNonNull(readers.get(place.partition())).name(),
+                place.committed(),
+                Finding.count(led.lag(place.committed()), "record")),
+        "Check that member's log and the record at this offset. To skip the record, stop the"
+            + " members and reset the offset.",
+        sinceMs);
+  }
+
+  private Optional<Finding> missedRecords(GroupStatus group) {
+    for (Position position : positions(group).toList()) {
+      NodeReport.Partition led = led(position);
+      if (led != null && position.committed() < led.logStartOffset()) {
+        return finding(
+            group.readers().containsKey(position.partition()) ? Severity.WARNING : Severity.NOTE,
+            group,
+            "has missed records of " + position.partition(),
+            "Its committed offset is %d, but all records before offset %d have been deleted."
+                .formatted(position.committed(), led.logStartOffset()),
+            "Its members resume where `auto.offset.reset` specifies. Raise the topic's"
+                + " `retention.ms`, or consume faster.",
+            lastCommitMs(group));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Reports a group that has lag but no members. A group that never has members, such as Flink's,
+   * counts as active while it commits offsets.
+   */
+  private Optional<Finding> noMembers(GroupStatus group, Predicate<String> topics) {
+    long lastCommitMs = lastCommitMs(group);
+    boolean mayGoOn = lastCommitMs > group.sinceMs() && snapshot.atMs() - lastCommitMs < STALLED_MS;
+    if (!group.members().isEmpty() || mayGoOn) {
+      return Optional.empty();
+    }
+    List<Position> nearEnd =
+        positions(group)
+            .filter(place -> {
+              NodeReport.Partition led = led(place);
+              return led != null && Backlog.mayBeOnlyMarkers(led.lag(place.committed()));
+            })
+            .toList();
+    long lag = snapshot.lag(group, topics, backlogs.apply(nearEnd)).known();
+    if (lag == 0) {
+      return Optional.empty();
+    }
+    return finding(
+        Severity.NOTE,
+        group,
+        "has no members",
+        "No consumer is reading its "
+            + Finding.count(lag, "waiting record")
+            + (group.rebalances().isEmpty()
+                ? "."
+                : ": " + group.rebalances().getFirst().what() + "."),
+        "Start its consumers, or delete the group if it is no longer needed.",
+        Math.max(group.sinceMs(), lastCommitMs));
+  }
+
+  /** Reports partitions that hold records but have no committed offset. */
+  private Optional<Finding> uncommitted(GroupStatus group, Predicate<String> topics) {
+    List<NodeReport.Partition> unknown =
+        GroupLag.partitions(group, snapshot.image()).stream()
+            .filter(each -> topics.test(each.topic()) && group.committed(each) == null)
+            .flatMap(each -> Stream.ofNullable(snapshot.partition(each.topic(), each.partition())))
+            .filter(led -> led.lag(0) > 0)
+            .sorted(
+                Comparator.comparing(NodeReport.Partition::topic)
+                    .thenComparingInt(NodeReport.Partition::partition))
+            .toList();
+    if (unknown.isEmpty()) {
+      return Optional.empty();
+    }
+    // A group that has just started, or that never commits, may be healthy.
+    boolean isOverdue =
+        group.state() == GroupState.STABLE
+            && !group.offsets().isEmpty()
+            && snapshot.atMs() - group.sinceMs() >= STALLED_MS;
+    NodeReport.Partition first = unknown.getFirst();
+    return finding(
+        isOverdue ? Severity.WARNING : Severity.NOTE,
+        group,
+        "has no committed offset in %s-%d%s"
+            .formatted(first.topic(), first.partition(), andMore(unknown.size())),
+        "Its lag there is unknown: up to %s may be unread."
+            .formatted(
+                Finding.count(unknown.stream().mapToLong(led -> led.lag(0)).sum(), "record")),
+        "Check that its consumers process and commit these partitions. Without a committed offset,"
+            + " a restarted consumer begins where `auto.offset.reset` specifies.",
+        group.sinceMs());
+  }
+
+  /** Returns the group's position in each partition for which it has a committed offset. */
+  public static Stream<Position> positions(GroupStatus group) {
+    List<Position> positions = new ArrayList<>();
+    group
+        .offsets()
+        .forEach((topic, offsets) ->
+            offsets.forEach((partition, committed) ->
+                positions.add(
+                    new Position(new TopicPartition(topic, partition), committed.offset()))));
+    return positions.stream();
+  }
+
+  private NodeReport.@Nullable Partition led(Position position) {
+    return snapshot.partition(position.partition().topic(), position.partition().partition());
+  }
+
+  private static long lastCommitMs(GroupStatus group) {
+    return group.offsets().values().stream()
+        .flatMap(each -> each.values().stream())
+        .mapToLong(CommittedOffset::commitTimestampMs)
+        .max()
+        .orElse(group.sinceMs());
+  }
+
+  static String andMore(int all) {
+    return all > 1 ? " and " + (all - 1) + " more" : "";
+  }
+
+  private static Optional<Finding> finding(
+      Severity severity,
+      GroupStatus group,
+      String title,
+      String cause,
+      String remedy,
+      long sinceMs) {
+    return Optional.of(
+        new Finding(
+            severity,
+            Subject.GROUP,
+            List.of(group.groupId()),
+            "Group " + group.groupId() + " " + title,
+            cause,
+            remedy,
+            sinceMs));
+  }
+}

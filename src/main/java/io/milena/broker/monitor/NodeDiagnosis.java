@@ -1,0 +1,105 @@
+package io.milena.broker.monitor;
+
+import io.milena.broker.monitor.Finding.Severity;
+import io.milena.broker.monitor.Finding.Subject;
+import io.milena.metadata.image.NodeImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Explains why nodes are unavailable or at risk of becoming so. */
+public final class NodeDiagnosis {
+
+  private static final int FREE_PERCENT_MIN = 10;
+
+  private NodeDiagnosis() {}
+
+  /** Returns the findings for all registered nodes. */
+  public static List<Finding> of(ClusterSnapshot snapshot, ChangeTimes times) {
+    List<Finding> found = new ArrayList<>();
+    for (NodeImage node : snapshot.image().nodes().values()) {
+      int id = node.id();
+      NodeReport report = snapshot.reports().get(id);
+      if (node.fenced()) {
+        found.add(
+            finding(
+                Severity.WARNING,
+                id,
+                "is unavailable",
+                "It is fenced: stopped, unreachable from the other nodes, or still starting.",
+                "Restart it or check its log. If it has been removed permanently, reassign its"
+                    + " partitions to other nodes.",
+                times.byNode().get(id)));
+      } else if (report == null) {
+        found.add(
+            finding(
+                Severity.WARNING,
+                id,
+                "does not respond",
+                "It is registered as live, but has not reported its metrics, so they are missing"
+                    + " here.",
+                "Check that it is running and reachable, and check its log.",
+                null));
+      } else {
+        report.disks().forEach(disk -> of(id, disk).ifPresent(found::add));
+      }
+    }
+    return found;
+  }
+
+  /** Returns the finding for the local node when it has lost contact with the metadata quorum. */
+  public static Finding quorumLost(int node) {
+    return finding(
+        Severity.CRITICAL,
+        node,
+        "has lost contact with the metadata quorum",
+        "It cannot reach a majority of the voters. Leaders and topics cannot change, and the"
+            + " information shown here may be stale.",
+        "Start the nodes that are down, or repair the network between them.",
+        null);
+  }
+
+  private static Optional<Finding> of(int node, NodeReport.Disk disk) {
+    if (disk.hasFailed()) {
+      return Optional.of(
+          finding(
+              Severity.CRITICAL,
+              node,
+              "has an offline log directory",
+              "It cannot use %s, and the replicas there are offline.".formatted(disk.path()),
+              "Repair or replace the disk, then restart the node.",
+              null));
+    }
+    if (disk.usableBytes() < disk.totalBytes() / 100 * FREE_PERCENT_MIN) {
+      return Optional.of(
+          finding(
+              Severity.WARNING,
+              node,
+              "is running out of disk space",
+              "Less than %d %% of the volume of %s is free."
+                  .formatted(FREE_PERCENT_MIN, disk.path()),
+              "Free some space, or lower `retention.ms` or `retention.bytes` of the largest"
+                  + " topics.",
+              null));
+    }
+    return Optional.empty();
+  }
+
+  private static Finding finding(
+      Severity severity,
+      int node,
+      String title,
+      String cause,
+      String remedy,
+      @Nullable Long sinceMs) {
+    return new Finding(
+        severity,
+        Subject.NODE,
+        List.of(Integer.toString(node)),
+        "Node " + node + " " + title,
+        cause,
+        remedy,
+        sinceMs);
+  }
+}

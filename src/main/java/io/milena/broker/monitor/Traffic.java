@@ -1,0 +1,115 @@
+package io.milena.broker.monitor;
+
+import io.milena.broker.monitor.TopicTraffic.Measure;
+import io.milena.common.Clock;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts the bytes that clients produce to and fetch from each topic on this node. At most {@value
+ * #USES_MAX} combinations of client and topic are tracked, and further ones count only toward the
+ * totals of their topic. This class is thread-safe.
+ */
+public final class Traffic {
+
+  static final int USES_MAX = 20_000;
+
+  private static final int CLIENT_ID_MAX = 100;
+  private static final long IDLE_EXPIRY_MS = 3_600_000;
+  private static final long CROWDED_IDLE_EXPIRY_MS = 60_000;
+
+  /** A client that produces to a topic if {@code writes} is true, or otherwise fetches from it. */
+  public record User(
+      String topic, boolean writes, String clientId, String principal, InetAddress host) {}
+
+  /**
+   * The traffic of one client and topic.
+   *
+   * @param bytes the stored size of the batches transferred since the client was first seen
+   * @param lastMs when the client was last seen, in milliseconds since the epoch
+   */
+  public record Use(User user, long bytes, long lastMs) {}
+
+  private static final class Counter {
+    final LongAdder bytes = new LongAdder();
+    volatile long lastMs;
+  }
+
+  private final Clock clock;
+  private final Map<User, Counter> counters = new ConcurrentHashMap<>();
+  private final TopicTraffic topics = new TopicTraffic();
+
+  public Traffic(Clock clock) {
+    this.clock = clock;
+  }
+
+  /** Returns the counters by topic, which do not expire. */
+  public TopicTraffic topics() {
+    return topics;
+  }
+
+  /** Counts records that a client has produced. */
+  public void written(
+      String topic, String clientId, String principal, InetAddress host, long records, int bytes) {
+    TopicTraffic.Counters ofTopic = topics.of(topic);
+    ofTopic.add(Measure.RECORDS_IN, records);
+    ofTopic.add(Measure.BYTES_IN, bytes);
+    count(new User(topic, true, truncate(clientId), principal, host), bytes);
+  }
+
+  /** Counts records that were sent to a client. */
+  public void read(String topic, String clientId, String principal, InetAddress host, int bytes) {
+    topics.of(topic).add(Measure.BYTES_OUT, bytes);
+    count(new User(topic, false, truncate(clientId), principal, host), bytes);
+  }
+
+  private static String truncate(String clientId) {
+    return clientId.substring(0, Math.min(clientId.length(), CLIENT_ID_MAX));
+  }
+
+  private void count(User user, int bytes) {
+    Counter counter = counters.get(user);
+    if (counter == null) {
+      if (counters.size() >= USES_MAX) {
+        return;
+      }
+      counter = counters.computeIfAbsent(user, _ -> new Counter());
+    }
+    counter.lastMs = clock.wallClockMs();
+    counter.bytes.add(bytes);
+  }
+
+  /**
+   * Removes the clients that have been idle for an hour, or for a minute if the table is more than
+   * half full.
+   */
+  public void forgetIdle() {
+    long sinceMs =
+        clock.wallClockMs()
+            - (counters.size() > USES_MAX / 2 ? CROWDED_IDLE_EXPIRY_MS : IDLE_EXPIRY_MS);
+    counters.values().removeIf(counter -> counter.lastMs < sinceMs);
+  }
+
+  /** Returns the traffic of all tracked clients. */
+  public List<Use> uses() {
+    List<Use> uses = new ArrayList<>(counters.size());
+    counters.forEach(
+        (user, counter) -> uses.add(new Use(user, counter.bytes.sum(), counter.lastMs)));
+    return uses;
+  }
+
+  /** Returns the node's current counters, combined with the values that are measured elsewhere. */
+  public Sample sample(long cpuMs, long logBytes) {
+    return new Sample(
+        clock.wallClockMs(),
+        cpuMs,
+        topics.total(Measure.RECORDS_IN),
+        topics.total(Measure.BYTES_IN),
+        topics.total(Measure.BYTES_OUT),
+        logBytes);
+  }
+}

@@ -1,0 +1,299 @@
+package io.milena.broker.monitor.health;
+
+import io.milena.monitor.health.ReplicaStallReason;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A problem that stalls some partitions of a topic or puts their data at risk. Partitions of a
+ * topic that have the same problem are reported together.
+ *
+ * @param partitions the partition indexes, in ascending order
+ * @param state the state of the first partition, which is representative of all
+ * @param minInSync the topic's {@code min.insync.replicas}
+ * @param reason a human-readable explanation of which replica is missing and what the effect is
+ */
+public record PartitionHealthIssue(
+    Kind kind,
+    String topic,
+    List<Integer> partitions,
+    PartitionState state,
+    int minInSync,
+    String reason) {
+
+  /** The kinds of problem, from most to least severe. */
+  public enum Kind {
+    NO_LEADER,
+    /** The leader's disk is full. */
+    DISK_FULL,
+    BELOW_MIN_IN_SYNC,
+    /** The high watermark is stalled because an in-sync replica is not keeping up. */
+    HELD_BACK,
+    UNDER_REPLICATED;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+  }
+
+  public PartitionHealthIssue {
+    partitions = List.copyOf(partitions);
+  }
+
+  /**
+   * Finds the problems of the given partitions.
+   *
+   * @param nodes the state of every known node
+   * @param minInSync {@code min.insync.replicas} by topic; a missing topic is assumed to have 1
+   * @param stallReasons the stall reasons that the nodes have reported
+   * @return the problems, ordered by severity and then by the order of the partitions
+   */
+  public static List<PartitionHealthIssue> find(
+      List<PartitionState> partitions,
+      Map<Integer, NodeState> nodes,
+      Map<String, Integer> minInSync,
+      List<ReplicaStallReason> stallReasons) {
+    record IssueGroup(
+        Kind kind,
+        String topic,
+        int leader,
+        Set<Integer> inSync,
+        Set<Integer> missing,
+        List<Integer> waitsFor) {}
+    Map<IssueGroup, List<PartitionState>> found = new LinkedHashMap<>();
+    Nodes known = new Nodes(nodes, stallReasons);
+    for (PartitionState partition : partitions) {
+      ReplicaStallReason stallReason = known.ofLeader(partition);
+      Kind kind = kind(partition, minInSync.getOrDefault(partition.topic(), 1), stallReason);
+      if (kind != null) {
+        found
+            .computeIfAbsent(
+                new IssueGroup(
+                    kind,
+                    partition.topic(),
+                    kind == Kind.DISK_FULL ? partition.leader() : PartitionState.NO_LEADER,
+                    Set.copyOf(partition.inSync()),
+                    Set.copyOf(partition.missing()),
+                    kind == Kind.HELD_BACK ? stallReason.waitsFor() : List.of()),
+                _ -> new ArrayList<>())
+            .add(partition);
+      }
+    }
+    return found.entrySet().stream()
+        .map(entry -> {
+          PartitionState first = entry.getValue().getFirst();
+          int min = minInSync.getOrDefault(first.topic(), 1);
+          return new PartitionHealthIssue(
+              entry.getKey().kind(),
+              first.topic(),
+              entry.getValue().stream().map(PartitionState::partition).sorted().toList(),
+              first,
+              min,
+              reason(entry.getKey().kind(), first, known, min));
+        })
+        .sorted((left, right) -> left.kind().compareTo(right.kind()))
+        .toList();
+  }
+
+  private static @Nullable Kind kind(
+      PartitionState partition, int min, ReplicaStallReason stallReason) {
+    if (!partition.hasLeader()) {
+      return Kind.NO_LEADER;
+    } else if (stallReason.withoutSpace()) {
+      return Kind.DISK_FULL;
+    } else if (partition.inSync().size() < Math.min(min, partition.replicationFactor())) {
+      return Kind.BELOW_MIN_IN_SYNC;
+    } else if (!stallReason.waitsFor().isEmpty()) {
+      return Kind.HELD_BACK;
+    }
+    return partition.isUnderReplicated() ? Kind.UNDER_REPLICATED : null;
+  }
+
+  /** The states of the nodes and the stall reasons that they have reported. */
+  private record Nodes(
+      Map<Integer, NodeState> states,
+      Map<Replica, ReplicaStallReason> stallReasons,
+      Set<Integer> withoutSpace) {
+
+    private record Replica(int node, String topic, int partition) {}
+
+    Nodes(Map<Integer, NodeState> states, List<ReplicaStallReason> reported) {
+      this(states, new HashMap<>(), new HashSet<>());
+      for (ReplicaStallReason each : reported) {
+        stallReasons.putIfAbsent(new Replica(each.node(), each.topic(), each.partition()), each);
+        if (each.withoutSpace()) {
+          withoutSpace.add(each.node());
+        }
+      }
+    }
+
+    ReplicaStallReason ofLeader(PartitionState partition) {
+      return stallReasons.getOrDefault(
+          new Replica(partition.leader(), partition.topic(), partition.partition()),
+          new ReplicaStallReason(
+              partition.leader(), partition.topic(), partition.partition(), false, List.of()));
+    }
+
+    boolean isWithoutSpace(int node) {
+      return withoutSpace.contains(node);
+    }
+
+    String asMissing(int node) {
+      return "node "
+          + node
+          + " "
+          + (isWithoutSpace(node)
+              ? "has a full disk and will rejoin when space is available"
+              : state(states, node).asMissingReplica());
+    }
+  }
+
+  private static String reason(Kind kind, PartitionState partition, Nodes nodes, int minInSync) {
+    return switch (kind) {
+      case NO_LEADER -> whyNoLeader(partition, nodes.states());
+      case DISK_FULL ->
+          ("writes fail, but reads continue: the disk of the leader, node %d, is full. Free some"
+                  + " space or shorten retention, and writes resume automatically. If the disk has"
+                  + " space, the node has run out of file descriptors or memory: check its log")
+              .formatted(partition.leader());
+      case HELD_BACK ->
+          "acks=all requests are stalled, and consumers see no new records: "
+              + nodes.ofLeader(partition).waitsFor().stream()
+                  .map(node -> whyWaited(node, partition, nodes))
+                  .collect(Collectors.joining(", "))
+              + (partition.missing().isEmpty() ? "" : "; " + whyMissing(partition, nodes));
+      case BELOW_MIN_IN_SYNC ->
+          "acks=all requests are rejected: only %s %s in sync, and min.insync.replicas is %d; %s"
+              .formatted(
+                  nodes(partition.inSync()),
+                  partition.inSync().size() == 1 ? "is" : "are",
+                  minInSync,
+                  whyMissing(partition, nodes));
+      case UNDER_REPLICATED ->
+          "available with %d of %d replicas in sync; %s"
+              .formatted(
+                  partition.inSync().size(),
+                  partition.replicationFactor(),
+                  whyMissing(partition, nodes));
+    };
+  }
+
+  private static String whyNoLeader(PartitionState partition, Map<Integer, NodeState> nodes) {
+    Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
+    complete.addAll(partition.eligible());
+    if (complete.isEmpty() && partition.replicas().size() == 1) {
+      return ("reads and writes fail: the only replica, on node %d, may have lost its records. If a"
+              + " disk is not mounted, stop the node, mount the disk and start the node again."
+              + " Otherwise check the node's log, and see docs/operations/replace-a-disk.md")
+          .formatted(partition.replicas().getFirst());
+    }
+    if (complete.isEmpty()) {
+      return "reads and writes fail: no replica is known to have all records. Start the nodes of"
+          + " all replicas. If there is still no leader, set the topic's"
+          + " unclean.leader.election.enable=true to elect another replica and lose the"
+          + " records it lacks";
+    }
+    List<Integer> live =
+        complete.stream().filter(node -> state(nodes, node) == NodeState.LIVE).toList();
+    if (!live.isEmpty()) {
+      return "reads and writes fail: a leader election is in progress, and can choose "
+          + nodes(live)
+          + ", unless its log is offline there";
+    }
+    return "reads and writes fail: " + describeAwaitedReplicas(complete, nodes);
+  }
+
+  /** Explains why a partition still has no leader after an election should have completed. */
+  public static String explainMissingLeader(
+      PartitionState partition, Map<Integer, NodeState> nodes) {
+    Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
+    complete.addAll(partition.eligible());
+    if (complete.isEmpty()) {
+      return "no replica is known to have all records";
+    }
+    List<Integer> live =
+        complete.stream().filter(node -> state(nodes, node) == NodeState.LIVE).toList();
+    return live.isEmpty()
+        ? describeAwaitedReplicas(complete, nodes)
+        : "%s %s running but cannot use %s log of the partition: check what %s logged at startup"
+            .formatted(
+                nodes(live),
+                live.size() == 1 ? "is" : "are",
+                live.size() == 1 ? "its" : "their",
+                live.size() == 1 ? "it" : "they");
+  }
+
+  private static String describeAwaitedReplicas(
+      Set<Integer> complete, Map<Integer, NodeState> nodes) {
+    return "only %s %s all records, and %s; start %s again"
+        .formatted(
+            nodes(complete),
+            complete.size() == 1 ? "has" : "have",
+            complete.stream()
+                .map(node ->
+                    complete.size() == 1
+                        ? "it " + state(nodes, node).asMissingReplica()
+                        : "node " + node + " " + state(nodes, node).asMissingReplica())
+                .collect(Collectors.joining(", ")),
+            complete.size() == 1 ? "it" : "one of them");
+  }
+
+  private static String whyMissing(PartitionState partition, Nodes nodes) {
+    return partition.missing().stream().map(nodes::asMissing).collect(Collectors.joining(", "));
+  }
+
+  private static String whyWaited(int node, PartitionState partition, Nodes nodes) {
+    if (nodes.isWithoutSpace(node)) {
+      return "the disk of node " + node + " is full";
+    }
+    return node == partition.leader()
+        ? "the disk of the leader, node " + node + ", is not completing flushes"
+        : "node "
+            + node
+            + " is in the ISR but is not fetching; unless it catches up within"
+            + " replica.lag.time.max.ms, it is removed from the ISR, provided that the metadata"
+            + " quorum is available";
+  }
+
+  private static NodeState state(Map<Integer, NodeState> nodes, int node) {
+    return nodes.getOrDefault(node, NodeState.UNKNOWN);
+  }
+
+  private static String nodes(Iterable<Integer> ids) {
+    List<String> texts = new ArrayList<>();
+    ids.forEach(id -> texts.add(String.valueOf(id)));
+    return (texts.size() == 1 ? "node " : "nodes ") + String.join(", ", texts);
+  }
+
+  /** Formats the partition indexes as ranges, such as {@code 0-3,7}. */
+  public String ranges() {
+    return ranges(partitions);
+  }
+
+  /** Formats ascending numbers as ranges. */
+  public static String ranges(List<Integer> partitions) {
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < partitions.size(); ) {
+      int last = i;
+      while (last + 1 < partitions.size() && partitions.get(last + 1) == partitions.get(last) + 1) {
+        last++;
+      }
+      text.append(text.isEmpty() ? "" : ",").append(partitions.get(i));
+      if (last > i) {
+        text.append('-').append(partitions.get(last));
+      }
+      i = last + 1;
+    }
+    return text.toString();
+  }
+}

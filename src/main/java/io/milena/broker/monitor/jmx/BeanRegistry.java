@@ -1,0 +1,178 @@
+package io.milena.broker.monitor.jmx;
+
+import io.milena.broker.monitor.metrics.BrokerMetrics;
+import io.milena.broker.monitor.metrics.BrokerSnapshot;
+import io.milena.common.Clock;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import javax.management.JMException;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the broker's MBeans registered. One thread samples the counters for the moving averages,
+ * and adds and removes beans as topics and replicas come and go. Counts and gauges are read on
+ * request.
+ */
+public final class BeanRegistry implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BeanRegistry.class);
+
+  /** The sampling interval of Kafka's meters. */
+  private static final long INTERVAL_MS = 5_000;
+
+  /** How long the attributes that a scrape reads one by one share a snapshot. */
+  private static final long SNAPSHOT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** A bean takes about 1 KiB, so the beans use at most a sixteenth of the heap. */
+  private static final long HEAP_BYTES_PER_BEAN = 16 * 1024;
+
+  private static final class Registered {
+    final Object source;
+    final MetricBean bean;
+    long round;
+
+    Registered(Object source, MetricBean bean) {
+      this.source = source;
+      this.bean = bean;
+    }
+  }
+
+  private record TimedSnapshot(BrokerSnapshot figures, long nanos) {}
+
+  private final BrokerMetrics metrics;
+  private final MBeanServer server;
+  private final Clock clock;
+  private final long beansMax = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_BEAN;
+  private final ScheduledExecutorService sampler =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().daemon().name("milena-jmx").factory());
+
+  /**
+   * Guards {@link #latest}. It is not {@code this}, so that reads do not wait for registrations.
+   */
+  private final Object snapshotLock = new Object();
+
+  private @Nullable TimedSnapshot latest;
+
+  // Guarded by this.
+  private final KafkaBeans definitions;
+  private final Map<String, Registered> beans = new HashMap<>();
+  private long round;
+  private boolean hasWarnedOfLimit;
+
+  private BeanRegistry(BrokerMetrics metrics, MBeanServer server, Clock clock) {
+    this.metrics = metrics;
+    this.server = server;
+    this.clock = clock;
+    this.definitions =
+        new KafkaBeans(metrics.sources(), () -> snapshot(SNAPSHOT_NANOS), clock, this::keep);
+  }
+
+  /** Registers the beans that exist now, and then follows the node until it is closed. */
+  public static BeanRegistry start(BrokerMetrics metrics, MBeanServer server, Clock clock) {
+    BeanRegistry registry = new BeanRegistry(metrics, server, clock);
+    registry.update();
+    // The first sample comes early, because an idle ratio of 0 would look like an overload.
+    var _ =
+        registry.sampler.scheduleWithFixedDelay(
+            registry::update, INTERVAL_MS / 10, INTERVAL_MS, TimeUnit.MILLISECONDS);
+    return registry;
+  }
+
+  private BrokerSnapshot snapshot(long ageNanosMax) {
+    synchronized (snapshotLock) {
+      if (latest == null || clock.monotonicNanos() - latest.nanos() >= ageNanosMax) {
+        metrics.refresh().join();
+        latest = new TimedSnapshot(metrics.snapshot(), clock.monotonicNanos());
+      }
+      return latest.figures();
+    }
+  }
+
+  private synchronized void update() {
+    if (sampler.isShutdown()) {
+      return;
+    }
+    try {
+      var _ = snapshot(0);
+      long nowNanos = clock.monotonicNanos();
+      beans.values().forEach(registered -> registered.bean.sample(nowNanos));
+      round++;
+      definitions.list();
+      unregisterObsolete();
+    } catch (RuntimeException failure) {
+      // An exception would cancel all further updates.
+      LOG.warn("Failed to update the MBeans", failure);
+    }
+  }
+
+  /** A bean is replaced if its source has changed, as when a topic is deleted and created again. */
+  private void keep(String name, Object source, Supplier<MetricBean> factory) {
+    Registered registered = beans.get(name);
+    if (registered == null && beans.size() >= beansMax && name.contains(",topic=")) {
+      warnOfLimit();
+      return;
+    }
+    if (registered == null || !registered.source.equals(source)) {
+      if (registered != null) {
+        unregister(name);
+      }
+      registered = new Registered(source, factory.get());
+      beans.put(name, registered);
+      register(name, registered.bean);
+    }
+    registered.round = round;
+  }
+
+  private void warnOfLimit() {
+    if (!hasWarnedOfLimit) {
+      hasWarnedOfLimit = true;
+      LOG.warn(
+          "Some topics and partitions have no MBeans, because the heap allows only {} beans. The"
+              + " node's totals still include them. Increase MILENA_HEAP, or scrape /metrics",
+          beansMax);
+    }
+  }
+
+  private void unregisterObsolete() {
+    for (var entries = beans.entrySet().iterator(); entries.hasNext(); ) {
+      Map.Entry<String, Registered> entry = entries.next();
+      if (entry.getValue().round != round) {
+        unregister(entry.getKey());
+        entries.remove();
+      }
+    }
+  }
+
+  private void register(String name, MetricBean bean) {
+    try {
+      server.registerMBean(bean, new ObjectName(name));
+    } catch (JMException failure) {
+      LOG.warn("Cannot register the MBean {}: {}", name, failure.toString());
+    }
+  }
+
+  private void unregister(String name) {
+    try {
+      server.unregisterMBean(new ObjectName(name));
+    } catch (JMException failure) {
+      LOG.debug("Cannot unregister the MBean {}: {}", name, failure.toString());
+    }
+  }
+
+  /** Unregisters all beans. */
+  @Override
+  public synchronized void close() {
+    sampler.shutdown();
+    round++;
+    unregisterObsolete();
+  }
+}

@@ -1,0 +1,91 @@
+package io.milena.broker.monitor.report;
+
+import io.milena.broker.monitor.Backlog;
+import io.milena.broker.monitor.Backlog.Position;
+import io.milena.common.ElasticExecutor;
+import io.milena.replication.Replica;
+import io.milena.replication.ReplicaDirectory;
+import io.milena.replication.ReplicaRole;
+import io.milena.replication.ReplicaView;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.RegionReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Computes consumer lag in the partitions that this node leads. */
+final class BacklogReader {
+
+  /**
+   * Runs reads that may block on a disk. These must not be virtual threads, which would keep their
+   * few carrier threads from the failure detection and from connecting to other nodes.
+   */
+  static final ElasticExecutor THREADS =
+      new ElasticExecutor(2, Thread.ofPlatform().daemon().name("milena-backlogs-", 0).factory());
+
+  static {
+    THREADS.allowCoreThreadTimeOut(true);
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(BacklogReader.class);
+
+  /** The header size of a v2 record batch. The following constants locate its fields. */
+  private static final int BATCH_HEADER_BYTES = 61;
+
+  private static final int MAX_TIMESTAMP_POSITION = 35;
+  private static final int ATTRIBUTES_POSITION = 21;
+  private static final int CONTROL_FLAG = 0x20;
+
+  private final ReplicaDirectory replicas;
+
+  BacklogReader(ReplicaDirectory replicas) {
+    this.replicas = replicas;
+  }
+
+  /**
+   * Reads the backlogs in the partitions that this node leads. An offset beyond the log end has
+   * none: the consumer will reset its position, so its lag is unknown.
+   */
+  Map<Position, Backlog> read(List<Position> positions) {
+    Map<Position, Backlog> found = HashMap.newHashMap(positions.size());
+    for (Position position : positions) {
+      Replica replica = replicas.find(position.partition());
+      if (replica != null
+          && replica.view().role() == ReplicaRole.LEADER
+          && position.committed() <= replica.view().log().logEndOffset()) {
+        found.put(position, read(replica.view(), position));
+      }
+    }
+    return found;
+  }
+
+  private static Backlog read(ReplicaView view, Position position) {
+    long next = Math.max(position.committed(), view.log().logStartOffset());
+    long records = Math.max(0, view.highWatermark() - next);
+    try {
+      for (long offset = next; offset < view.highWatermark(); offset++) {
+        FileRegion batch = view.log().read(offset, BATCH_HEADER_BYTES, view.highWatermark(), false);
+        if (batch.sizeInBytes() < BATCH_HEADER_BYTES) {
+          return new Backlog(records, Backlog.NONE);
+        }
+        ByteBuffer header = RegionReader.read(batch).buffer();
+        if ((header.getShort(ATTRIBUTES_POSITION) & CONTROL_FLAG) == 0
+            || !Backlog.mayBeOnlyMarkers(records)) {
+          return new Backlog(records, header.getLong(MAX_TIMESTAMP_POSITION));
+        }
+      }
+      return new Backlog(0, Backlog.NONE);
+    } catch (IOException e) {
+      LOG.debug(
+          "Failed to read the timestamp of {} at offset {}: {}",
+          position.partition(),
+          next,
+          e.toString());
+      return new Backlog(records, Backlog.NONE);
+    }
+  }
+}

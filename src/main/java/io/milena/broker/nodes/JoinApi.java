@@ -1,0 +1,135 @@
+package io.milena.broker.nodes;
+
+import io.milena.api.nodes.JoinResponse;
+import io.milena.broker.AuditLog;
+import io.milena.cluster.ClusterInfo;
+import io.milena.common.Clock;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.security.DelegationToken;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
+import io.milena.security.JoinToken;
+import io.milena.security.TokenSecret;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Handles JOIN, which admits a node that presents a {@link JoinToken} to a secured cluster and
+ * gives it the credentials that all nodes share. A token can be used once. The request contains the
+ * token's ID and secret as UTF strings. A node that was given the cluster's CA sends {@link
+ * JoinToken#AUTHORITY_ID} and a secret that it derives from the CA's key instead.
+ */
+public final class JoinApi extends SingleVersionApi {
+
+  private static final String INVALID_TOKEN_MESSAGE =
+      "the token has already been used, has expired, or belongs to another cluster: create a new"
+          + " one with 'bin/milena token' on a node of the cluster";
+
+  /**
+   * Rejections are logged at most once per interval, so that unauthenticated clients cannot flood
+   * the log.
+   */
+  private static final long LINE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final MetadataService metadata;
+  private final TokenSecret tokens;
+  private final byte[] authoritySecret;
+  private final Clock clock;
+  private final Function<ClusterInfo, JoinResponse> joinHandler;
+  private final Executor files;
+  private final AtomicLong nextLineNanos;
+
+  /**
+   * Creates the handler.
+   *
+   * @param authoritySecret the secret that a node with the CA sends
+   * @param joinHandler builds the response for an admitted node by adding credentials to the node
+   *     addresses; it reads files
+   * @param files the executor for that function
+   */
+  public JoinApi(
+      MetadataService metadata,
+      TokenSecret tokens,
+      String authoritySecret,
+      Clock clock,
+      Function<ClusterInfo, JoinResponse> joinHandler,
+      Executor files) {
+    super(JOIN, "JOIN", (short) 0, AccessLevel.UNAUTHENTICATED);
+    this.metadata = metadata;
+    this.tokens = tokens;
+    this.authoritySecret = authoritySecret.getBytes(StandardCharsets.UTF_8);
+    this.clock = clock;
+    this.joinHandler = joinHandler;
+    this.files = files;
+    this.nextLineNanos = new AtomicLong(clock.monotonicNanos());
+  }
+
+  @Override
+  public CompletionStage<? extends PrivateResponse> handle(
+      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
+    return admit(context, body).thenApply(joinHandler -> PrivateResponse.of(joinHandler.encode()));
+  }
+
+  private CompletionStage<JoinResponse> admit(ConnectionContext context, ByteBuffer body)
+      throws MalformedFrameException {
+    byte[] bytes = new byte[body.remaining()];
+    body.get(bytes);
+    String id;
+    String secret;
+    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
+      id = in.readUTF();
+      secret = in.readUTF();
+    } catch (IOException wrong) {
+      throw new MalformedFrameException("the JOIN request contains no token");
+    }
+    if (id.equals(JoinToken.AUTHORITY_ID)
+        && MessageDigest.isEqual(authoritySecret, secret.getBytes(StandardCharsets.UTF_8))) {
+      AuditLog.joined(context, "joined the cluster with the key of its CA");
+      return CompletableFuture.supplyAsync(
+          () -> joinHandler.apply(ClusterInfo.of(metadata.image())), files);
+    }
+    DelegationToken known = metadata.image().security().delegationTokens().get(id);
+    if (known == null
+        || !known.owner().equals(JoinToken.OWNER)
+        || known.expiresMs() <= clock.wallClockMs()
+        || !JoinToken.isProvedBy(secret, tokens.hmac(id))) {
+      logRejection(context);
+      return CompletableFuture.completedStage(JoinResponse.rejected(INVALID_TOKEN_MESSAGE));
+    }
+    return metadata
+        .submit(new MetadataCommand.ChangeDelegationToken(id, Optional.empty()))
+        .thenApplyAsync(
+            reply -> {
+              if (reply.error() != Errors.NONE) { // Another node has just used the token.
+                return JoinResponse.rejected(INVALID_TOKEN_MESSAGE);
+              }
+              AuditLog.joined(context, "joined the cluster with token " + id);
+              return joinHandler.apply(ClusterInfo.of(metadata.image()));
+            },
+            files);
+  }
+
+  private void logRejection(ConnectionContext context) {
+    long nowNanos = clock.monotonicNanos();
+    long nextNanos = nextLineNanos.get();
+    if (nowNanos - nextNanos >= 0
+        && nextLineNanos.compareAndSet(nextNanos, nowNanos + LINE_INTERVAL_NANOS)) {
+      AuditLog.joined(context, "was rejected: its join token is invalid or has expired");
+    }
+  }
+}

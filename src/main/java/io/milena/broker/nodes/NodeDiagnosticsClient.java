@@ -1,0 +1,169 @@
+package io.milena.broker.nodes;
+
+import io.milena.broker.monitor.health.QuarantinedLogs;
+import io.milena.broker.transaction.LongTransaction;
+import io.milena.broker.transaction.ProducerReport;
+import io.milena.broker.transaction.api.ProducerReportApi;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.monitor.health.ReplicaStallReason;
+import io.milena.network.handler.PrivateApiKeys;
+import io.milena.network.peer.PrivateClient;
+import io.milena.quota.QuotaUtilization;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Node;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects diagnostics that only individual nodes have, such as why their partitions are stalled.
+ */
+public final class NodeDiagnosticsClient {
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeDiagnosticsClient.class);
+  private static final int TIMEOUT_MS = 2_000;
+
+  /**
+   * The combined responses of the nodes.
+   *
+   * @param transactions the transactions that block read_committed consumers, longest first
+   * @param unresponsive the IDs of the nodes that did not respond within {@value #TIMEOUT_MS} ms,
+   *     for example because they are stuck
+   */
+  public record Diagnostics(
+      List<ReplicaStallReason> stallReasons,
+      List<LongTransaction> transactions,
+      Set<Integer> unresponsive) {}
+
+  /** Decodes a response. */
+  private interface Decoder<A> {
+    A decode(ByteBuffer body) throws IOException;
+  }
+
+  private NodeDiagnosticsClient() {}
+
+  /**
+   * Queries all given nodes in parallel, and waits for their responses.
+   *
+   * @param client sends the requests
+   * @param nodes a Kafka listener address for each node ID, which may be unresolved
+   */
+  public static Diagnostics query(PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
+    CompletableFuture<Collection<ProducerReport>> reports =
+        CompletableFuture.supplyAsync(
+            () -> producers(client, nodes), task -> Thread.ofVirtual().start(task));
+    Map<Integer, List<ReplicaStallReason>> reported =
+        query(
+            client,
+            nodes,
+            PrivateApiKeys.REPLICA_STALLS,
+            ReplicaStallsApi.VERSION,
+            ReplicaStallReason::decode);
+    Set<Integer> unresponsive = new TreeSet<>(nodes.keySet());
+    unresponsive.removeAll(reported.keySet());
+    return new Diagnostics(
+        reported.values().stream().flatMap(List::stream).toList(),
+        LongTransaction.find(reports.join()),
+        unresponsive);
+  }
+
+  /** Runs {@link #query} asynchronously for all unfenced nodes. */
+  public static CompletableFuture<Diagnostics> queryAll(PrivateClient client, MetadataImage image) {
+    Map<Integer, InetSocketAddress> serving = new HashMap<>();
+    for (NodeImage each : image.nodes().values()) {
+      if (!each.fenced()) {
+        NodeImage.Endpoint endpoint = each.endpointForNodes();
+        serving.put(
+            each.id(), InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()));
+      }
+    }
+    return CompletableFuture.supplyAsync(
+        () -> query(client, serving),
+        task -> Thread.ofVirtual().name("milena-node-diagnostics").start(task));
+  }
+
+  /** Returns the transactional producer reports of the nodes that respond. */
+  public static Collection<ProducerReport> producers(
+      PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
+    return query(
+            client,
+            nodes,
+            PrivateApiKeys.PRODUCER_REPORT,
+            ProducerReportApi.VERSION,
+            ProducerReport::decode)
+        .values();
+  }
+
+  /** Returns the unresolved client addresses of nodes, by node ID. */
+  public static Map<Integer, InetSocketAddress> addresses(Collection<Node> nodes) {
+    return nodes.stream()
+        .collect(
+            Collectors.toMap(
+                Node::id, node -> InetSocketAddress.createUnresolved(node.host(), node.port())));
+  }
+
+  /**
+   * Returns the clients with the highest quota utilization on each node that responds, by node ID.
+   */
+  public static Map<Integer, List<QuotaUtilization>> quotas(
+      PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
+    return query(
+        client,
+        nodes,
+        PrivateApiKeys.QUOTA_UTILIZATION,
+        QuotaUtilizationApi.VERSION,
+        QuotaUtilization::decode);
+  }
+
+  /** Returns the quarantined logs of each node that responds, by node ID. */
+  public static Map<Integer, QuarantinedLogs> quarantinedLogs(
+      PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
+    return query(
+        client,
+        nodes,
+        PrivateApiKeys.QUARANTINED_LOGS,
+        QuarantinedLogsApi.VERSION,
+        QuarantinedLogs::decode);
+  }
+
+  /**
+   * Sends a request to all nodes in parallel, and returns the responses that arrive, by node ID.
+   */
+  private static <A> Map<Integer, A> query(
+      PrivateClient client,
+      Map<Integer, InetSocketAddress> nodes,
+      short api,
+      short version,
+      Decoder<A> decoder) {
+    Map<Integer, A> reports = new ConcurrentSkipListMap<>();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      nodes.forEach((id, node) ->
+          threads.execute(() -> {
+            try {
+              InetSocketAddress address =
+                  new InetSocketAddress(node.getHostString(), node.getPort());
+              reports.put(
+                  id,
+                  decoder.decode(
+                      client.call(address, api, version, ByteBuffer.allocate(0), TIMEOUT_MS)));
+            } catch (IOException failure) {
+              LOG.debug("Failed to get diagnostics from node {}: {}", id, failure.toString());
+            }
+          }));
+    }
+    return reports;
+  }
+}

@@ -1,0 +1,253 @@
+package io.milena.broker.peer;
+
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataDelta;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.network.handler.Caller;
+import io.milena.network.peer.BlockingPeerConnection;
+import io.milena.network.peer.PrivateClient;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends Kafka protocol requests to the registered listeners of other nodes. The receiving node
+ * serves or rejects a request without forwarding it, so there are no loops.
+ *
+ * <p>Each request has a connection to itself until the response arrives, so that a slow request
+ * does not delay others. There are at most {@value #CONNECTIONS_MAX} connections to each node, and
+ * further requests wait for one within their timeout. Each waiting request occupies a virtual
+ * thread. Connections are closed immediately when their node is fenced or restarts.
+ */
+public final class PeerCalls implements MetadataService.MetadataListener, AutoCloseable {
+
+  private static final int CONNECTIONS_MAX = 128;
+  private static final int CONNECT_TIMEOUT_MS = 5_000;
+  private static final int RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
+
+  /**
+   * A connection that has been idle for this long is not reused, because the node may have closed
+   * it.
+   */
+  private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
+
+  private final MetadataService metadata;
+  private final PrivateClient client;
+  private final Map<Integer, Peer> peers = new ConcurrentHashMap<>();
+  private final Executor threads =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("milena-peer-call-", 0).factory());
+
+  /**
+   * Creates a client that follows the metadata.
+   *
+   * @param client opens the connections to other nodes
+   */
+  public PeerCalls(MetadataService metadata, PrivateClient client) {
+    this.metadata = metadata;
+    this.client = client;
+    metadata.subscribe(this);
+  }
+
+  /**
+   * Sends a request to a node.
+   *
+   * @param caller the client on whose behalf the request is sent and whose permissions the other
+   *     node applies, or null for this node itself
+   * @param timeout the timeout for the entire call
+   * @return the response, completed on a thread of this class. It fails with a {@link
+   *     TimeoutException}, or with a {@link NetworkException} if the node is unavailable or
+   *     disconnects before responding, in which case the request's outcome is unknown.
+   */
+  public <T extends ApiMessage> CompletionStage<T> call(
+      @Nullable Caller caller,
+      int nodeId,
+      ApiKeys api,
+      short version,
+      String clientId,
+      ApiMessage request,
+      Class<T> responseType,
+      Duration timeout) {
+    return call(
+        nodeId,
+        timeout,
+        (connection, deadlineNanos) ->
+            responseType.cast(
+                connection.call(caller, api, version, clientId, request, deadlineNanos)));
+  }
+
+  /**
+   * Calls an inter-node API as this node. The outcomes are those of a Kafka request.
+   *
+   * @return the body of the response
+   */
+  public CompletionStage<ByteBuffer> call(
+      int nodeId, short key, short version, ByteBuffer body, Duration timeout) {
+    return call(
+        nodeId,
+        timeout,
+        (connection, deadlineNanos) -> connection.call(key, version, body, deadlineNanos));
+  }
+
+  /** One request and its response on a connection. */
+  @FunctionalInterface
+  private interface Exchange<T> {
+    T run(BlockingPeerConnection connection, long deadlineNanos) throws IOException;
+  }
+
+  private <T> CompletionStage<T> call(int nodeId, Duration timeout, Exchange<T> exchange) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    threads.execute(() -> {
+      try {
+        result.complete(peer(nodeId).call(exchange, System.nanoTime() + timeout.toNanos()));
+      } catch (SocketTimeoutException late) {
+        result.completeExceptionally(
+            new TimeoutException("node " + nodeId + " did not respond within " + timeout));
+      } catch (IOException failure) {
+        result.completeExceptionally(
+            new NetworkException(
+                "node " + nodeId + " is unreachable: " + failure.getMessage(), failure));
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+        result.completeExceptionally(new NetworkException("interrupted", interrupted));
+      } catch (RuntimeException failure) {
+        result.completeExceptionally(failure);
+      }
+    });
+    return result;
+  }
+
+  private Peer peer(int nodeId) throws IOException {
+    NodeImage node = metadata.image().nodes().get(nodeId);
+    if (node == null || node.fenced()) {
+      throw new IOException("it is fenced or not registered");
+    }
+    Peer peer =
+        peers.compute(
+            nodeId,
+            (_, present) ->
+                present != null && present.nodeEpoch == node.nodeEpoch()
+                    ? present
+                    : replaced(present, node));
+    // The node may have been fenced before the peer was in the map, where the image listener finds
+    // it.
+    onImage(peer, metadata.image());
+    return peer;
+  }
+
+  private Peer replaced(@Nullable Peer previous, NodeImage node) {
+    if (previous != null) {
+      previous.end();
+    }
+    return new Peer(node, client);
+  }
+
+  @Override
+  public void onImage(MetadataDelta delta, MetadataImage image) {
+    peers.values().forEach(peer -> onImage(peer, image));
+  }
+
+  private void onImage(Peer peer, MetadataImage image) {
+    NodeImage node = image.nodes().get(peer.nodeId);
+    if (node == null || node.fenced() || node.nodeEpoch() != peer.nodeEpoch) {
+      peers.remove(peer.nodeId, peer);
+      peer.end();
+    }
+  }
+
+  /** Closes all connections, which fails the requests in flight. */
+  @Override
+  public void close() {
+    peers.values().forEach(Peer::end);
+    peers.clear();
+  }
+
+  private record Idle(BlockingPeerConnection connection, long sinceNanos) {}
+
+  /** The connection pool for one incarnation of another node. */
+  private static final class Peer {
+
+    final int nodeId;
+    final long nodeEpoch;
+    private final PrivateClient client;
+    private final InetSocketAddress address;
+    private final Semaphore free = new Semaphore(CONNECTIONS_MAX, true);
+    private final ConcurrentLinkedDeque<Idle> idle = new ConcurrentLinkedDeque<>();
+    private final Set<BlockingPeerConnection> open = ConcurrentHashMap.newKeySet();
+    private volatile boolean ended;
+
+    Peer(NodeImage node, PrivateClient client) {
+      this.client = client;
+      this.nodeId = node.id();
+      this.nodeEpoch = node.nodeEpoch();
+      NodeImage.Endpoint endpoint = node.endpointForNodes();
+      this.address = InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port());
+    }
+
+    <T> T call(Exchange<T> exchange, long deadlineNanos) throws IOException, InterruptedException {
+      if (!free.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+        throw new SocketTimeoutException("all connections to it are in use");
+      }
+      try {
+        BlockingPeerConnection connection = take();
+        try {
+          T response = exchange.run(connection, deadlineNanos);
+          idle.push(new Idle(connection, System.nanoTime()));
+          return response;
+        } catch (IOException | RuntimeException | Error failure) {
+          discard(connection);
+          throw failure;
+        }
+      } finally {
+        free.release();
+      }
+    }
+
+    private void discard(BlockingPeerConnection connection) {
+      open.remove(connection);
+      connection.close();
+    }
+
+    private BlockingPeerConnection take() throws IOException {
+      for (Idle next = idle.poll(); next != null; next = idle.poll()) {
+        if (System.nanoTime() - next.sinceNanos < IDLE_NANOS_MAX) {
+          return next.connection;
+        }
+        discard(next.connection);
+      }
+      BlockingPeerConnection fresh =
+          client.connect(
+              new InetSocketAddress(address.getHostString(), address.getPort()),
+              CONNECT_TIMEOUT_MS,
+              RESPONSE_BYTES_MAX);
+      open.add(fresh);
+      if (ended) {
+        discard(fresh);
+        throw new IOException("it was fenced or restarted");
+      }
+      return fresh;
+    }
+
+    void end() {
+      ended = true;
+      open.forEach(BlockingPeerConnection::close);
+    }
+  }
+}

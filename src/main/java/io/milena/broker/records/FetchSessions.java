@@ -1,0 +1,86 @@
+package io.milena.broker.records;
+
+import io.milena.common.Clock;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The node's cache of incremental fetch sessions. If the cache is full, a session that has been
+ * idle for two minutes is evicted. If there is none, the client falls back to full fetch requests,
+ * as KIP-227 specifies.
+ */
+public final class FetchSessions {
+
+  /** Kafka's {@code max.incremental.fetch.session.cache.slots}. */
+  public static final int DEFAULT_SLOTS = 1_000;
+
+  /** Kafka's {@code min.incremental.fetch.session.eviction.ms}. */
+  private static final long EVICTION_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+  private final int slots;
+  private final Clock clock;
+  private final RandomGenerator random;
+  private final Map<Integer, FetchSession> sessions = new LinkedHashMap<>();
+  private long evictions;
+
+  public FetchSessions(int slots, Clock clock, RandomGenerator random) {
+    this.slots = slots;
+    this.clock = clock;
+    this.random = random;
+  }
+
+  /** Creates a session with these partitions, or returns null if the cache is full. */
+  synchronized @Nullable FetchSession create(
+      boolean usesTopicIds, SequencedMap<FetchPartitionState.Key, FetchPartitionState> partitions) {
+    long now = clock.monotonicNanos();
+    if (sessions.size() >= slots && !evictOne(now)) {
+      return null;
+    }
+    int id;
+    do {
+      id = random.nextInt(1, Integer.MAX_VALUE);
+    } while (sessions.containsKey(id));
+    FetchSession session = new FetchSession(id, usesTopicIds, partitions, now);
+    sessions.put(id, session);
+    return session;
+  }
+
+  private boolean evictOne(long now) {
+    for (FetchSession session : sessions.values()) {
+      if (now - session.lastUsedNanos > EVICTION_NANOS) {
+        sessions.remove(session.id);
+        evictions++;
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the session with this ID, or null. */
+  synchronized @Nullable FetchSession find(int id) {
+    FetchSession session = sessions.get(id);
+    if (session != null) {
+      session.lastUsedNanos = clock.monotonicNanos();
+    }
+    return session;
+  }
+
+  /** Removes a session if it exists. */
+  synchronized void remove(int id) {
+    sessions.remove(id);
+  }
+
+  /** Returns the number of sessions that were evicted to make space for new ones. */
+  public synchronized long evictions() {
+    return evictions;
+  }
+
+  /** Returns the number of sessions. */
+  public synchronized int size() {
+    return sessions.size();
+  }
+}

@@ -1,0 +1,145 @@
+package io.milena.broker.security;
+
+import io.milena.broker.AuditLog;
+import io.milena.broker.Stages;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataCommand.ScramChange;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.security.ScramCredentialImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
+import io.milena.security.ScramPasswords;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
+import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData.AlterUserScramCredentialsResult;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.CredentialInfo;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Handles DescribeUserScramCredentials and AlterUserScramCredentials (KIP-554). */
+public final class UserHandlers {
+
+  private final MetadataService metadata;
+
+  private UserHandlers(MetadataService metadata) {
+    this.metadata = metadata;
+  }
+
+  /** Returns the handlers of both APIs. */
+  public static List<ApiHandler> all(MetadataService metadata) {
+    UserHandlers handlers = new UserHandlers(metadata);
+    return List.of(
+        new SecurityHandler(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, handlers::describe),
+        new SecurityHandler(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, handlers::alter));
+  }
+
+  private CompletionStage<? extends ApiMessage> describe(
+      RequestContext context, ApiMessage message) {
+    context.requireOnCluster(AclOperation.DESCRIBE);
+    DescribeUserScramCredentialsRequestData request =
+        (DescribeUserScramCredentialsRequestData) message;
+    var users = metadata.image().security().scramCredentials();
+    Map<String, Integer> requested = new LinkedHashMap<>();
+    if (request.users() == null || request.users().isEmpty()) {
+      new TreeMap<>(users).keySet().forEach(user -> requested.put(user, 1));
+    } else {
+      request.users().forEach(user -> requested.merge(user.name(), 1, Integer::sum));
+    }
+    List<DescribeUserScramCredentialsResult> results = new ArrayList<>();
+    requested.forEach(
+        (user, occurrences) -> results.add(describeUser(user, occurrences, users.get(user))));
+    return CompletableFuture.completedStage(
+        new DescribeUserScramCredentialsResponseData().setErrorMessage("").setResults(results));
+  }
+
+  private static DescribeUserScramCredentialsResult describeUser(
+      String user,
+      int occurrences,
+      @Nullable Map<ScramMechanism, ScramCredentialImage> credentials) {
+    DescribeUserScramCredentialsResult result =
+        new DescribeUserScramCredentialsResult().setUser(user);
+    if (occurrences > 1) {
+      return result
+          .setErrorCode(Errors.DUPLICATE_RESOURCE.code())
+          .setErrorMessage("The request names user '" + user + "' more than once");
+    }
+    if (credentials == null) {
+      return result
+          .setErrorCode(Errors.RESOURCE_NOT_FOUND.code())
+          .setErrorMessage("User '" + user + "' has no SCRAM credentials");
+    }
+    List<CredentialInfo> infos = new ArrayList<>();
+    new TreeMap<>(credentials)
+        .forEach((mechanism, credential) ->
+            infos.add(
+                new CredentialInfo()
+                    .setMechanism(mechanism.type())
+                    .setIterations(credential.iterations())));
+    return result.setCredentialInfos(infos);
+  }
+
+  private CompletionStage<? extends ApiMessage> alter(RequestContext context, ApiMessage message) {
+    context.requireOnCluster(AclOperation.ALTER);
+    AlterUserScramCredentialsRequestData request = (AlterUserScramCredentialsRequestData) message;
+    List<ScramChange> changes = new ArrayList<>();
+    request
+        .deletions()
+        .forEach(it ->
+            changes.add(
+                new ScramChange(
+                    it.name(), ScramMechanism.fromType(it.mechanism()), Optional.empty())));
+    request.upsertions().forEach(it -> changes.add(toChange(it)));
+    return metadata
+        .submit(new MetadataCommand.AlterScramCredentials(changes))
+        .thenApply(reply -> {
+          List<AlterUserScramCredentialsResult> results = new ArrayList<>();
+          reply
+              .results()
+              .forEach(result -> {
+                if (result.isDone()) {
+                  AuditLog.changed(
+                      context, "changed the SCRAM credentials of user '" + result.key() + "'");
+                }
+                results.add(
+                    new AlterUserScramCredentialsResult()
+                        .setUser(result.key())
+                        .setErrorCode(result.error().code())
+                        .setErrorMessage(Stages.messageOf(result.error(), result.message())));
+              });
+          return new AlterUserScramCredentialsResponseData().setResults(results);
+        });
+  }
+
+  private static ScramChange toChange(ScramCredentialUpsertion upsertion) {
+    ScramMechanism mechanism = ScramMechanism.fromType(upsertion.mechanism());
+    // No credential can be derived for an unknown mechanism. The metadata quorum rejects that
+    // mechanism.
+    return new ScramChange(
+        upsertion.name(),
+        mechanism,
+        mechanism == ScramMechanism.UNKNOWN
+            ? Optional.empty()
+            : Optional.of(
+                ScramPasswords.credential(
+                    mechanism,
+                    upsertion.salt(),
+                    upsertion.saltedPassword(),
+                    upsertion.iterations())));
+  }
+}

@@ -1,0 +1,133 @@
+package io.milena.broker.telemetry;
+
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.PushTelemetryRequestData;
+import org.apache.kafka.common.message.PushTelemetryResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Handles PushTelemetry, which delivers the metrics of a client (KIP-714). As in Kafka, it requires
+ * no permission. Payloads are decoded on one separate thread, so that they cannot delay other
+ * requests.
+ */
+public final class PushTelemetryHandler implements ApiHandler {
+
+  /**
+   * The maximum number of pushes that wait to be decoded. Further clients retry after their
+   * interval.
+   */
+  private static final int WAITING_MAX = 256;
+
+  private final Subscriptions subscriptions;
+  private final ClientMetrics store;
+  private final int bytesMax;
+  private final Executor decoder =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          10,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(WAITING_MAX),
+          Thread.ofPlatform().daemon().name("milena-telemetry").factory());
+
+  /**
+   * Creates the handler.
+   *
+   * @param bytesMax the node's {@code telemetry.max.bytes}
+   */
+  public PushTelemetryHandler(Subscriptions subscriptions, ClientMetrics store, int bytesMax) {
+    this.subscriptions = subscriptions;
+    this.store = store;
+    this.bytesMax = bytesMax;
+  }
+
+  @Override
+  public ApiKeys api() {
+    return ApiKeys.PUSH_TELEMETRY;
+  }
+
+  @Override
+  public short minVersion() {
+    return 0;
+  }
+
+  @Override
+  public short maxVersion() {
+    return 0;
+  }
+
+  @Override
+  public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
+    PushTelemetryRequestData request = (PushTelemetryRequestData) message;
+    ClientInstance client = ClientInstance.of(context, request.clientInstanceId());
+    Subscriptions.Requested requested = subscriptions.of(context, client.id());
+    Errors error = validate(request, client, requested);
+    if (error != Errors.NONE || requested.metrics().isEmpty()) {
+      return CompletableFuture.completedFuture(response(error));
+    }
+    try {
+      // The payload stays in the request's buffer, which counts against the request memory.
+      return CompletableFuture.supplyAsync(
+          () -> response(store(request, client, requested)), decoder);
+    } catch (RejectedExecutionException full) {
+      return CompletableFuture.completedFuture(response(Errors.THROTTLING_QUOTA_EXCEEDED));
+    }
+  }
+
+  private Errors validate(
+      PushTelemetryRequestData request, ClientInstance client, Subscriptions.Requested requested) {
+    if (Uuid.RESERVED.contains(client.id())) {
+      return Errors.INVALID_REQUEST;
+    }
+    if (request.subscriptionId() != requested.id(client.id())) {
+      return Errors.UNKNOWN_SUBSCRIPTION_ID;
+    }
+    if (request.compressionType() != CompressionType.NONE.id) {
+      return Errors.UNSUPPORTED_COMPRESSION_TYPE;
+    }
+    if (request.metrics().remaining() > bytesMax) {
+      return Errors.TELEMETRY_TOO_LARGE;
+    }
+    boolean isEarly =
+        !request.terminating()
+            && store.isEarly(client, request.subscriptionId(), requested.intervalMs());
+    return isEarly ? Errors.THROTTLING_QUOTA_EXCEEDED : Errors.NONE;
+  }
+
+  private Errors store(
+      PushTelemetryRequestData request, ClientInstance client, Subscriptions.Requested requested) {
+    try {
+      ClientSample.Push push =
+          PushDecoder.decode(
+              Utils.toArray(request.metrics()),
+              requested::includes,
+              ClientMetrics.SAMPLES_PER_CLIENT_MAX);
+      store.put(
+          client,
+          request.subscriptionId(),
+          request.terminating() ? 0 : requested.intervalMs(),
+          push);
+      return Errors.NONE;
+    } catch (IOException malformed) {
+      return Errors.INVALID_RECORD;
+    }
+  }
+
+  private static PushTelemetryResponseData response(Errors error) {
+    return new PushTelemetryResponseData().setErrorCode(error.code());
+  }
+}

@@ -1,0 +1,159 @@
+package io.milena.broker.transaction.api;
+
+import io.milena.broker.Stages;
+import io.milena.broker.transaction.TransactionRequest;
+import io.milena.broker.transaction.actor.TransactionCoordinator;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.TopicImage;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.RequestContext;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopicCollection;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTransaction;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnPartitionResult;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnResult;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnTopicResult;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+
+/**
+ * Handles AddPartitionsToTxn. Up to version 3, a client adds partitions to its transaction. From
+ * version 4, the request comes from other nodes and can cover several transactions (KIP-890).
+ */
+public final class AddPartitionsToTxnHandler implements ApiHandler {
+
+  private static final short FIRST_VERSION_OF_NODES = 4;
+  private static final short FIRST_VERSION_WITH_FENCED = 2;
+
+  private final TransactionCoordinator coordinator;
+  private final MetadataService metadata;
+
+  public AddPartitionsToTxnHandler(TransactionCoordinator coordinator, MetadataService metadata) {
+    this.coordinator = coordinator;
+    this.metadata = metadata;
+  }
+
+  @Override
+  public ApiKeys api() {
+    return ApiKeys.ADD_PARTITIONS_TO_TXN;
+  }
+
+  @Override
+  public short minVersion() {
+    return 0;
+  }
+
+  @Override
+  public short maxVersion() {
+    return 5;
+  }
+
+  @Override
+  public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
+    AddPartitionsToTxnRequestData request = (AddPartitionsToTxnRequestData) message;
+    short version = context.apiVersion();
+    if (version < FIRST_VERSION_OF_NODES) {
+      context.require(
+          AclOperation.WRITE, ResourceType.TRANSACTIONAL_ID, request.v3AndBelowTransactionalId());
+      return addOfClient(context, request, version);
+    }
+    context.requireOnCluster(AclOperation.CLUSTER_ACTION);
+    return addOfNodes(request, version);
+  }
+
+  /** Handles a client's request. Either all partitions are added or none. */
+  private CompletionStage<AddPartitionsToTxnResponseData> addOfClient(
+      RequestContext context, AddPartitionsToTxnRequestData request, short version) {
+    Set<TopicPartition> partitions = partitions(request.v3AndBelowTopics());
+    TransactionRequest.AddPartitions requested =
+        new TransactionRequest.AddPartitions(
+            request.v3AndBelowTransactionalId(),
+            request.v3AndBelowProducerId(),
+            request.v3AndBelowProducerEpoch(),
+            partitions,
+            false,
+            (short) 0);
+    AddPartitionsToTxnResult rejected = requested.errorResponse(Errors.OPERATION_NOT_ATTEMPTED);
+    boolean addable = true;
+    for (AddPartitionsToTxnTopicResult topic : rejected.topicResults()) {
+      TopicImage image = metadata.image().topic(topic.name());
+      Errors error =
+          Topic.isInternal(topic.name())
+              ? Errors.TOPIC_AUTHORIZATION_FAILED
+              : context.check(AclOperation.WRITE, ResourceType.TOPIC, topic.name());
+      for (AddPartitionsToTxnPartitionResult each : topic.resultsByPartition()) {
+        if (error != Errors.NONE) {
+          each.setPartitionErrorCode(error.code());
+          addable = false;
+        } else if (image == null || !image.has(each.partitionIndex())) {
+          each.setPartitionErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+          addable = false;
+        }
+      }
+    }
+    CompletionStage<AddPartitionsToTxnResult> result =
+        addable ? coordinator.submit(requested) : CompletableFuture.completedFuture(rejected);
+    return result.thenApply(added ->
+        new AddPartitionsToTxnResponseData()
+            .setResultsByTopicV3AndBelow(forVersion(added, version).topicResults().duplicate()));
+  }
+
+  private CompletionStage<AddPartitionsToTxnResponseData> addOfNodes(
+      AddPartitionsToTxnRequestData request, short version) {
+    List<CompletableFuture<AddPartitionsToTxnResult>> results = new ArrayList<>();
+    for (AddPartitionsToTxnTransaction each : request.transactions()) {
+      results.add(
+          coordinator
+              .submit(
+                  new TransactionRequest.AddPartitions(
+                      each.transactionalId(),
+                      each.producerId(),
+                      each.producerEpoch(),
+                      partitions(each.topics()),
+                      each.verifyOnly(),
+                      (short) 2))
+              .toCompletableFuture());
+    }
+    return Stages.all(results)
+        .thenApply(all -> {
+          AddPartitionsToTxnResponseData response = new AddPartitionsToTxnResponseData();
+          all.forEach(result -> response.resultsByTransaction().add(forVersion(result, version)));
+          return response;
+        });
+  }
+
+  private static Set<TopicPartition> partitions(AddPartitionsToTxnTopicCollection topics) {
+    Set<TopicPartition> partitions = new LinkedHashSet<>();
+    topics.forEach(topic ->
+        topic
+            .partitions()
+            .forEach(index -> partitions.add(new TopicPartition(topic.name(), index))));
+    return partitions;
+  }
+
+  /** Translates error codes that the request's version does not support. */
+  private static AddPartitionsToTxnResult forVersion(
+      AddPartitionsToTxnResult result, short version) {
+    for (AddPartitionsToTxnTopicResult topic : result.topicResults()) {
+      for (AddPartitionsToTxnPartitionResult each : topic.resultsByPartition()) {
+        if (each.partitionErrorCode() == Errors.PRODUCER_FENCED.code()
+            && version < FIRST_VERSION_WITH_FENCED) {
+          each.setPartitionErrorCode(Errors.INVALID_PRODUCER_EPOCH.code());
+        }
+      }
+    }
+    return result;
+  }
+}

@@ -1,5 +1,0 @@
-/** The {@code milena connect} commands that manage the local plugins and the local worker. */
-@NullMarked
-package io.milena.cli.connect.local;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * {@code milena connect}. The pipeline commands communicate only through the cluster, using {@link
- * io.milena.connect.pipeline.message}. The commands for the local worker are in {@code local}.
- */
-@NullMarked
-package io.milena.cli.connect;
-
-import org.jspecify.annotations.NullMarked;

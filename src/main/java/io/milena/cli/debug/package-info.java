@@ -1,5 +1,0 @@
-/** The commands that help to diagnose a node: log levels and the debug bundle. */
-@NullMarked
-package io.milena.cli.debug;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,69 @@
+package io.milena.common.notation;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Strict UTF-8 conversions that report invalid input instead of substituting replacement
+ * characters.
+ */
+public final class Utf8 {
+
+  private Utf8() {}
+
+  /**
+   * Decodes bytes without moving the buffer's position. Returns null if they are not valid UTF-8.
+   */
+  public static @Nullable String decode(ByteBuffer bytes) {
+    try {
+      return StandardCharsets.UTF_8
+          .newDecoder()
+          .onMalformedInput(CodingErrorAction.REPORT)
+          .onUnmappableCharacter(CodingErrorAction.REPORT)
+          .decode(bytes.duplicate())
+          .toString();
+    } catch (CharacterCodingException _) {
+      return null;
+    }
+  }
+
+  /**
+   * Checks that text can be encoded as UTF-8 and returns it.
+   *
+   * @throws InputException if it has an unpaired surrogate, which Java would encode as a question
+   *     mark
+   */
+  public static String requireWellFormed(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      char character = text.charAt(i);
+      if (Character.isSurrogate(character)) {
+        if (Character.isLowSurrogate(character)
+            || i + 1 == text.length()
+            || !Character.isLowSurrogate(text.charAt(i + 1))) {
+          throw new InputException(
+              "unpaired surrogate \\u%04x: the text may have been truncated in the middle of an emoji"
+                  .formatted((int) character));
+        }
+        i++;
+      }
+    }
+    return text;
+  }
+
+  /** Returns the text for display, with unpaired surrogates replaced by question marks. */
+  public static String printable(String text) {
+    return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
+  }
+
+  /** Returns whether the bytes are valid UTF-8. */
+  static boolean isValid(byte[] bytes) {
+    int all = 0;
+    for (byte each : bytes) {
+      all |= each;
+    }
+    return all >= 0 || decode(ByteBuffer.wrap(bytes)) != null;
+  }
+}

@@ -1,0 +1,178 @@
+package io.milena.connect.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.milena.common.notation.NewRecord;
+import io.milena.common.notation.StartOffset;
+import io.milena.connect.pipeline.WorkerGroup;
+import io.milena.connect.pipeline.message.Messages;
+import io.milena.connect.pipeline.message.Overview;
+import io.milena.connect.pipeline.message.Verdict;
+import io.milena.connect.pipeline.message.WorkerReport;
+import io.milena.connect.pipeline.message.WorkerRequest;
+import io.milena.connect.pipeline.message.WorkerResponse;
+import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
+import io.milena.http.HttpNode;
+import io.milena.http.PartitionOffsets;
+import io.milena.http.produce.ProduceResult;
+import io.milena.http.produce.RecordProducer;
+import io.milena.http.records.Tails;
+import io.milena.metadata.image.TopicImage;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Reads the reports of, and sends requests to, the workers of a request's {@code group}, as the
+ * client's principal.
+ */
+final class WorkerCalls {
+
+  /** The response timeout, which is shorter than the default idle timeout of a connection. */
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(70);
+
+  private static final Duration POLL_PAUSE = Duration.ofMillis(200);
+  private static final int WAITING_MAX = 16;
+
+  private final HttpNode node;
+  private final Tails tails;
+  private final RecordProducer producer;
+  private final Semaphore waiting = new Semaphore(WAITING_MAX);
+
+  WorkerCalls(HttpNode node, Tails tails, RecordProducer producer) {
+    this.node = node;
+    this.tails = tails;
+    this.producer = producer;
+  }
+
+  private static WorkerGroup group(Exchange exchange) {
+    return new WorkerGroup(exchange.query("group").orElse(WorkerGroup.DEFAULT));
+  }
+
+  CompletionStage<Overview> overview(Exchange exchange) {
+    TopicPartition reports = group(exchange).reports();
+    exchange.client().require(AclOperation.READ, ResourceType.TOPIC, reports.topic());
+    TopicImage topic = node.metadata().image().topic(reports.topic());
+    if (topic == null) {
+      return CompletableFuture.completedFuture(Overview.of(List.of()));
+    }
+    StartOffset since =
+        new StartOffset.AtTime(node.clock().wallClockMs() - WorkerReport.LIFETIME.toMillis());
+    return new PartitionOffsets(exchange.apis())
+        .at(List.of(reports), since, false)
+        .thenCompose(offsets ->
+            tails.read(
+                exchange,
+                topic,
+                reports.partition(),
+                offsets.getOrDefault(reports, Long.MAX_VALUE),
+                record -> Messages.read(Utils.toNullableArray(record.value()), WorkerReport.class)))
+        .thenApply(tail -> Overview.of(tail.found()));
+  }
+
+  /**
+   * Sends a request. Fails with the worker's error, 409 if there is no worker, or 504 on timeout.
+   */
+  CompletionStage<List<Verdict>> call(Exchange exchange, WorkerRequest request) {
+    String requests = group(exchange).requests().topic();
+    exchange.client().require(AclOperation.WRITE, ResourceType.TOPIC, requests);
+    exchange.client().require(AclOperation.READ, ResourceType.TOPIC, requests);
+    CompletionStage<Overview> overview = overview(exchange);
+    if (!waiting.tryAcquire()) {
+      throw new HttpFailure(
+          503,
+          503,
+          WAITING_MAX + " requests on this node are already waiting for workers: try again");
+    }
+    return overview
+        .thenCompose(workers -> {
+          TopicImage topic = node.metadata().image().topic(requests);
+          if (topic == null || workers.workerForRequests().isEmpty()) {
+            throw new HttpFailure(409, 409, group(exchange).noWorkerMessage());
+          }
+          return new Call(exchange, topic, request).send(workers.workerForRequests().orElseThrow());
+        })
+        .whenComplete((_, _) -> waiting.release());
+  }
+
+  private final class Call {
+
+    private final Exchange exchange;
+    private final TopicImage topic;
+    private final WorkerRequest request;
+    private final int partition;
+    private final long deadlineNanos = node.clock().monotonicNanos() + RESPONSE_TIMEOUT.toNanos();
+
+    Call(Exchange exchange, TopicImage topic, WorkerRequest request) {
+      this.exchange = exchange;
+      this.topic = topic;
+      this.request = request;
+      partition = group(exchange).requests().partition();
+    }
+
+    CompletionStage<List<Verdict>> send(String worker) {
+      NewRecord record =
+          new NewRecord(
+              partition,
+              null,
+              UTF_8.encode(worker),
+              ByteBuffer.wrap(Messages.bytes(request)),
+              List.of());
+      return producer
+          .of(exchange)
+          .produce(topic, List.of(record))
+          .thenCompose(outcomes -> {
+            ProduceResult sent = outcomes.getFirst();
+            if (sent.error() != Errors.NONE) {
+              throw HttpFailure.of(sent.error(), sent.message());
+            }
+            return await(sent.offset() + 1);
+          });
+    }
+
+    private CompletionStage<List<Verdict>> await(long from) {
+      if (node.clock().monotonicNanos() - deadlineNanos > 0) {
+        throw new HttpFailure(
+            504,
+            504,
+            "the worker did not respond within %d s, but may still process the request"
+                .formatted(RESPONSE_TIMEOUT.toSeconds()));
+      }
+      CompletableFuture<Boolean> paused = new CompletableFuture<>();
+      exchange.apis().after(POLL_PAUSE, () -> paused.complete(true));
+      return paused
+          .thenCompose(_ ->
+              tails.read(
+                  exchange,
+                  topic,
+                  partition,
+                  from,
+                  record ->
+                      request.responseIn(
+                          Utils.toNullableArray(record.key()),
+                          Utils.toNullableArray(record.value()))))
+          .thenCompose(tail ->
+              tail.found().isEmpty()
+                  ? await(tail.next())
+                  : CompletableFuture.completedFuture(verdicts(tail.found().getFirst())));
+    }
+  }
+
+  private static List<Verdict> verdicts(WorkerResponse response) {
+    return switch (response.status()) {
+      case 200 -> response.pipelines();
+      case 400, 404, 409, 503 ->
+          throw new HttpFailure(response.status(), response.status(), response.errorMessage());
+      default -> throw new HttpFailure(502, 502, response.errorMessage());
+    };
+  }
+}

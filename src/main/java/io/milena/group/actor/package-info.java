@@ -1,8 +1,0 @@
-/**
- * The group coordinator, which runs one actor per consumer group on the leader of the {@code
- * __consumer_offsets} partition that stores the group.
- */
-@NullMarked
-package io.milena.group.actor;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The server-side assignors of consumer groups (KIP-848), which compute the partitions that each
- * member should own.
- */
-@NullMarked
-package io.milena.group.assignor;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The binary format of record batches, and how a leader validates and adjusts them. This package
- * also has the result types of an append and the log's configuration.
- */
-@NullMarked
-package io.milena.log.batch;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Log recovery after a crash, which scans for torn and corrupt batches and lets readers skip them.
- */
-@NullMarked
-package io.milena.log.recovery;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * Verifies the segments of an open log, and repairs corrupt batches in place from other replicas.
- * {@link io.milena.log.scrub.LogScrub} is the entry point, and {@link
- * io.milena.log.scrub.RepairRules} decides which bytes may be overwritten.
- */
-@NullMarked
-package io.milena.log.scrub;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,67 @@
+package io.milena.metadata.raft;
+
+/**
+ * The limits and timeouts of a Raft server.
+ *
+ * @param nodeId the ID of this server
+ * @param electionTicks the minimum election timeout. A follower that receives nothing from the
+ *     leader starts a pre-vote after a random time between this value (inclusive) and twice this
+ *     value (exclusive). A leader resigns after the same time without responses from a majority.
+ * @param heartbeatTicks the interval between heartbeats, which should be well below {@code
+ *     electionTicks}
+ * @param appendBytesMax the maximum size of the entries in one message. A single larger entry is
+ *     still sent.
+ * @param inflightAppendsMax the maximum number of unacknowledged append requests per follower
+ * @param uncommittedBytesMax the maximum size of the uncommitted entries in a leader's log.
+ *     Proposals beyond it are rejected.
+ * @param snapshotChunkBytes the maximum size of a snapshot chunk
+ * @param retainedEntries the number of entries before a snapshot that are retained in memory for
+ *     followers that lag slightly
+ * @param pendingReadsMax the maximum number of pending read requests. Further ones are rejected.
+ * @param caughtUpEntries the maximum lag, in entries, at which a learner can be promoted to voter
+ * @param crashStaggerTicks the delay between the campaigns of servers that learn of the leader's
+ *     crash at the same time. It must give the first server time to repeat its request and to write
+ *     its vote to disk before the next one starts.
+ */
+public record RaftConfig(
+    int nodeId,
+    int electionTicks,
+    int heartbeatTicks,
+    int appendBytesMax,
+    int inflightAppendsMax,
+    int uncommittedBytesMax,
+    int snapshotChunkBytes,
+    int retainedEntries,
+    int pendingReadsMax,
+    int caughtUpEntries,
+    int crashStaggerTicks) {
+
+  public RaftConfig {
+    if (heartbeatTicks < 1 || electionTicks < 2 * heartbeatTicks) {
+      throw new IllegalArgumentException(
+          "electionTicks "
+              + electionTicks
+              + " must be at least twice heartbeatTicks "
+              + heartbeatTicks);
+    }
+    if (appendBytesMax < 1
+        || inflightAppendsMax < 1
+        || uncommittedBytesMax < 1
+        || snapshotChunkBytes < 1
+        || retainedEntries < 0
+        || pendingReadsMax < 1
+        || caughtUpEntries < 0
+        || crashStaggerTicks < 1) {
+      throw new IllegalArgumentException("A limit is not positive: " + this);
+    }
+  }
+
+  /**
+   * Returns the defaults for a tick of 50 ms: a heartbeat every 0.4 s and an election timeout of
+   * 0.9 to 1.8 s.
+   */
+  public static RaftConfig defaults(int nodeId) {
+    return new RaftConfig(
+        nodeId, 18, 8, 256 * 1024, 16, 16 * 1024 * 1024, 512 * 1024, 1_000, 1_024, 100, 6);
+  }
+}

@@ -1,0 +1,409 @@
+package io.milena.metadata.raft.core;
+
+import static io.milena.metadata.raft.HardState.NO_NODE;
+
+import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.Effects;
+import io.milena.metadata.raft.EntryPayload;
+import io.milena.metadata.raft.HardState;
+import io.milena.metadata.raft.Input;
+import io.milena.metadata.raft.Membership;
+import io.milena.metadata.raft.MembershipChange;
+import io.milena.metadata.raft.Message;
+import io.milena.metadata.raft.Persist;
+import io.milena.metadata.raft.ProposalOutcome;
+import io.milena.metadata.raft.RaftConfig;
+import io.milena.metadata.raft.RaftStatus;
+import io.milena.metadata.raft.ReadOutcome;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * One server of a Raft quorum, implemented as a deterministic state machine that turns inputs and
+ * logical ticks into {@link Effects}. It uses no clock, threads, disk or network, so the same
+ * inputs and seed produce the same effects.
+ *
+ * <p>To use it, construct it from the {@link DurableState} recovered from disk, call {@link #start}
+ * once, and then call {@link #step} for every event. Carry out the effects of each call in order
+ * (see {@link Effects}). This class is not thread-safe.
+ *
+ * <p>In the comments, "Raft" refers to Ongaro and Ousterhout, <em>In Search of an Understandable
+ * Consensus Algorithm</em> (extended version), and "thesis" to Ongaro, <em>Consensus: Bridging
+ * Theory and Practice</em>. A Raft term is called an epoch, as in Kafka. A violated invariant
+ * throws {@link IllegalStateException}, after which the server must be stopped.
+ */
+public final class RaftCore {
+  private final Server server;
+  private final LeaderRules leaderRules;
+  private final FollowerRules followerRules;
+  private final Elections elections;
+
+  /**
+   * A {@link Persist} that is not yet acknowledged, and the end of the log that it makes durable.
+   */
+  private record Unacknowledged(long sequence, int epoch, long lastIndex) {}
+
+  private final ArrayDeque<Unacknowledged> unacknowledged = new ArrayDeque<>();
+
+  /**
+   * Creates a server from its recovered state.
+   *
+   * @param durable the state that earlier incarnations made durable
+   * @param seed the random seed for election timeouts, which must differ between incarnations and
+   *     between nodes
+   */
+  public RaftCore(RaftConfig config, DurableState durable, long seed) {
+    server = new Server(config, durable, seed);
+    leaderRules = new LeaderRules(server);
+    followerRules = new FollowerRules(server);
+    elections = new Elections(server, leaderRules);
+  }
+
+  /**
+   * Restores the state machine from the durable snapshot and, if this server is the sole voter,
+   * makes it the leader immediately. Must be called once, before the first step.
+   */
+  public Effects start() {
+    if (server.log.snapshot().position().index() > 0) {
+      server.out.restore(server.log.snapshot());
+    }
+    elections.start();
+    return finish();
+  }
+
+  /** Processes one input and returns its effects. */
+  public Effects step(Input input) {
+    accept(input);
+    return finish();
+  }
+
+  public int nodeId() {
+    return server.self();
+  }
+
+  public int epoch() {
+    return server.epoch();
+  }
+
+  /** Returns the leader of this epoch as known to this server, or {@link HardState#NO_NODE}. */
+  public int leaderId() {
+    return server.leaderId();
+  }
+
+  /** Returns whether this server considers itself the leader. A newer leader may already exist. */
+  public boolean isLeader() {
+    return server.role() instanceof Leader;
+  }
+
+  /**
+   * Returns the number of ticks since the leader, which may be this server, was last known to be in
+   * contact with a majority.
+   */
+  public int ticksSinceQuorumContact() {
+    return server.electionElapsedTicks;
+  }
+
+  /**
+   * Returns the number of ticks during which this server has nothing to do unless a message
+   * arrives. For a follower with a leader and no pending reads, this is the time until its election
+   * timeout. In all other cases it is 0.
+   */
+  public int idleTicks() {
+    boolean follows = server.role() instanceof Follower && server.leaderId() != HardState.NO_NODE;
+    return follows && server.reads.size() == 0 ? server.ticksToElection() : 0;
+  }
+
+  /**
+   * Returns whether this server is the leader and has passed everything that earlier leaders
+   * committed to the state machine. Only then is the state machine a valid basis for decisions.
+   */
+  public boolean isLeaderUpToDate() {
+    return server.role() instanceof Leader leader
+        && server.log.appliedIndex() >= leader.epochStartIndex;
+  }
+
+  /**
+   * Returns whether this server is an {@linkplain #isLeaderUpToDate up-to-date leader} with no
+   * leadership transfer in progress. Proposals are rejected during a transfer, which lasts at most
+   * one election timeout.
+   */
+  public boolean acceptsProposals() {
+    return isLeaderUpToDate()
+        && server.role() instanceof Leader leader
+        && leader.transferTarget.isEmpty();
+  }
+
+  /**
+   * Returns whether the last membership change is still uncommitted, in which case the leader
+   * rejects further changes.
+   */
+  public boolean isMembershipChanging() {
+    return server.log.membershipIndex() > server.log.commitIndex();
+  }
+
+  /** Returns the latest membership in the log, whether or not it is committed. */
+  public Membership membership() {
+    return server.log.membership();
+  }
+
+  /** Returns the current status of this server. Allocates an object for each peer. */
+  public RaftStatus status() {
+    Map<Integer, RaftStatus.Peer> peers = new HashMap<>();
+    if (server.role() instanceof Leader leader) {
+      leader.peers.forEach((nodeId, peer) ->
+          peers.put(
+              nodeId,
+              new RaftStatus.Peer(
+                  peer.match(), server.isActive(peer), peer.state() == Progress.State.SNAPSHOT)));
+    }
+    var role =
+        switch (server.role()) {
+          case Follower _ -> RaftStatus.RoleName.FOLLOWER;
+          case PreCandidate _ -> RaftStatus.RoleName.PRE_CANDIDATE;
+          case Candidate _ -> RaftStatus.RoleName.CANDIDATE;
+          case Leader _ -> RaftStatus.RoleName.LEADER;
+        };
+    return new RaftStatus(
+        server.self(),
+        role,
+        server.epoch(),
+        server.leaderId(),
+        server.log.commitIndex(),
+        server.log.appliedIndex(),
+        server.log.last(),
+        server.log.snapshot().position().index(),
+        server.log.membership(),
+        peers);
+  }
+
+  /**
+   * Throws if this server's state is inconsistent. Scans the in-memory log, so it is intended for
+   * tests.
+   */
+  public void checkInvariants() {
+    server.checkInvariants();
+  }
+
+  /** Returns the log, for tests that check invariants across all servers of a quorum. */
+  RaftLog log() {
+    return server.log;
+  }
+
+  private void accept(Input input) {
+    switch (input) {
+      case Input.Tick _ -> tick();
+      case Input.Receive(int from, Message message) -> receive(from, message);
+      case Input.Persisted(long sequence) -> persisted(sequence);
+      case Input.Propose(long proposalId, byte[] data) ->
+          server.out.outcome(
+              server.role() instanceof Leader leader
+                  ? leaderRules.propose(leader, proposalId, new EntryPayload.Command(data))
+                  : notLeader(proposalId));
+      case Input.ChangeMembership(long proposalId, MembershipChange change) ->
+          server.out.outcome(
+              server.role() instanceof Leader leader
+                  ? leaderRules.changeMembership(leader, proposalId, change)
+                  : notLeader(proposalId));
+      case Input.ReadIndex(long readId) -> readIndex(readId);
+      case Input.TransferLeadership(int target) -> {
+        if (server.role() instanceof Leader leader) {
+          leaderRules.transfer(leader, target);
+        }
+      }
+      case Input.SnapshotTaken(long index, byte[] data) -> snapshotTaken(index, data);
+      case Input.PeerExited(int nodeId) -> peerExited(nodeId);
+    }
+  }
+
+  private Effects finish() {
+    if (server.role() instanceof Leader leader) {
+      leaderRules.flush(leader);
+      leaderRules.completeReads(leader);
+    }
+    server.reads.takeReady(server.log.commitIndex()).forEach(server.out::outcome);
+    Effects effects = server.out.take(server.log.takeCommitted());
+    if (!effects.persist().isEmpty()) {
+      unacknowledged.addLast(
+          new Unacknowledged(effects.persist().sequence(), server.epoch(), server.log.lastIndex()));
+    }
+    return effects;
+  }
+
+  private void tick() {
+    server.nowTick++;
+    for (long readId : server.reads.takeExpired(server.nowTick)) {
+      server.out.outcome(new ReadOutcome.Rejected(readId, server.leaderId()));
+    }
+    if (server.role() instanceof Leader leader) {
+      leaderRules.tick(leader);
+    } else {
+      elections.tick();
+    }
+  }
+
+  private void persisted(long sequence) {
+    while (!unacknowledged.isEmpty() && unacknowledged.peekFirst().sequence() <= sequence) {
+      Unacknowledged durable = unacknowledged.removeFirst();
+      // Entries written in an earlier epoch may have been replaced since.
+      if (server.role() instanceof Leader leader && durable.epoch() == server.epoch()) {
+        leaderRules.durable(leader, durable.lastIndex());
+      }
+    }
+  }
+
+  private void readIndex(long readId) {
+    if (server.role() instanceof Leader leader) {
+      if (leader.reads.size() >= server.config.pendingReadsMax()) {
+        server.out.outcome(new ReadOutcome.Rejected(readId, server.self()));
+      } else {
+        leaderRules.readIndex(leader, server.self(), readId);
+      }
+      return;
+    }
+    int leaderId = server.leaderId();
+    if (leaderId == NO_NODE || server.reads.size() >= server.config.pendingReadsMax()) {
+      server.out.outcome(new ReadOutcome.Rejected(readId, leaderId));
+      return;
+    }
+    long key = server.reads.add(readId, server.nowTick + server.config.electionTicks());
+    server.send(leaderId, new Message.ReadIndexRequest(server.epoch(), key));
+  }
+
+  private void snapshotTaken(long index, byte[] data) {
+    if (index > server.log.appliedIndex()) {
+      throw new IllegalArgumentException(
+          "Cannot take a snapshot at index "
+              + index
+              + ": the last applied index is "
+              + server.log.appliedIndex());
+    }
+    if (index > server.log.snapshot().position().index()) {
+      server.out.snapshotTaken(server.log.compact(index, data, server.config.retainedEntries()));
+    }
+  }
+
+  private void peerExited(int nodeId) {
+    if (server.role() instanceof Leader leader) {
+      leaderRules.peerExited(leader, nodeId);
+    } else if (server.leaderId() == nodeId) {
+      elections.leaderGone(nodeId);
+    }
+  }
+
+  private void receive(int from, Message message) {
+    if (!enterEpochOf(from, message)) {
+      return;
+    }
+    switch (message) {
+      case Message.PreVoteRequest request -> elections.onPreVoteRequest(from, request);
+      case Message.PreVoteResponse response -> elections.onPreVoteResponse(from, response);
+      case Message.VoteRequest request -> elections.onVoteRequest(from, request);
+      case Message.VoteResponse response -> elections.onVoteResponse(from, response);
+      case Message.TimeoutNow request -> elections.onTimeoutNow(request);
+      case Message.AppendRequest request -> followerRules.onAppendRequest(from, request);
+      case Message.Heartbeat heartbeat -> followerRules.onHeartbeat(from, heartbeat);
+      case Message.SnapshotChunk chunk -> followerRules.onSnapshotChunk(from, chunk);
+      case Message.AppendResponse response -> {
+        if (server.role() instanceof Leader leader) {
+          leaderRules.onAppendResponse(leader, from, response);
+        }
+      }
+      case Message.AppendRejected rejected -> {
+        if (server.role() instanceof Leader leader) {
+          leaderRules.onAppendRejected(leader, from, rejected);
+        }
+      }
+      case Message.HeartbeatResponse response -> {
+        if (server.role() instanceof Leader leader) {
+          leaderRules.onHeartbeatResponse(leader, from, response);
+        }
+      }
+      case Message.SnapshotResponse response -> {
+        if (server.role() instanceof Leader leader) {
+          leaderRules.onSnapshotResponse(leader, from, response);
+        }
+      }
+      case Message.ReadIndexRequest request -> onReadIndexRequest(from, request);
+      case Message.ReadIndexResponse(_, long key, long index) -> {
+        if (index >= 0) {
+          server.reads.setIndex(key, index);
+        } else {
+          for (long readId : server.reads.removeRejected(key)) {
+            server.out.outcome(new ReadOutcome.Rejected(readId, server.leaderId()));
+          }
+        }
+      }
+    }
+  }
+
+  private void onReadIndexRequest(int from, Message.ReadIndexRequest request) {
+    if (server.role() instanceof Leader leader
+        && leader.reads.size() < server.config.pendingReadsMax()) {
+      leaderRules.readIndex(leader, from, request.readId());
+    } else {
+      server.send(from, new Message.ReadIndexResponse(server.epoch(), request.readId(), -1));
+    }
+  }
+
+  /**
+   * Moves to the message's epoch if it is newer, and filters out messages from older epochs.
+   *
+   * @return whether the message should be processed
+   */
+  private boolean enterEpochOf(int from, Message message) {
+    return switch (message) {
+      case Message.PreVoteRequest _ -> true;
+      case Message.VoteRequest request -> {
+        if (request.epoch() > server.epoch()) {
+          if (elections.isSticky() && !request.leadershipTransfer()) {
+            yield false;
+          }
+          server.becomeFollower(request.epoch(), NO_NODE);
+        }
+        yield true;
+      }
+      case Message.AppendRequest _, Message.Heartbeat _, Message.SnapshotChunk _ ->
+          followLeader(from, message.epoch());
+      case Message.PreVoteResponse _,
+          Message.VoteResponse _,
+          Message.AppendResponse _,
+          Message.AppendRejected _,
+          Message.HeartbeatResponse _,
+          Message.SnapshotResponse _,
+          Message.TimeoutNow _,
+          Message.ReadIndexRequest _,
+          Message.ReadIndexResponse _ -> {
+        if (message.epoch() > server.epoch()) {
+          server.becomeFollower(message.epoch(), NO_NODE);
+        }
+        yield message.epoch() == server.epoch() || message instanceof Message.PreVoteResponse;
+      }
+    };
+  }
+
+  private boolean followLeader(int from, int epoch) {
+    if (epoch < server.epoch()) {
+      // Notify a deposed leader, or one that was partitioned from its followers, of the newer
+      // epoch.
+      server.send(from, new Message.HeartbeatResponse(server.epoch(), 0));
+      return false;
+    }
+    if (epoch == server.epoch() && server.role() instanceof Leader) {
+      throw new IllegalStateException(
+          "Nodes " + from + " and " + server.self() + " both lead epoch " + epoch);
+    }
+    boolean isKnown = epoch == server.epoch() && server.leaderId() == from;
+    if (isKnown) {
+      server.electionElapsedTicks = 0;
+    } else {
+      server.becomeFollower(epoch, from);
+    }
+    return true;
+  }
+
+  private ProposalOutcome notLeader(long proposalId) {
+    return new ProposalOutcome.Rejected(
+        proposalId, ProposalOutcome.Reason.NOT_LEADER, server.leaderId());
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * The figures that Kafka reports for a broker, collected on request for JMX and for {@code
- * /metrics}.
- */
-@NullMarked
-package io.milena.monitor.broker;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,94 @@
+package io.milena.network.handler;
+
+/**
+ * The keys of the inter-node APIs. The keys 0x4D0A ({@link PrivateApi#NODE_PROOF}) and 0x4D0B
+ * ({@link PrivateApi#JOIN}) belong to authentication. A key is never reused, because nodes of two
+ * releases can share a cluster.
+ */
+public final class PrivateApiKeys {
+
+  /** Describes the cluster to a node that wants to join it. */
+  public static final short CLUSTER_INFO = 0x4D00;
+
+  /**
+   * One round of replica fetching, requested by a follower's node; see the package {@code
+   * replication.transport}.
+   */
+  public static final short EXCHANGE = 0x4D01;
+
+  /** A one-way update from a follower's node between fetch rounds. */
+  public static final short EXCHANGE_UPDATE = 0x4D02;
+
+  /** Returns the node's advertised HTTP address, if it has one. */
+  public static final short HTTP_ADDRESS = 0x4D03;
+
+  /** Returns the distribution of load across the nodes of the cluster. */
+  public static final short CLUSTER_LOAD = 0x4D04;
+
+  /** Returns the consumer group lag for the partitions that the node leads. */
+  public static final short BACKLOGS = 0x4D05;
+
+  /** Peer discovery between nodes that do not belong to a cluster yet. */
+  public static final short PEER_DISCOVERY = 0x4D06;
+
+  /** Returns the reasons why replicas on the node are stalled. */
+  public static final short REPLICA_STALLS = 0x4D07;
+
+  /** Exchanges the identities and current addresses of two nodes. */
+  public static final short NODE_ADDRESS = 0x4D08;
+
+  /**
+   * Returns the open transactions and the partitions in which they block read_committed consumers.
+   */
+  public static final short PRODUCER_REPORT = 0x4D09;
+
+  /** Returns the clients with the highest quota utilization on the node. */
+  public static final short QUOTA_UTILIZATION = 0x4D0C;
+
+  /** Appends records to the schema registry's log; see the package {@code schema.store}. */
+  public static final short SCHEMA_APPEND = 0x4D0D;
+
+  /** Returns a schema, for CLI commands that serialize or deserialize records. */
+  public static final short SCHEMA = 0x4D0E;
+
+  /** Returns node-local state about the node, its partitions and its groups, for the console. */
+  public static final short NODE_REPORT = 0x4D0F;
+
+  /** Returns the logs that the node has quarantined. */
+  public static final short QUARANTINED_LOGS = 0x4D18;
+
+  /** Reads or changes the state of share-partitions; see the package {@code api.share.state}. */
+  public static final short SHARE_STATE = 0x4D20;
+
+  /** Ends the share sessions of members whose group sessions have expired. */
+  public static final short SHARE_MEMBERS_EXPIRED = 0x4D21;
+
+  /** Takes and acknowledges jobs for HTTP workers; see the package {@code api.share.jobs}. */
+  public static final short JOBS = 0x4D22;
+
+  /** Returns the status of share-partitions that the node leads. */
+  public static final short QUEUE_STATUS = 0x4D28;
+
+  /** Returns the details of a group that the node coordinates, for the CLI. */
+  public static final short GROUP_REPORT = 0x4D29;
+
+  /** Unblocks a key of a share-partition that the node leads, for the CLI. */
+  public static final short UNBLOCK_KEY = 0x4D2A;
+
+  /** Relays HTTP requests to a SQL server that polls; see the package {@code http.sql}. */
+  public static final short SQL_RELAY = 0x4D30;
+
+  /** Verifies and returns batches of a replica, for a node that is repairing its own. */
+  public static final short REPLICA_BATCHES = 0x4D40;
+
+  /** Returns the progress of scrubbing on the node, and optionally starts a pass. */
+  public static final short SCRUB = 0x4D41;
+
+  /** Returns the usage of the node's disks and the sizes of its replicas. */
+  public static final short REPLICA_USAGE = 0x4D50;
+
+  /** Controls replica balancing and reports its progress, for the CLI. */
+  public static final short BALANCE = 0x4D51;
+
+  private PrivateApiKeys() {}
+}

@@ -1,0 +1,214 @@
+package io.milena.node.cli;
+
+import io.milena.cli.CliException;
+import io.milena.cli.CompletionCommand;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Failures;
+import io.milena.cli.Output;
+import io.milena.cli.StartCommand;
+import io.milena.cli.StatusCommand;
+import io.milena.cli.StopCommand;
+import io.milena.cli.TokenCommand;
+import io.milena.cli.acls.AclsCommand;
+import io.milena.cli.cluster.ClusterCommand;
+import io.milena.cli.cluster.FeaturesCommand;
+import io.milena.cli.cluster.ReadyCommand;
+import io.milena.cli.cluster.ScrubCommand;
+import io.milena.cli.cluster.UnregisterCommand;
+import io.milena.cli.groups.GroupsCommand;
+import io.milena.cli.kafka.KafkaAclsCommand;
+import io.milena.cli.kafka.KafkaConfigsCommand;
+import io.milena.cli.kafka.KafkaTools;
+import io.milena.cli.log.LogCommand;
+import io.milena.cli.perf.PerfCommand;
+import io.milena.cli.quotas.QuotasCommand;
+import io.milena.cli.records.ConsumeCommand;
+import io.milena.cli.records.ProduceCommand;
+import io.milena.cli.topics.TopicsCommand;
+import io.milena.cli.transactions.TransactionsCommand;
+import io.milena.cli.users.UsersCommand;
+import io.milena.common.BuildInfo;
+import io.milena.common.ProcessLocale;
+import io.milena.connect.cli.ConnectCommand;
+import io.milena.node.certificates.cli.CertsCommand;
+import io.milena.node.debug.DebugCommand;
+import io.milena.sql.cli.SqlCommand;
+import java.io.PrintWriter;
+import java.util.Arrays;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.HelpCommand;
+import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ScopeType;
+
+/**
+ * The entry point of the {@code milena} command, except for {@code start}, which {@link
+ * io.milena.node.launch.Launcher} implements.
+ */
+@Command(
+    name = "milena",
+    versionProvider = Main.Version.class,
+    mixinStandardHelpOptions = true,
+    description = "A Kafka-compatible event-streaming platform.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+      StartCommand.class,
+      StopCommand.class,
+      StatusCommand.class,
+      ReadyCommand.class,
+      ClusterCommand.class,
+      UnregisterCommand.class,
+      FeaturesCommand.class,
+      TopicsCommand.class,
+      ProduceCommand.class,
+      ConsumeCommand.class,
+      GroupsCommand.class,
+      TransactionsCommand.class,
+      ConnectCommand.class,
+      SqlCommand.class,
+      UsersCommand.class,
+      AclsCommand.class,
+      CertsCommand.class,
+      TokenCommand.class,
+      QuotasCommand.class,
+      LogCommand.class,
+      ScrubCommand.class,
+      DebugCommand.class,
+      PerfCommand.class,
+      PrepareCommand.class,
+      CompletionCommand.class,
+      TrainCommand.class,
+      HttpTrainCommand.class,
+      KafkaAclsCommand.class,
+      KafkaConfigsCommand.class,
+      KafkaStorageCommand.class,
+      HelpCommand.class
+    },
+    exitCodeListHeading = "%nExit codes:%n",
+    exitCodeList = {
+      "0:success",
+      "1:the operation was rejected or failed",
+      "2:invalid command line or configuration value; nothing was changed",
+      "3:the resource does not exist, or the node is not running",
+      "4:the cluster is unreachable, or the request timed out",
+      "5:the resource already exists or is in use",
+      "69:JDK 25 was not found, or the build failed (bin/milena itself)"
+    },
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena start --daemon                    # a node on 127.0.0.1:9092",
+      "  bin/milena topics create hello --partitions 3",
+      "  echo 'hello, world' | bin/milena produce hello",
+      "  bin/milena consume hello --follow",
+      "  bin/milena stop",
+      "  bin/milena start --nodes 3 --daemon          # on ports 9092 to 9094",
+      "  bin/milena cluster",
+      "",
+      "Every command takes --help. Tab completion: source <(bin/milena completion)"
+    })
+public final class Main {
+
+  @Option(
+      names = "--debug",
+      scope = ScopeType.INHERIT,
+      description = "Show the clients' log and, on failure, the stack trace.")
+  @SuppressWarnings("UnusedVariable") // read from the arguments before parsing, see logging()
+  private boolean isDebug;
+
+  public static void main(String[] args) {
+    ProcessLocale.useEnglish();
+    logging(isDebug(args));
+    System.exit(commandLine(isDebug(args)).execute(translateKafkaTool(args)));
+  }
+
+  /**
+   * Translates an invocation of a Kafka tool into the equivalent Milena arguments. Other arguments
+   * are returned unchanged.
+   */
+  private static String[] translateKafkaTool(String[] args) {
+    if (args.length == 0 || !KafkaTools.isTool(args[0])) {
+      return args;
+    }
+    try {
+      return KafkaTools.translate(List.of(args)).toArray(String[]::new);
+    } catch (CliException e) {
+      System.err.println("milena: " + e.getMessage());
+      System.exit(e.exitCode());
+      throw e;
+    }
+  }
+
+  /**
+   * Creates the command line parser. It prints failures to its error writer in one or two lines.
+   */
+  public static CommandLine commandLine(boolean isDebug) {
+    CommandLine command = new CommandLine(new Main());
+    command.setCaseInsensitiveEnumValuesAllowed(true);
+    command.setAbbreviatedOptionsAllowed(false);
+    command.setUsageHelpAutoWidth(true);
+    command.setExecutionExceptionHandler((failure, at, parsed) -> {
+      Throwable root = Failures.unwrap(failure);
+      PrintWriter err = at.getErr();
+      int exitCode = Failures.exitCode(root);
+      Output.failure(err, parsed.originalArgs(), Failures.reason(root), exitCode);
+      if (isDebug) {
+        failure.printStackTrace(err);
+      }
+      err.flush();
+      return exitCode;
+    });
+    command.setParameterExceptionHandler(Main::onUsageError);
+    return command;
+  }
+
+  private static int onUsageError(ParameterException failure, String[] args) {
+    CommandLine at = failure.getCommandLine();
+    PrintWriter err = at.getErr();
+    List<String> arguments = Arrays.asList(args);
+    Output.failure(err, arguments, inWords(failure), ExitCode.USAGE);
+    if (!Output.isJsonRequested(arguments)) {
+      CommandLine.UnmatchedArgumentException.printSuggestions(failure, err);
+      err.println("Try: bin/" + at.getCommandSpec().qualifiedName() + " --help");
+    }
+    err.flush();
+    return ExitCode.USAGE;
+  }
+
+  /** Returns the parser's error message with Java type names replaced by plain words. */
+  private static String inWords(ParameterException failure) {
+    return String.valueOf(failure.getMessage())
+        .replace("option option", "option")
+        .replaceAll("is not an? (?i:int|integer|long|short)$", "is not a whole number")
+        .replaceAll("is not an? (?i:double|float)$", "is not a number");
+  }
+
+  /**
+   * Disables client logging unless --debug is set, because client warnings (broker not available,
+   * topic being created) duplicate the command's own messages. Must run before the first logger is
+   * created.
+   */
+  private static void logging(boolean isDebug) {
+    System.setProperty("slf4j.internal.verbosity", "WARN");
+    if (isDebug) {
+      System.setProperty("logback.configurationFile", "logback-cli.xml");
+    } else {
+      System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+    }
+  }
+
+  private static boolean isDebug(String[] args) {
+    return Arrays.asList(args).contains("--debug");
+  }
+
+  /** Provides the output of {@code --version}. */
+  static final class Version implements IVersionProvider {
+
+    @Override
+    public String[] getVersion() {
+      return new String[] {BuildInfo.current().describe()};
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package io.milena.node.launch;
+
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Implements {@code milena prepare}, the only command that trains startup caches. */
+public final class CachePreparation {
+
+  private CachePreparation() {}
+
+  /**
+   * Trains the caches that are missing, and deletes those of earlier builds.
+   *
+   * @param isSecured whether to train the caches for secured nodes
+   * @param isMinimal whether to omit the caches for HTTP and for client commands
+   * @throws CliException if the installation is read-only or a training run fails
+   */
+  public static void run(boolean isSecured, boolean isMinimal)
+      throws IOException, InterruptedException {
+    Optional<StartupCaches> enabled = StartupCaches.current();
+    if (enabled.isEmpty()) {
+      Progress.report("no startup cache was trained, because MILENA_AOT=off is set");
+      return;
+    }
+    StartupCaches caches = enabled.get();
+    JavaCommands commands = JavaCommands.fromEnvironment();
+    prepareDirectory(caches);
+    Path log = caches.directory().resolveSibling("milena-aot.log");
+    List<NodeKind> kinds =
+        isMinimal
+            ? List.of(NodeKind.of(false, isSecured))
+            : List.of(NodeKind.of(false, isSecured), NodeKind.of(true, isSecured));
+    for (NodeKind kind : kinds) {
+      String step = "[%d/%d] ".formatted(kinds.indexOf(kind) + 1, kinds.size());
+      Path cache = caches.node(kind, commands.nodeFlags());
+      Optional<Path> cliCache =
+          Optional.of(caches.cli()).filter(file -> !isMinimal && !Files.exists(file));
+      String subject =
+          "the startup cache for "
+              + kind.description()
+              + (cliCache.isPresent() ? " and client commands" : "");
+      if (!Files.exists(cache) || cliCache.isPresent()) {
+        Progress.report(step + "training " + subject + " ...");
+        Files.writeString(log, "");
+        try (TrainingRun run = new TrainingRun(commands, kind, log)) {
+          run.train(cache, cliCache);
+        } catch (IOException e) {
+          throw new CliException(
+              ExitCode.FAILURE,
+              "could not train %s (%s): see %s. Milena also runs without the cache"
+                  .formatted(subject, e.getMessage(), log),
+              e);
+        }
+      }
+      Progress.report(step + subject + " is ready");
+    }
+    Files.deleteIfExists(log);
+  }
+
+  private static void prepareDirectory(StartupCaches caches) throws IOException {
+    Path directory = caches.directory();
+    Path parent = directory.resolveSibling("");
+    if (!Files.isWritable(parent) || !Files.isWritable(Files.createDirectories(directory))) {
+      throw new CliException(
+          ExitCode.FAILURE,
+          "cannot write to %s: run 'bin/milena prepare' as the user who owns %s"
+              .formatted(directory, parent));
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      for (Path obsolete : files.filter(caches::isObsolete).toList()) {
+        Files.deleteIfExists(obsolete);
+      }
+    }
+  }
+}

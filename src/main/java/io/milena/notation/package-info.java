@@ -1,9 +1,0 @@
-/**
- * The text formats for records and log positions that the CLI and the HTTP API share. Input is
- * either accepted unchanged or rejected with an {@link io.milena.notation.InputException} that
- * gives the reason.
- */
-@NullMarked
-package io.milena.notation;
-
-import org.jspecify.annotations.NullMarked;

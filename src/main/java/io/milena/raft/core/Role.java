@@ -1,4 +1,0 @@
-package io.milena.raft.core;
-
-/** The current role of a server, together with the state specific to that role. */
-sealed interface Role permits Follower, PreCandidate, Candidate, Leader {}

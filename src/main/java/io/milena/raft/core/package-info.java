@@ -1,8 +1,0 @@
-/**
- * The implementation of a Raft server. The entry point is {@link io.milena.raft.core.RaftCore}; its
- * input and output types are in the parent package.
- */
-@NullMarked
-package io.milena.raft.core;
-
-import org.jspecify.annotations.NullMarked;

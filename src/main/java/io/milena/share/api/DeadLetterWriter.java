@@ -1,0 +1,267 @@
+package io.milena.share.api;
+
+import io.milena.broker.NodeIdentity;
+import io.milena.broker.configs.DeadLetterPermissions;
+import io.milena.broker.peer.PeerCalls;
+import io.milena.common.Clock;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.config.group.DeadLetterConfig;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.security.Authorizer;
+import io.milena.share.FailedRecord;
+import io.milena.share.ShareDeadLetter;
+import io.milena.share.actor.DeadLetterSink;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Produces dead letters (KIP-1191) with {@code acks=all}. The letters of one source partition go to
+ * one partition of the dead-letter topic. They are sent as a Produce request even if this node is
+ * its leader, so that they are always validated in the same way.
+ */
+public final class DeadLetterWriter implements DeadLetterSink {
+
+  private static final String OPT_IN = TopicConfig.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG;
+  private static final short PRODUCE_VERSION = 12;
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int CLUSTER_DEFAULT = -1;
+
+  private final MetadataService metadata;
+  private final NodeIdentity node;
+  private final PeerCalls peers;
+  private final Authorizer authorizer;
+  private final Clock clock;
+
+  /**
+   * Creates the writer.
+   *
+   * @param metadata applies the node's policy to the topics that it creates
+   */
+  public DeadLetterWriter(
+      MetadataService metadata,
+      NodeIdentity node,
+      PeerCalls peers,
+      Authorizer authorizer,
+      Clock clock) {
+    this.metadata = metadata;
+    this.node = node;
+    this.peers = peers;
+    this.authorizer = authorizer;
+    this.clock = clock;
+  }
+
+  @Override
+  public CompletionStage<Integer> write(
+      String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters) {
+    CompletionStage<?> created =
+        isCreatedOnDemand(metadata.image(), config)
+            ? create(config.topic())
+            : CompletableFuture.completedFuture(null);
+    return created.thenCompose(_ -> produce(groupId, config, source, letters));
+  }
+
+  @Override
+  public String problem(DeadLetterConfig config, String sourceTopic) {
+    MetadataImage image = metadata.image();
+    return config.topic().isEmpty() || isCreatedOnDemand(image, config)
+        ? ""
+        : problem(image, config, sourceTopic);
+  }
+
+  private boolean isCreatedOnDemand(MetadataImage image, DeadLetterConfig config) {
+    return config.autoCreatesTopic()
+        && image.topic(config.topic()) == null
+        && DeadLetterPermissions.mayWrite(authorizer, config);
+  }
+
+  /** Returns why a topic cannot take the dead letters of a source topic, or an empty string. */
+  private String problem(MetadataImage image, DeadLetterConfig config, String sourceTopic) {
+    String name = config.topic();
+    if (!DeadLetterPermissions.mayWrite(authorizer, config)) {
+      return "The client that configured the dead-letter topic %s may no longer write to it. Grant it Write, or set errors.deadletterqueue.topic.name again as a client that has it."
+          .formatted(name);
+    }
+    TopicImage topic = image.topic(name);
+    if (topic == null || !Boolean.parseBoolean(topicValue(image, topic, OPT_IN))) {
+      return "Topic %s must exist and have %s=true.".formatted(name, OPT_IN);
+    }
+    if (name.equals(sourceTopic)) {
+      return "The group consumes its own dead-letter topic %s, so a job could fail forever. Configure another topic."
+          .formatted(name);
+    }
+    if (topicValue(image, topic, TopicConfig.CLEANUP_POLICY_CONFIG)
+        .contains(TopicConfig.CLEANUP_POLICY_COMPACT)) {
+      return "Compaction would remove dead letters from topic %s. Set cleanup.policy=delete."
+          .formatted(name);
+    }
+    return "";
+  }
+
+  private CompletionStage<?> create(String topic) {
+    var definition =
+        new MetadataCommand.NewTopic(
+            topic, CLUSTER_DEFAULT, CLUSTER_DEFAULT, Map.of(), Map.of(OPT_IN, "true"), false);
+    return metadata
+        .submit(new MetadataCommand.CreateTopics(List.of(definition), false))
+        .thenAccept(reply -> {
+          var outcome = reply.topics().getFirst();
+          if (outcome.error() != Errors.NONE && outcome.error() != Errors.TOPIC_ALREADY_EXISTS) {
+            throw outcome
+                .error()
+                .exception("Topic %s cannot be created: %s".formatted(topic, outcome.message()));
+          }
+        });
+  }
+
+  private CompletionStage<Integer> produce(
+      String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters) {
+    MetadataImage image = metadata.image();
+    TopicImage topic = image.topic(config.topic());
+    String problem = problem(image, config, source.topic());
+    if (topic == null || !problem.isEmpty()) {
+      throw Errors.INVALID_CONFIG.exception(problem);
+    }
+    boolean mayCopy = DeadLetterPermissions.mayCopy(authorizer, config, source.topic());
+    int bytesMax = Integer.parseInt(topicValue(image, topic, TopicConfig.MAX_MESSAGE_BYTES_CONFIG));
+    TopicImage origin = image.topic(source.topic());
+    String sourceId = origin == null ? "" : origin.id().toString();
+    List<SimpleRecord> records = new ArrayList<>();
+    long sizeBytes = 0;
+    for (Letter letter : letters) {
+      List<Header> context = contextOf(groupId, source, sourceId, letter.failure());
+      SimpleRecord record = recordOf(letter.original(), context, config, mayCopy);
+      if (sizeOf(record) > bytesMax) {
+        record =
+            withoutContent(
+                context, "The record exceeds max.message.bytes of the dead-letter topic.");
+      }
+      sizeBytes += sizeOf(record);
+      if (sizeBytes > bytesMax && !records.isEmpty()) {
+        break;
+      }
+      records.add(record);
+    }
+    int partition = source.partition() % topic.partitions().size();
+    int leader = image.replicaSetOf(topic.partitions().get(partition)).leader();
+    return send(leader, new TopicPartition(topic.name(), partition), records)
+        .thenApply(_ -> records.size());
+  }
+
+  private String topicValue(MetadataImage image, TopicImage topic, String name) {
+    return String.valueOf(
+            EffectiveConfigs.effectiveTopicValue(image, node.staticConfig(), topic.name(), name))
+        .trim();
+  }
+
+  /** Returns the size of a batch with only this record, which exceeds its share of any batch. */
+  private static int sizeOf(SimpleRecord record) {
+    return DefaultRecordBatch.sizeInBytes(List.of(record));
+  }
+
+  private SimpleRecord recordOf(
+      @Nullable Record original, List<Header> context, DeadLetterConfig config, boolean mayCopy) {
+    if (original == null) {
+      return withoutContent(context, "The record is no longer in the log.");
+    }
+    if (!mayCopy) {
+      return withoutContent(
+          context,
+          "The client that configured the dead-letter topic may not read the source topic.");
+    }
+    return new SimpleRecord(
+        clock.wallClockMs(),
+        config.copiesRecord() ? original.key() : null,
+        config.copiesRecord() ? original.value() : null,
+        Stream.concat(Stream.of(original.headers()), context.stream()).toArray(Header[]::new));
+  }
+
+  private SimpleRecord withoutContent(List<Header> context, String reason) {
+    Header[] headers =
+        Stream.concat(context.stream(), Stream.of(header("omitted", reason)))
+            .toArray(Header[]::new);
+    return new SimpleRecord(clock.wallClockMs(), (ByteBuffer) null, null, headers);
+  }
+
+  private static List<Header> contextOf(
+      String groupId, TopicPartition source, String sourceId, FailedRecord failure) {
+    return List.of(
+        header("topic", source.topic()),
+        header("topic.id", sourceId),
+        header("partition", source.partition()),
+        header("offset", failure.offset()),
+        header("group", groupId),
+        header("delivery.count", failure.deliveryCount()),
+        header("message", failure.message()),
+        header("cause", failure.cause().label()),
+        header("client.id", failure.clientId()));
+  }
+
+  private static Header header(String name, Object value) {
+    return new RecordHeader(
+        ShareDeadLetter.HEADER_PREFIX + name, value.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private CompletionStage<Void> send(
+      int leader, TopicPartition target, List<SimpleRecord> records) {
+    PartitionProduceData data =
+        new PartitionProduceData()
+            .setIndex(target.partition())
+            .setRecords(
+                MemoryRecords.withRecords(Compression.NONE, records.toArray(SimpleRecord[]::new)));
+    ProduceRequestData request =
+        new ProduceRequestData().setAcks((short) -1).setTimeoutMs((int) TIMEOUT.toMillis());
+    request
+        .topicData()
+        .add(new TopicProduceData().setName(target.topic()).setPartitionData(List.of(data)));
+    return peers
+        .call(
+            null,
+            leader,
+            ApiKeys.PRODUCE,
+            PRODUCE_VERSION,
+            "share-dead-letters",
+            request,
+            ProduceResponseData.class,
+            TIMEOUT)
+        .thenAccept(response -> {
+          PartitionProduceResponse result =
+              response.responses().iterator().next().partitionResponses().getFirst();
+          Errors error = Errors.forCode(result.errorCode());
+          if (error != Errors.NONE) {
+            throw error.exception(
+                "%s rejected them: %s"
+                    .formatted(
+                        target,
+                        Objects.requireNonNullElse(result.errorMessage(), error.message())));
+          }
+        });
+  }
+}

@@ -1,0 +1,130 @@
+package io.milena.share.http;
+
+import io.milena.http.HttpFailure;
+import io.milena.http.KafkaApis;
+import io.milena.http.group.ShareGroups;
+import io.milena.http.records.FeedLog;
+import io.milena.http.stream.Feeds;
+import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.security.quota.QuotaType;
+import io.milena.share.Redrive;
+import io.milena.share.Redriver;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.utils.Utils;
+
+/** Gives a redrive access to partitions on any node, with the permissions of an HTTP client. */
+record RedrivePartitions(
+    KafkaApis apis, Feeds feeds, MetadataImage image, Map<String, String> nodeConfig)
+    implements Redriver.Partitions {
+
+  private static final int PRODUCE_TIMEOUT_MS = 30_000;
+
+  @Override
+  public Uuid topicId(TopicPartition partition) {
+    apis.client().require(AclOperation.WRITE, ResourceType.TOPIC, partition.topic());
+    return topic(partition).id();
+  }
+
+  @Override
+  public boolean isCompacted(String topic) {
+    return topicValue(topic, TopicConfig.CLEANUP_POLICY_CONFIG)
+        .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+  }
+
+  /** Returns whether share groups may write their dead letters to a topic. */
+  boolean isDeadLetterTopic(String topic) {
+    return Boolean.parseBoolean(
+        topicValue(topic, TopicConfig.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG));
+  }
+
+  private String topicValue(String topic, String name) {
+    return String.valueOf(EffectiveConfigs.effectiveTopicValue(image, nodeConfig, topic, name))
+        .trim();
+  }
+
+  @Override
+  public Set<TopicPartition> consumedBy(String group) {
+    apis.client().require(AclOperation.DESCRIBE, ResourceType.GROUP, group);
+    return await(new ShareGroups(apis).startOffsets(group)).keySet();
+  }
+
+  private TopicImage topic(TopicPartition partition) {
+    TopicImage topic = image.topic(partition.topic());
+    if (topic == null || !topic.has(partition.partition())) {
+      throw new ApiException("its source partition " + partition + " does not exist");
+    }
+    return topic;
+  }
+
+  @Override
+  public void read(
+      TopicPartition partition, NavigableSet<Long> offsets, BiConsumer<Long, SimpleRecord> reader) {
+    apis.client().require(AclOperation.READ, ResourceType.TOPIC, partition.topic());
+    FeedLog log =
+        await(FeedLog.of(apis, feeds, topic(partition), List.of(partition), false)).getFirst();
+    try {
+      log.readEach(
+          new TreeSet<>(offsets.subSet(log.start(), log.end())),
+          record -> reader.accept(record.offset(), copy(record)));
+    } catch (HttpFailure unreadable) {
+      throw new ApiException(unreadable.getMessage(), unreadable);
+    }
+  }
+
+  /** Copies a record, whose buffers would otherwise retain the whole chunk that was read. */
+  static SimpleRecord copy(Record record) {
+    return new SimpleRecord(
+        record.timestamp(),
+        Utils.toNullableArray(record.key()),
+        Utils.toNullableArray(record.value()),
+        record.headers());
+  }
+
+  @Override
+  public long append(TopicPartition partition, MemoryRecords batch) {
+    int leader = apis.leader(partition).orElseThrow(() -> new ApiException("it has no leader"));
+    apis.count(QuotaType.PRODUCER_BYTE_RATE, batch.sizeInBytes());
+    ProduceRequestData request = Redrive.request(partition, batch, PRODUCE_TIMEOUT_MS);
+    return Redrive.baseOffset(
+        await(
+            apis.callAt(
+                leader,
+                ApiKeys.PRODUCE,
+                Redrive.PRODUCE_VERSION,
+                request,
+                ProduceResponseData.class)));
+  }
+
+  private static <T> T await(CompletionStage<T> stage) {
+    try {
+      return stage.toCompletableFuture().join();
+    } catch (CompletionException wrapped) {
+      Throwable failure = Errors.maybeUnwrapException(wrapped);
+      throw failure instanceof ApiException known
+          ? known
+          : new ApiException(failure.getMessage(), failure);
+    }
+  }
+}

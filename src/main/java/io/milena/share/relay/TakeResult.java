@@ -1,0 +1,32 @@
+package io.milena.share.relay;
+
+import io.milena.share.AcquireLimits;
+import io.milena.share.AcquiredRange;
+import java.util.List;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.ApiError;
+
+/**
+ * The response to a {@link JobRequest.Take}.
+ *
+ * @param partitions the partitions in which jobs were locked
+ * @param remaining what the request may still take from other leaders
+ * @param lockDurationMs how long the locks last unless they are renewed
+ * @param error why a partition could not be read, or NONE. Others may have returned jobs anyway.
+ */
+public record TakeResult(
+    List<Locked> partitions, AcquireLimits remaining, int lockDurationMs, ApiError error) {
+
+  /**
+   * The jobs of one partition.
+   *
+   * @param ranges the locked offsets in ascending order
+   * @param records batches that contain every locked record, and possibly others
+   */
+  public record Locked(int partition, List<AcquiredRange> ranges, MemoryRecords records) {}
+
+  /** Returns a result without jobs. */
+  public static TakeResult failed(AcquireLimits limits, ApiError error) {
+    return new TakeResult(List.of(), limits, 0, error);
+  }
+}

@@ -1,0 +1,68 @@
+package io.milena.sql.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import java.io.Console;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Runs SQL statements, from a prompt or from a script. */
+@Command(
+    name = "sql",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = {
+      "Query topics with SQL, and keep the results of queries up to date.",
+      "Without a subcommand, it reads statements from a prompt or from standard input. For a local"
+          + " node, it starts the SQL server if none is running."
+    },
+    synopsisSubcommandLabel = "[COMMAND]",
+    subcommands = {StartCommand.class, StopCommand.class, StatusCommand.class, ApplyCommand.class},
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena sql",
+      "  bin/milena sql -e 'SELECT customer, SUM(amount) FROM orders GROUP BY customer'",
+      "  bin/milena sql --file report.sql --output json"
+    })
+public final class SqlCommand implements Callable<Integer> {
+
+  @Option(
+      names = {"-e", "--execute"},
+      paramLabel = "SQL",
+      description = "Run these statements and exit.")
+  private @Nullable String statements;
+
+  @Option(
+      names = {"-f", "--file"},
+      paramLabel = "FILE",
+      description = "Run the statements in this file and exit.")
+  private @Nullable Path file;
+
+  @Mixin private ClientOptions options = new ClientOptions();
+  @Mixin private Output output = new Output();
+
+  @Override
+  @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null again if there is no terminal.
+  public Integer call() throws IOException, InterruptedException {
+    if (statements != null && file != null) {
+      throw CliException.usage("specify either --execute or --file");
+    }
+    String script = file == null ? statements : ScriptRunner.read(file);
+    ScriptRunner runner = new ScriptRunner(options.connect(output), output);
+    Console console = System.console();
+    if (script == null && console != null && console.isTerminal()) {
+      new Prompt(runner, options, output).run();
+    } else {
+      runner.run(script == null ? new String(System.in.readAllBytes(), UTF_8) : script);
+    }
+    return ExitCode.OK;
+  }
+}

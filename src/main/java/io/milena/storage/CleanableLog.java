@@ -1,0 +1,216 @@
+package io.milena.storage;
+
+import io.milena.storage.compaction.CompactionPlanner;
+import io.milena.storage.compaction.CompactionSource;
+import io.milena.storage.compaction.CompactionThrottle;
+import io.milena.storage.compaction.LogCompactor;
+import io.milena.storage.producer.ProducerStates;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.LogFailedException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * A snapshot of a compacted log that determines whether compaction is due and runs it. The snapshot
+ * is taken on the log's owner thread, and compaction may run on any other thread. Only one
+ * compaction may run per log at a time.
+ */
+public final class CleanableLog {
+
+  /** The default of {@code log.cleaner.dedupe.buffer.size}. Kafka's default is 128 MB. */
+  public static final long DEDUPE_BUFFER_BYTES_DEFAULT = LogCompactor.DEDUPE_BUFFER_BYTES_DEFAULT;
+
+  private final PartitionLog log;
+
+  /**
+   * The log's directory at the time of the snapshot. The log may have moved to another disk since.
+   */
+  private final Path directory;
+
+  private final int truncations;
+
+  /** Compaction keeps the tombstones and transaction markers at and after this offset. */
+  private final long purgeLimit;
+
+  private final long highWatermark;
+  private final boolean compactable;
+  private final CompactionPlanner.Candidate candidate;
+  private final Map<Long, ProducerStates.LastBatch> producers;
+
+  private CleanableLog(
+      PartitionLog log,
+      long highWatermark,
+      CompactionPlanner.Candidate candidate,
+      Map<Long, ProducerStates.LastBatch> producers) {
+    this.log = log;
+    this.directory = log.directory();
+    this.truncations = log.truncations();
+    this.purgeLimit = log.purgeLimit();
+    this.highWatermark = highWatermark;
+    this.compactable = log.isCompactable();
+    this.candidate = candidate;
+    this.producers = producers;
+  }
+
+  /** Runs changes on the log's owner thread, which is the only thread that may modify the log. */
+  @FunctionalInterface
+  public interface Owner {
+
+    /**
+     * Runs a change and waits for it to complete.
+     *
+     * @throws IOException if the log no longer exists or the change failed
+     */
+    void run(Consumer<PartitionLog> change) throws IOException, InterruptedException;
+  }
+
+  /**
+   * The result of a compaction.
+   *
+   * @param cleanedToOffset the exclusive end of the range whose keys have been deduplicated
+   * @param completed false if the compaction was stopped or the log changed concurrently; no data
+   *     is lost in either case
+   * @param bytesRead the bytes read from the rewritten segments
+   * @param bytesWritten the bytes written to the new segments
+   */
+  public record Result(
+      long cleanedToOffset, boolean completed, long bytesRead, long bytesWritten) {}
+
+  /**
+   * Takes a snapshot of a log, after rolling its active segment if that exceeds the maximum
+   * compaction lag. Must be called on the log's owner thread.
+   *
+   * @param lastStableOffset the exclusive upper bound of what may be compacted
+   * @param highWatermark the high watermark, read at the same time
+   */
+  public static CleanableLog snapshot(
+      PartitionLog log, long lastStableOffset, long highWatermark, long nowMs) {
+    log.rollForCompaction(nowMs);
+    CompactionPlanner.Candidate candidate =
+        CompactionPlanner.examine(
+            new CompactionPlanner.Log(
+                log.partition(),
+                log.config(),
+                log.compactionSources(),
+                log.logStartOffset(),
+                lastStableOffset,
+                log.view().compaction().cleanOffset()),
+            nowMs);
+    return new CleanableLog(
+        log, highWatermark, candidate, candidate.isDue() ? log.lastBatches() : Map.of());
+  }
+
+  /**
+   * Returns the log to compact next: the most overdue, or else the dirtiest. Returns empty if none
+   * is due.
+   */
+  public static Optional<CleanableLog> mostUrgent(List<CleanableLog> logs) {
+    return logs.stream()
+        .filter(CleanableLog::isDue)
+        .max(
+            Comparator.comparingLong((CleanableLog log) -> log.candidate.overdueMs())
+                .thenComparingDouble(log -> log.candidate.dirtyRatio()));
+  }
+
+  /** Returns whether compaction is due, based on the dirty ratio or the compaction lag. */
+  public boolean isDue() {
+    return compactable && candidate.isDue();
+  }
+
+  /**
+   * Compacts the log.
+   *
+   * @param dedupeBufferBytes the memory limit of the offset map
+   * @param nowMs the wall-clock time
+   * @throws IOException if a segment cannot be read or written; the log remains intact and usable
+   */
+  public Result compact(long dedupeBufferBytes, CompactionThrottle pace, long nowMs, Owner owner)
+      throws IOException, InterruptedException {
+    LogCompactor.Outcome outcome =
+        new LogCompactor(directory, candidate.log().config(), dedupeBufferBytes, pace)
+            .compact(
+                candidate,
+                producers,
+                purgeLimit,
+                highWatermark,
+                nowMs,
+                (baseOffsets, endOffset, compactedOffset, purgedOffset) ->
+                    change(
+                        owner,
+                        state -> state.compacted(compactedOffset, purgedOffset),
+                        purgedOffset,
+                        owned -> owned.replaceSegments(directory, baseOffsets, endOffset, nowMs)));
+    boolean completed =
+        outcome.completed()
+            && change(owner, state -> state.cleanedTo(outcome.cleanedToOffset()), 0, _ -> true);
+    return new Result(
+        outcome.cleanedToOffset(), completed, outcome.bytesRead(), outcome.bytesWritten());
+  }
+
+  /**
+   * Stores a new compaction state and then makes the change that it describes, on the log's owner.
+   *
+   * @param purgedOffset the offset after the last record that the change purges, or 0
+   * @return false if the compaction must stop because the log or its purge limit has changed
+   */
+  private boolean change(
+      Owner owner,
+      UnaryOperator<CompactionState> nextState,
+      long purgedOffset,
+      Predicate<PartitionLog> change)
+      throws IOException, InterruptedException {
+    boolean[] changed = new boolean[1];
+    LogFailedException[] shortage = new LogFailedException[1];
+    owner.run(owned -> {
+      if (owned != log || !isSameLog() || purgedOffset > owned.purgeLimit()) {
+        return;
+      }
+      try {
+        owned.updateCompaction(nextState.apply(owned.view().compaction()));
+      } catch (LogFailedException failure) {
+        if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
+          throw failure;
+        }
+        // Nothing has changed yet, so a full disk need not take the replica offline.
+        shortage[0] = failure;
+        return;
+      }
+      changed[0] = change.test(owned);
+    });
+    if (shortage[0] != null && shortage[0].getCause() instanceof IOException cause) {
+      throw cause;
+    }
+    return changed[0];
+  }
+
+  /**
+   * Also compares truncation counts, because a log that was truncated and has grown again can hold
+   * different records in segments with the same offsets.
+   */
+  private boolean isSameLog() {
+    return log.directory().equals(directory)
+        && log.truncations() == truncations
+        && log.isCompactable();
+  }
+
+  /**
+   * Returns whether retention, truncation or a move has changed the part of the log that a failed
+   * compaction was reading. If so, the failure does not indicate a problem with the log. Must be
+   * called on the log's owner thread.
+   */
+  public boolean isOutdated() {
+    if (!isSameLog()) {
+      return true;
+    }
+    List<CompactionSource> sources = log.compactionSources();
+    return sources.getFirst().baseOffset() != candidate.log().segments().getFirst().baseOffset()
+        || sources.getLast().baseOffset() < candidate.firstUncleanableOffset();
+  }
+}

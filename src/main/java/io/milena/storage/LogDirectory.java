@@ -1,0 +1,628 @@
+package io.milena.storage;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.log.LogLoader;
+import io.milena.log.PartitionMetadataFile;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A log directory, which holds the logs on one disk of a node and the same auxiliary files as in
+ * Kafka. {@code log.dirs} may list several.
+ *
+ * <pre>
+ * milena.marker                      marks the directory as Milena's, see DirectoryOwnership
+ * meta.properties                    the cluster, node and directory IDs
+ * recovery-point-offset-checkpoint   the offsets below which the logs are flushed
+ * log-start-offset-checkpoint        log start offsets
+ * replication-offset-checkpoint      high watermarks
+ * topic-id-checkpoint                the topic IDs that the names in these three files refer to
+ * .kafka_cleanshutdown               present if every log was closed cleanly
+ * .boot-id                           the machine's boot ID when the logs were last written
+ * .lock                              locked while a node uses the directory
+ * topic-0/ ...                       the logs
+ * topic-0.<id>-delete/               a log that was deleted or moved elsewhere
+ * topic-0.<id>-future/               a log that is being moved here
+ * topic-0.<id>-stray/                a quarantined log, left to the operator
+ * </pre>
+ *
+ * <p>Checkpoints are replaced atomically and synced, so a crash leaves either the old or the new
+ * version. This class is not thread-safe.
+ */
+public final class LogDirectory implements AutoCloseable {
+
+  public static final String RECOVERY_POINTS = "recovery-point-offset-checkpoint";
+  private static final String LOG_START_OFFSETS = "log-start-offset-checkpoint";
+  public static final String HIGH_WATERMARKS = "replication-offset-checkpoint";
+  private static final String TOPIC_IDS = "topic-id-checkpoint";
+  public static final String CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
+  static final String BOOT_ID = ".boot-id";
+  static final String META_PROPERTIES = "meta.properties";
+  private static final String LOCK = ".lock";
+  static final String PROBE = ".probe";
+
+  private final Path path;
+  private final FileChannel lockFile;
+  private final Optional<String> bootId;
+
+  private LogDirectory(Path path, FileChannel lockFile, Optional<String> bootId) {
+    this.path = path;
+    this.lockFile = lockFile;
+    this.bootId = bootId;
+  }
+
+  /**
+   * The contents of {@code meta.properties}, which identify a directory and its owner (KIP-631,
+   * KIP-858).
+   */
+  public record Meta(String clusterId, int nodeId, Uuid directoryId) {}
+
+  /**
+   * Opens and locks a directory, creating it if necessary.
+   *
+   * @throws LogFailedException if this fails; the cause is a {@link DirectoryInUseException} if
+   *     another process holds the lock
+   */
+  public static LogDirectory open(Path path) {
+    return open(path, BootId.current());
+  }
+
+  /** Opens a directory with the given boot ID, which is empty if it is unknown. */
+  static LogDirectory open(Path path, Optional<String> bootId) {
+    try {
+      Files.createDirectories(path);
+      FileChannel channel =
+          FileChannel.open(path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      if (lock(channel) == null) {
+        channel.close();
+        throw new DirectoryInUseException(path.resolve(LOCK));
+      }
+      return new LogDirectory(path, channel, bootId);
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "opening the directory", e);
+    }
+  }
+
+  private static @Nullable FileLock lock(FileChannel channel) throws IOException {
+    try {
+      return channel.tryLock();
+    } catch (OverlappingFileLockException e) {
+      return null;
+    }
+  }
+
+  /**
+   * Marks the directory as Milena's. The caller must have checked {@link
+   * DirectoryOwnership#conflict}. A directory of an earlier release remains usable if its disk is
+   * full.
+   *
+   * @throws LogFailedException if the directory is not writable
+   */
+  public void claim() {
+    Path marker = path.resolve(DirectoryOwnership.MARKER);
+    try {
+      if (!Files.exists(marker)) {
+        Files.createFile(marker);
+        AtomicFileWriter.syncDirectory(path);
+      }
+    } catch (IOException e) {
+      if (!DirectoryOwnership.isMarked(path)) {
+        throw LogFailedException.of(path, "writing " + DirectoryOwnership.MARKER, e);
+      }
+    }
+  }
+
+  /** Returns whether a node has ever used the path as a log directory. */
+  public static boolean isLogDirectory(Path path) {
+    return Files.exists(path.resolve(LOCK));
+  }
+
+  /** Returns whether a path contains logs. The path may be in use, and need not be a directory. */
+  public static boolean hasLogs(Path path) {
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(path, Files::isDirectory)) {
+      for (Path entry : entries) {
+        if (LogFiles.partitionOf(entry.getFileName().toString()) != null) {
+          return true;
+        }
+      }
+      return false;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  public Path path() {
+    return path;
+  }
+
+  /** Returns the path of a partition's log. */
+  public Path logPath(TopicPartition partition) {
+    return path.resolve(partition.toString());
+  }
+
+  /** Returns whether a partition has a directory here. */
+  public boolean has(TopicPartition partition) {
+    return Files.isDirectory(logPath(partition));
+  }
+
+  /** Returns when a log or an auxiliary file was last added or removed, in epoch milliseconds. */
+  public long changedMs() {
+    try {
+      return Files.getLastModifiedTime(path).toMillis();
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "reading its modification time", e);
+    }
+  }
+
+  /** Returns the given partitions that have no directory here, using a single directory listing. */
+  public List<TopicPartition> missingPartitions(Collection<TopicPartition> partitions) {
+    try {
+      Set<String> names = LogFiles.names(path);
+      return partitions.stream()
+          .filter(partition -> !names.contains(partition.toString()))
+          .toList();
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "listing its logs", e);
+    }
+  }
+
+  /**
+   * Returns the partitions that have a log here, each with the topic ID stored in its directory.
+   */
+  public Map<TopicPartition, Optional<Uuid>> partitions() {
+    return partitions(_ -> true);
+  }
+
+  /** Like {@link #partitions()}, but reads only the directories of the matching partitions. */
+  public Map<TopicPartition, Optional<Uuid>> partitions(Predicate<TopicPartition> wanted) {
+    Map<TopicPartition, Optional<Uuid>> found =
+        new TreeMap<>(
+            Comparator.comparing(TopicPartition::topic)
+                .thenComparingInt(TopicPartition::partition));
+    try {
+      for (String name : LogFiles.names(path)) {
+        TopicPartition partition = LogFiles.partitionOf(name);
+        if (partition != null && wanted.test(partition) && has(partition)) {
+          found.put(partition, readableTopicId(partition));
+        }
+      }
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "listing its logs", e);
+    }
+    return found;
+  }
+
+  /** Like {@link #topicId}, but returns empty if the file is unreadable or malformed. */
+  public Optional<Uuid> readableTopicId(TopicPartition partition) {
+    try {
+      return PartitionMetadataFile.read(logPath(partition));
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Returns whether a log has an empty {@code partition.metadata}, or records without that file.
+   */
+  public boolean hasLostTopicId(TopicPartition partition) {
+    try {
+      Path log = logPath(partition);
+      return PartitionMetadataFile.isTorn(log)
+          || (Files.notExists(log.resolve(PartitionMetadataFile.NAME))
+              && LogIdentity.hasRecords(log));
+    } catch (IOException e) {
+      throw LogFailedException.of(logPath(partition), "reading its partition.metadata", e);
+    }
+  }
+
+  /** Returns the topic ID stored in a partition's directory, or empty if there is none. */
+  public Optional<Uuid> topicId(TopicPartition partition) {
+    try {
+      return PartitionMetadataFile.read(logPath(partition));
+    } catch (IOException e) {
+      throw LogFailedException.of(logPath(partition), "reading its partition.metadata", e);
+    }
+  }
+
+  /**
+   * Marks a partition's directory, which must not be open, for deletion by renaming it. This frees
+   * the name immediately, and {@link #deleteLeftovers} deletes the files later. A machine crash may
+   * undo the rename until {@link #force} is called.
+   */
+  public void markForDeletion(TopicPartition partition) {
+    rename(partition, LogFiles.deletedName(partition));
+  }
+
+  /** Syncs this directory, which makes the creation and renaming of its entries durable. */
+  public void force() {
+    try {
+      AtomicFileWriter.syncDirectory(path);
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "syncing the directory", e);
+    }
+  }
+
+  /**
+   * Renames a partition's directory, which must not be open, so that no node uses or deletes it. A
+   * machine crash may undo this until {@link #force} is called.
+   *
+   * @return the new path
+   */
+  public Path quarantine(TopicPartition partition) {
+    return rename(partition, LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
+  }
+
+  /** Creates an empty copy of a log, so that the next startup moves the log to this directory. */
+  public void markPendingMove(TopicPartition partition) {
+    try {
+      Files.createDirectory(
+          path.resolve(LogFiles.uniqueName(partition, LogFiles.FUTURE_DIRECTORY)));
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "recording a pending move", e);
+    }
+  }
+
+  /** Lists the directories of the quarantined logs. */
+  public List<Path> quarantined() {
+    try {
+      return directories(LogFiles.STRAY_DIRECTORY);
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "listing its quarantined logs", e);
+    }
+  }
+
+  private Path rename(TopicPartition partition, String newName) {
+    Path target = path.resolve(newName);
+    try {
+      Files.move(logPath(partition), target, StandardCopyOption.ATOMIC_MOVE);
+      return target;
+    } catch (NoSuchFileException e) {
+      // The directory is already gone.
+      return target;
+    } catch (IOException e) {
+      throw LogFailedException.of(logPath(partition), "renaming it", e);
+    }
+  }
+
+  /**
+   * Orders two copies of a partition's log in different log directories by leader epoch, and then
+   * by how far they extend. Two copies exist after a crash during a move, or when a disk returns
+   * after its log was replicated again from another node.
+   *
+   * @param latestEpoch the latest epoch in the leader epoch checkpoint, or -1 if there is none
+   * @param lastBaseOffset the base offset of the last segment, or -1 if there is none
+   * @param lastSegmentBytes the size of the last segment's log file
+   */
+  public record Freshness(int latestEpoch, long lastBaseOffset, long lastSegmentBytes)
+      implements Comparable<Freshness> {
+    @Override
+    public int compareTo(Freshness other) {
+      return Comparator.comparingInt(Freshness::latestEpoch)
+          .thenComparingLong(Freshness::lastBaseOffset)
+          .thenComparingLong(Freshness::lastSegmentBytes)
+          .compare(this, other);
+    }
+  }
+
+  /** Determines how up to date a partition's log is. The log must not be open. */
+  public Freshness freshness(TopicPartition partition) {
+    Path directory = logPath(partition);
+    try {
+      int epoch = CheckpointFile.readEpochs(directory.resolve(LogLoader.EPOCHS_FILE)).latestEpoch();
+      long lastBase = -1;
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + LogFiles.LOG)) {
+        for (Path file : files) {
+          lastBase = Math.max(lastBase, LogFiles.offsetOf(file.getFileName().toString()));
+        }
+      }
+      long bytes = lastBase < 0 ? 0 : Files.size(LogFiles.file(directory, lastBase, LogFiles.LOG));
+      return new Freshness(epoch, lastBase, bytes);
+    } catch (IOException e) {
+      throw LogFailedException.of(directory, "reading its latest leader epoch and segment", e);
+    }
+  }
+
+  /**
+   * Verifies that the directory is writable by writing and syncing a small file. A full disk or a
+   * lack of file descriptors is not a failure, because existing data remains readable. This method
+   * is thread-safe, as several logs may fail at once.
+   *
+   * @throws LogFailedException if the directory is not writable
+   */
+  public synchronized void probe() {
+    // Overwrite in place. Changing the directory's modification time would trigger a rescan.
+    try (FileChannel probe =
+        FileChannel.open(
+            path.resolve(PROBE), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      probe.write(ByteBuffer.allocate(1), 0);
+      probe.force(true);
+    } catch (IOException e) {
+      if (!LogFailedException.isShortage(e)) {
+        throw LogFailedException.of(path, "writing to it", e);
+      }
+    }
+  }
+
+  /**
+   * Removes the unfinished copies of logs that were being moved here. A copy whose original is
+   * unavailable may hold the only remaining records, so it is quarantined instead.
+   *
+   * @param hasOriginal whether the node has a usable log of a partition
+   * @return the partitions whose copies were deleted
+   */
+  public List<TopicPartition> removeFutures(Predicate<TopicPartition> hasOriginal) {
+    try {
+      List<TopicPartition> found = new ArrayList<>();
+      for (Path directory : directories(LogFiles.FUTURE_DIRECTORY)) {
+        TopicPartition partition =
+            requireNonNull(
+                LogFiles.partitionOf(
+                    directory.getFileName().toString(), LogFiles.FUTURE_DIRECTORY));
+        if (hasOriginal.test(partition)) {
+          LogFiles.deleteRecursively(directory);
+          found.add(partition);
+        } else {
+          Files.move(
+              directory, path.resolve(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY)));
+        }
+      }
+      return found;
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "removing unfinished copies of logs", e);
+    }
+  }
+
+  /**
+   * Deletes the directories of deleted topics that a crash left behind.
+   *
+   * @return the number of directories deleted
+   */
+  public int deleteLeftovers() {
+    try {
+      int count = 0;
+      for (Path directory : directories(LogFiles.DELETED_DIRECTORY)) {
+        LogFiles.deleteRecursively(directory);
+        count++;
+      }
+      return count;
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "deleting the logs of deleted topics", e);
+    }
+  }
+
+  /** Lists the directories that {@link LogFiles#uniqueName} has named with a state. */
+  private List<Path> directories(String state) throws IOException {
+    List<Path> directories = new ArrayList<>();
+    for (String name : LogFiles.names(path)) {
+      Path entry = path.resolve(name);
+      if (LogFiles.partitionOf(name, state) != null && Files.isDirectory(entry)) {
+        directories.add(entry);
+      }
+    }
+    return directories;
+  }
+
+  /** Returns whether every log was closed when the directory was last used. */
+  public boolean wasShutDownCleanly() {
+    return Files.exists(path.resolve(CLEAN_SHUTDOWN));
+  }
+
+  /**
+   * Returns whether the logs may have lost unflushed writes, because they were not closed and the
+   * machine has rebooted since. Returns true if this cannot be determined.
+   */
+  public boolean mayHaveLostRecords() {
+    if (wasShutDownCleanly()) {
+      return false;
+    }
+    try {
+      return bootId.isEmpty()
+          || !Files.exists(path.resolve(BOOT_ID))
+          || !Files.readString(path.resolve(BOOT_ID)).trim().equals(bootId.get());
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "reading " + BOOT_ID, e);
+    }
+  }
+
+  /** Returns whether no node has stored logs here yet, as on a disk that has been replaced. */
+  public boolean isUnused() {
+    return Stream.of(BOOT_ID, CLEAN_SHUTDOWN, RECOVERY_POINTS)
+        .noneMatch(name -> Files.exists(path.resolve(name)));
+  }
+
+  /** Returns the free space of the disk in bytes, or 0 if it cannot be determined. */
+  public long freeBytes() {
+    return path.toFile().getUsableSpace();
+  }
+
+  /**
+   * Records the current boot ID and removes the clean shutdown marker. Must be called before any
+   * log is written.
+   */
+  public void markInUse() {
+    try {
+      // Write the boot ID first, so that a crash here leaves a clean shutdown marker that is still
+      // valid.
+      replace(BOOT_ID, bootId.orElse(""));
+    } catch (LogFailedException failure) {
+      if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
+        throw failure;
+      }
+      deleteBootId();
+    }
+    try {
+      if (Files.deleteIfExists(path.resolve(CLEAN_SHUTDOWN))) {
+        AtomicFileWriter.syncDirectory(path);
+      }
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "removing " + CLEAN_SHUTDOWN, e);
+    }
+  }
+
+  /**
+   * Lets a node start on a full disk. Without the file, a later crash counts as a machine crash.
+   */
+  private void deleteBootId() {
+    try {
+      Files.deleteIfExists(path.resolve(BOOT_ID));
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "removing " + BOOT_ID, e);
+    }
+  }
+
+  /**
+   * Writes the clean shutdown marker. Must be called after all logs and checkpoints are written.
+   */
+  public void markCleanShutdown() {
+    // Kafka writes JSON here since KIP-966; the broker epoch is not known at this level.
+    replace(CLEAN_SHUTDOWN, "{\"version\":0,\"brokerEpoch\":-1}");
+  }
+
+  public Map<TopicPartition, Long> recoveryPoints() {
+    return read(RECOVERY_POINTS);
+  }
+
+  public void writeRecoveryPoints(Map<TopicPartition, Long> offsets) {
+    write(RECOVERY_POINTS, offsets);
+  }
+
+  public Map<TopicPartition, Long> logStartOffsets() {
+    return read(LOG_START_OFFSETS);
+  }
+
+  public void writeLogStartOffsets(Map<TopicPartition, Long> offsets) {
+    write(LOG_START_OFFSETS, offsets);
+  }
+
+  /** Returns the IDs of the topics that the offset checkpoints describe, by topic name. */
+  public Map<String, Uuid> checkpointedTopicIds() {
+    try {
+      return CheckpointFile.readTopicIds(path.resolve(TOPIC_IDS));
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "reading " + TOPIC_IDS, e);
+    }
+  }
+
+  /** Must follow {@link #writeLogStartOffsets}, so that old offsets never get a new topic's ID. */
+  public void writeCheckpointedTopicIds(Map<String, Uuid> ids) {
+    try {
+      CheckpointFile.writeTopicIds(path.resolve(TOPIC_IDS), ids);
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "writing " + TOPIC_IDS, e);
+    }
+  }
+
+  public Map<TopicPartition, Long> highWatermarks() {
+    return read(HIGH_WATERMARKS);
+  }
+
+  public void writeHighWatermarks(Map<TopicPartition, Long> offsets) {
+    write(HIGH_WATERMARKS, offsets);
+  }
+
+  /** Returns the checkpointed state that is needed to open a log. */
+  public OpenState openState(
+      TopicPartition partition,
+      Map<TopicPartition, Long> recoveryPoints,
+      Map<TopicPartition, Long> logStartOffsets) {
+    return new OpenState(
+        recoveryPoints.getOrDefault(partition, 0L),
+        logStartOffsets.getOrDefault(partition, 0L),
+        wasShutDownCleanly());
+  }
+
+  /** Reads {@code meta.properties}, or returns empty if the directory is new. */
+  public Optional<Meta> meta() {
+    Path file = path.resolve(META_PROPERTIES);
+    if (!Files.exists(file)) {
+      return Optional.empty();
+    }
+    try (var reader = Files.newBufferedReader(file)) {
+      Properties properties = new Properties();
+      properties.load(reader);
+      return Optional.of(
+          new Meta(
+              properties.getProperty("cluster.id", ""),
+              Integer.parseInt(properties.getProperty("node.id", "-1")),
+              Uuid.fromString(properties.getProperty("directory.id", Uuid.ZERO_UUID.toString()))));
+    } catch (IllegalArgumentException e) {
+      throw LogFailedException.corrupt(path, META_PROPERTIES + ": " + e.getMessage());
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "reading " + META_PROPERTIES, e);
+    }
+  }
+
+  public void writeMeta(Meta meta) {
+    replace(
+        META_PROPERTIES,
+        "version=1\ncluster.id="
+            + meta.clusterId()
+            + "\nnode.id="
+            + meta.nodeId()
+            + "\ndirectory.id="
+            + meta.directoryId()
+            + "\n");
+  }
+
+  /** Releases the lock, so that another process can use the directory. */
+  @Override
+  public void close() {
+    try {
+      lockFile.close();
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "releasing its lock", e);
+    }
+  }
+
+  private Map<TopicPartition, Long> read(String name) {
+    try {
+      return CheckpointFile.readOffsets(path.resolve(name));
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "reading " + name, e);
+    }
+  }
+
+  private void write(String name, Map<TopicPartition, Long> offsets) {
+    try {
+      CheckpointFile.writeOffsets(path.resolve(name), offsets);
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "writing " + name, e);
+    }
+  }
+
+  private void replace(String name, String text) {
+    try {
+      AtomicFileWriter.write(path.resolve(name), text);
+    } catch (IOException e) {
+      throw LogFailedException.of(path, "writing " + name, e);
+    }
+  }
+}

@@ -1,0 +1,245 @@
+package io.milena.storage;
+
+import io.milena.common.Clock;
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.compaction.CompactionThrottle;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.SegmentReader;
+import io.milena.storage.segment.SegmentRegion;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves a log to another log directory of the node while it is being read and written (KIP-113).
+ * The log is copied into a {@code -future} directory as a follower would copy it, validating every
+ * batch, until the copy has almost caught up. The log's owner thread then copies the remainder and
+ * switches to the copy.
+ *
+ * <p>A crash before the copy has its final name leaves the log in its original directory. A crash
+ * after that, but before the old directory is marked for deletion, leaves two identical logs; see
+ * {@link LogDirectory#freshness}. {@link #copy} and {@link #abandon} must be called from a single
+ * thread. {@link #finish} runs on the log's owner thread while that thread waits.
+ */
+public final class LogMove {
+
+  /** The most that the owner thread copies itself, which blocks it for a few milliseconds. */
+  static final long REMAINING_BYTES_MAX = 1 << 20;
+
+  private static final int CHUNK_BYTES = 1 << 20;
+
+  private final PartitionLog source;
+  private final Uuid topicId;
+  private final Path future;
+  private final Path target;
+  private final Clock clock;
+  private volatile @Nullable PartitionLog copy;
+  private int truncations = -1;
+
+  /** The result of an attempt to finish the move. */
+  public enum Finished {
+    /** The log has switched to the copy. */
+    MOVED,
+    /** The copy is too far behind, or the log was truncated. Continue copying and try again. */
+    NOT_YET
+  }
+
+  /**
+   * Prepares a move and suspends compaction of the source log.
+   *
+   * @param target the log directory on the destination disk
+   */
+  public LogMove(PartitionLog source, Uuid topicId, LogDirectory target, Clock clock) {
+    this.source = source;
+    this.topicId = topicId;
+    this.future =
+        target.path().resolve(LogFiles.uniqueName(source.partition(), LogFiles.FUTURE_DIRECTORY));
+    this.target = target.logPath(source.partition());
+    this.clock = clock;
+    // Otherwise the copy could get a record and miss the tombstone that was purged meanwhile.
+    source.setMoving(true);
+  }
+
+  /** Returns the number of bytes copied so far. This method is thread-safe. */
+  public long copiedBytes() {
+    PartitionLog now = copy;
+    return now == null ? 0 : now.view().sizeBytes();
+  }
+
+  /** Returns the end offset of the copy. This method is thread-safe. */
+  public long copiedToOffset() {
+    PartitionLog now = copy;
+    return now == null ? 0 : now.view().logEndOffset();
+  }
+
+  /**
+   * Copies the log up to its current end offset and flushes the copy.
+   *
+   * @return false if copying was stopped
+   * @throws LogFailedException if the copy cannot be written or the log is corrupt
+   * @throws IOException if the log cannot be read
+   */
+  public boolean copy(CompactionThrottle pace) throws IOException {
+    PartitionLog to = copy;
+    if (to == null) {
+      to = begin();
+    }
+    // Records appended after this point are copied in the next round or by the owner thread.
+    long end = source.view().logEndOffset();
+    while (true) {
+      LogView from = source.view();
+      if (from.logStartOffset() > to.logEndOffset()) {
+        restartCopy(to, from);
+      }
+      if (to.logEndOffset() >= Math.min(end, from.logEndOffset())) {
+        break;
+      }
+      if (!pace.proceed(copyChunk(from, to))) {
+        return false;
+      }
+    }
+    to.flush(to.logEndOffset());
+    return true;
+  }
+
+  private PartitionLog begin() {
+    PartitionLog opened =
+        PartitionLog.open(
+                future,
+                source.partition(),
+                Optional.of(topicId),
+                source.config(),
+                clock,
+                OpenState.UNKNOWN)
+            .log();
+    copy = opened;
+    truncations = source.truncations();
+    return opened;
+  }
+
+  /** Restarts the copy at the log start offset, or at the start of the batch that contains it. */
+  private static void restartCopy(PartitionLog to, LogView from) throws IOException {
+    long start = from.logStartOffset();
+    FileRegion first = from.read(start, 1, from.logEndOffset(), false);
+    to.truncateFullyAndStartAt(Math.min(start, first.firstBatchBaseOffset()));
+  }
+
+  private int copyChunk(LogView from, PartitionLog to) throws IOException {
+    // If the log start offset is inside a batch, the copy ends before that batch.
+    long next = Math.max(to.logEndOffset(), from.logStartOffset());
+    FileRegion region = from.read(next, CHUNK_BYTES, from.logEndOffset(), true);
+    if (!(region instanceof SegmentRegion(FileChannel channel, long position, int size, long _))
+        || channel == null
+        || size == 0) {
+      throw new IOException(
+          source.directory()
+              + " has no batch at offset "
+              + to.logEndOffset()
+              + ", although the offset is in range");
+    }
+    ByteBuffer bytes = SegmentReader.readFully(channel, position, size);
+    long before = to.logEndOffset();
+    AppendOutcome outcome =
+        to.appendAsFollower(MemoryRecords.readableRecords(bytes), clock.wallClockMs());
+    if (outcome instanceof AppendOutcome.Rejected(var _, String message, var _)) {
+      throw new IOException(source.directory() + ": " + message);
+    }
+    if (to.logEndOffset() == before) {
+      throw new IOException(
+          source.directory()
+              + " has no complete batch at offset "
+              + before
+              + ", although the offset is in range");
+    }
+    return size;
+  }
+
+  /**
+   * Copies the remaining records, gives the copy its final name and switches the log to it.
+   *
+   * @param owned the log, accessed on its owner thread
+   * @param highWatermark the high watermark (exclusive)
+   * @param onMoved receives the old files, which no longer belong to the log
+   * @throws LogFailedException if the copy cannot be written; the log is unchanged
+   * @throws IOException if the log cannot be read or the copy cannot be renamed
+   */
+  public Finished finish(
+      PartitionLog owned,
+      long highWatermark,
+      java.util.function.Consumer<PartitionLog.OldFiles> onMoved)
+      throws IOException {
+    PartitionLog to = copy;
+    if (owned != source || to == null) {
+      throw new IllegalStateException(owned.partition() + " is not the log that was copied");
+    }
+    LogView from = owned.view();
+    if (owned.truncations() != truncations) {
+      // The log was truncated, so the copy may have diverged from it.
+      to.truncateFullyAndStartAt(0);
+      truncations = owned.truncations();
+      return Finished.NOT_YET;
+    }
+    if (from.logStartOffset() > to.logEndOffset()
+        || (to.logEndOffset() < from.logEndOffset()
+            && from.availableBytes(to.logEndOffset(), from.logEndOffset()) > REMAINING_BYTES_MAX)) {
+      return Finished.NOT_YET;
+    }
+    while (to.logEndOffset() < from.logEndOffset()) {
+      copyChunk(from, to);
+    }
+    to.advanceLogStartOffset(from.logStartOffset());
+    to.adoptProducers(owned);
+    to.updateCompaction(from.compaction());
+    to.close();
+    rename(future, target);
+    PartitionLog reopened;
+    try {
+      reopened =
+          PartitionLog.open(
+                  target,
+                  owned.partition(),
+                  Optional.of(topicId),
+                  owned.config(),
+                  clock,
+                  new OpenState(from.logEndOffset(), from.logStartOffset(), true))
+              .log();
+    } catch (LogFailedException failure) {
+      rename(target, future);
+      throw failure;
+    }
+    onMoved.accept(owned.switchTo(reopened, highWatermark));
+    source.setMoving(false);
+    return Finished.MOVED;
+  }
+
+  private static void rename(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    AtomicFileWriter.syncDirectory(to.getParent());
+  }
+
+  /** Deletes the partial copy. Has no effect if the move has completed. */
+  public void abandon() {
+    PartitionLog now = copy;
+    copy = null;
+    source.setMoving(false);
+    try {
+      if (now != null && Files.exists(future)) {
+        now.delete();
+      }
+    } catch (LogFailedException failure) {
+      // The copy is deleted at the next startup.
+    }
+  }
+}

@@ -1,0 +1,229 @@
+package io.milena.storage;
+
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.log.LogLoader;
+import io.milena.log.PartitionMetadataFile;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.producer.ProducerReplay;
+import io.milena.storage.producer.ProducerSnapshots;
+import io.milena.storage.producer.ProducerStates;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.ForceFailedException;
+import io.milena.storage.segment.LeaderEpochHistory;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.Segment;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The in-memory state of a log, which {@link LogAppender}, {@link LogFlusher}, {@link
+ * LogTruncation} and {@link SegmentReplacement} modify on behalf of {@link PartitionLog}. It is
+ * confined to the log's owner thread, except that any thread may read the volatile fields.
+ */
+final class LogState {
+
+  final TopicPartition partition;
+  final ProducerSnapshots snapshots;
+  final SegmentList segments;
+
+  Path directory;
+  LogConfig config;
+
+  /** Replaced only when this log takes over from another; see {@link PartitionLog#switchTo}. */
+  ProducerStates producers;
+
+  long logStartOffset;
+  long logEndOffset;
+  LeaderEpochHistory epochs;
+
+  /** Changed only by {@link #saveCompaction}. */
+  CompactionState compaction;
+
+  /** Counts file creations, deletions and replacements, including those of a previous process. */
+  int directoryChanges = 1;
+
+  /** The value of {@link #directoryChanges} that the last directory sync covered. */
+  int directoryChangesForced;
+
+  /** The number of truncations. */
+  int truncations;
+
+  /** All records below this offset are flushed. */
+  volatile long recoveryPoint;
+
+  /**
+   * The range of offsets that holds the newest batches that require a sync; the end is exclusive.
+   */
+  private long syncRequiredFrom;
+
+  private long syncRequiredTo;
+
+  volatile PublishedView view;
+
+  private LeaderEpochHistory savedEpochs;
+
+  LogState(Path directory, TopicPartition partition, LogConfig config, LogLoader loaded) {
+    this.directory = directory;
+    this.partition = partition;
+    this.config = config;
+    this.producers = loaded.producers;
+    this.snapshots = loaded.snapshots;
+    this.segments = new SegmentList(loaded.segments.values().toArray(Segment[]::new));
+    this.logStartOffset = loaded.logStartOffset;
+    this.logEndOffset = loaded.logEndOffset;
+    this.epochs = loaded.epochs;
+    this.savedEpochs = loaded.savedEpochs;
+    this.compaction = loaded.compaction;
+    this.view = newView();
+  }
+
+  /** Records that the given range of offsets holds a batch that requires a sync. */
+  void requireSync(long from, long to) {
+    syncRequiredFrom = recoveryPoint >= syncRequiredTo ? from : Math.min(syncRequiredFrom, from);
+    syncRequiredTo = to;
+  }
+
+  /** See {@link ReplicatedLog#firstOffsetAwaitingSync}. */
+  long firstOffsetAwaitingSync() {
+    return recoveryPoint >= syncRequiredTo
+        ? logEndOffset
+        : Math.min(logEndOffset, Math.max(syncRequiredFrom, recoveryPoint));
+  }
+
+  /** Publishes the current state to readers as a new view. */
+  void publish() {
+    view = newView();
+  }
+
+  private PublishedView newView() {
+    Segment active = segments.active();
+    return new PublishedView(
+        segments.array(),
+        segments.sealedBytes(),
+        logStartOffset,
+        logEndOffset,
+        active.sizeBytes(),
+        active.heapOffsetIndex(),
+        active.heapTimeIndex(),
+        epochs,
+        compaction);
+  }
+
+  /** Durably stores a compaction state, unless it is the current one. Does not publish. */
+  void saveCompaction(CompactionState state) throws IOException {
+    if (!state.equals(compaction)) {
+      CompactionStateFile.write(directory, state);
+      compaction = state;
+    }
+  }
+
+  /** Advances the log start offset. Does not publish a new view. */
+  void moveLogStart(long offset) {
+    logStartOffset = offset;
+    epochs = epochs.truncatedFromStart(offset);
+    producers.onLogStartOffset(offset);
+  }
+
+  /**
+   * Writes the leader epoch checkpoint if it is out of date. Syncing is left to the next flush,
+   * because a leader change waits for this method in each affected partition.
+   */
+  void saveEpochs() {
+    try {
+      writeEpochs();
+    } catch (IOException e) {
+      throw LogFailedException.of(directory, "writing " + LogLoader.EPOCHS_FILE, e);
+    }
+  }
+
+  /** Like {@link #saveEpochs}, but tolerates a full disk, on which truncation must still work. */
+  void trySaveEpochs() throws IOException {
+    try {
+      writeEpochs();
+    } catch (IOException e) {
+      if (!LogFailedException.isShortage(e)) {
+        throw e;
+      }
+    }
+  }
+
+  private void writeEpochs() throws IOException {
+    if (!epochs.equals(savedEpochs)) {
+      CheckpointFile.writeEpochs(directory.resolve(LogLoader.EPOCHS_FILE), epochs);
+      savedEpochs = epochs;
+      directoryChanges++;
+    }
+  }
+
+  /** Syncs the directory, the topic ID file and the leader epoch checkpoint. Safe on any thread. */
+  void forceDirectory() throws IOException {
+    try {
+      LogFiles.force(directory.resolve(PartitionMetadataFile.NAME));
+      LogFiles.force(directory.resolve(LogLoader.EPOCHS_FILE));
+      AtomicFileWriter.syncDirectory(directory);
+    } catch (IOException e) {
+      throw ForceFailedException.of(directory, e);
+    }
+  }
+
+  /**
+   * Rolls the producer state back to the log end offset after a truncation. The state is rebuilt
+   * from a snapshot and the batches after it only if it cannot be rolled back in memory. A rebuild
+   * may read a gigabyte while clients wait, whereas a leader change truncates only a few batches.
+   */
+  void truncateProducers() throws IOException {
+    snapshots.deleteAfter(logEndOffset);
+    if (producers.truncateTo(logEndOffset)) {
+      return;
+    }
+    // Skip expiration: expired producers are either absent from the snapshots or will expire again.
+    snapshots.reload(producers, logStartOffset, logEndOffset, 0, Long.MAX_VALUE);
+    ProducerReplay.replay(List.of(segments.array()), producers);
+  }
+
+  /**
+   * Records that the log has been validated up to its end, so that later startups need not scan it
+   * again once it is flushed. If the disk is full, the next startup repeats the scan.
+   */
+  void markValidated() throws IOException {
+    try {
+      segments.active().writeIndexes(false);
+      writeEpochs();
+      takeSnapshot(false);
+    } catch (IOException e) {
+      if (!LogFailedException.isShortage(e)) {
+        throw e;
+      }
+    }
+  }
+
+  /** Writes a producer state snapshot at the log end offset. */
+  void takeSnapshot(boolean force) throws IOException {
+    if (logEndOffset > logStartOffset) {
+      snapshots.take(producers, force);
+    }
+  }
+
+  /** Removes segments from the log. Their files are deleted after {@code file.delete.delay.ms}. */
+  void removeSegments(int from, int to, long nowMs) throws IOException {
+    if (from >= to) {
+      return;
+    }
+    for (Segment segment : segments.remove(from, to)) {
+      snapshots.delete(segment.baseOffset());
+      expire(segment, nowMs);
+    }
+  }
+
+  /**
+   * Marks the files of a removed segment for deletion.
+   *
+   * @param nowMs the wall-clock time at which the deletion delay starts, or 0 for no delay
+   */
+  void expire(Segment segment, long nowMs) throws IOException {
+    segments.expire(segment, nowMs == 0 ? 0 : nowMs + config.fileDeleteDelayMs());
+  }
+}

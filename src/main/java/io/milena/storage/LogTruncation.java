@@ -1,0 +1,90 @@
+package io.milena.storage;
+
+import io.milena.log.FirstSegmentMarker;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.LeaderEpochHistory;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentReader;
+import java.io.IOException;
+import java.util.List;
+
+/** Truncates the end of a log. */
+final class LogTruncation {
+
+  private LogTruncation() {}
+
+  /** See {@link PartitionLog#truncateTo}. */
+  static long truncateTo(LogState log, long offset) {
+    if (offset >= log.logEndOffset) {
+      return log.logEndOffset;
+    }
+    SegmentList segments = log.segments;
+    if (offset < segments.get(0).baseOffset() || offset < log.logStartOffset) {
+      truncateFully(log, offset);
+      return log.logEndOffset;
+    }
+    try {
+      int last = log.view.floor(offset);
+      SegmentReader.Located first = log.view.reader(last).find(offset);
+      if (first != null && first.header().baseOffset() < log.logStartOffset) {
+        // The batch to remove contains the log start offset, so no records remain.
+        truncateFully(log, log.logStartOffset);
+        return log.logEndOffset;
+      }
+      log.truncations++;
+      log.removeSegments(last + 1, segments.count(), 0);
+      Segment active = segments.active();
+      long end = offset;
+      int position = active.sizeBytes();
+      if (first != null) {
+        end = Math.min(offset, first.header().baseOffset());
+        position = first.positionBytes();
+      }
+      active.truncate(position, end);
+      log.logEndOffset = end;
+      log.recoveryPoint = Math.min(log.recoveryPoint, end);
+      log.epochs = log.epochs.truncatedToEnd(end);
+      log.truncateProducers();
+      log.publish();
+      log.trySaveEpochs();
+      return end;
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "truncating to offset " + offset, e);
+    }
+  }
+
+  /** See {@link PartitionLog#truncateFullyAndStartAt}. */
+  static void truncateFully(LogState log, long offset) {
+    try {
+      log.truncations++;
+      // The newest files go first, so that a crash leaves a valid prefix of the log. A remaining
+      // suffix would look like a complete log whose start had been deleted.
+      for (long snapshot : log.snapshots.offsets()) {
+        log.snapshots.delete(snapshot);
+      }
+      for (Segment segment : List.of(log.segments.array()).reversed()) {
+        log.expire(segment, 0);
+      }
+      // Until here the marker shows that the old segments are incomplete, if they are.
+      FirstSegmentMarker.delete(log.directory);
+      log.segments.restart(
+          Segment.create(log.directory, offset, log.segments.active().createdMs()));
+      log.directoryChanges++;
+      log.logStartOffset = offset;
+      log.logEndOffset = offset;
+      log.recoveryPoint = offset;
+      log.epochs = LeaderEpochHistory.EMPTY;
+      log.producers.reset(offset);
+      try {
+        log.saveCompaction(CompactionState.NONE);
+      } finally {
+        log.publish();
+      }
+      log.trySaveEpochs();
+    } catch (IOException e) {
+      throw LogFailedException.of(
+          log.directory, "truncating fully and restarting at offset " + offset, e);
+    }
+  }
+}

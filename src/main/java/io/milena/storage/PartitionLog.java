@@ -1,0 +1,774 @@
+package io.milena.storage;
+
+import io.milena.common.Clock;
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.log.FirstSegmentMarker;
+import io.milena.log.LogLoader;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.compaction.CompactionSource;
+import io.milena.storage.producer.ActiveProducer;
+import io.milena.storage.producer.ProducerStates;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.recovery.RecoveryReport;
+import io.milena.storage.segment.BatchScanner;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The log of one partition replica, stored as a directory of segment files in Kafka's format.
+ *
+ * <p>This class is not thread-safe. It is confined to one thread at a time, called the owner
+ * thread, except that any thread may call {@link #view()} and {@link PendingFlush#run()}. When an
+ * append returns, the records are in the page cache and visible in every later view. They are
+ * durable once a flush has completed past them.
+ *
+ * <p>Files that retention, truncation or compaction remove from the log remain readable for {@code
+ * file.delete.delay.ms}. {@link #deleteExpiredFiles}, which retention also calls, then closes and
+ * deletes them. After that, reading them through an older view throws an {@link IOException}.
+ *
+ * <p>File system failures are thrown as {@link LogFailedException}. A failed append leaves the log
+ * unchanged and can be retried.
+ */
+public final class PartitionLog implements ReplicatedLog {
+
+  /** Replaced when the log moves to another directory. */
+  private volatile LogState log;
+
+  /** Created on the first append, because most logs on a node with thousands of them are idle. */
+  private @Nullable LogAppender appender;
+
+  /** See {@link #limitPurges}. */
+  private long purgeLimit = Long.MAX_VALUE;
+
+  /** Whether a {@link LogMove} is copying the log, which suspends compaction. */
+  private volatile boolean moving;
+
+  /**
+   * The result of opening a log.
+   *
+   * @param log the log, ready for use
+   * @param report the recovery work that was needed
+   */
+  public record Opened(PartitionLog log, RecoveryReport report) {}
+
+  private PartitionLog(LogState log) {
+    this.log = log;
+  }
+
+  /**
+   * Opens a log, creating its directory and recovering it if necessary.
+   *
+   * @param directory the log's directory, named {@code <topic>-<partition>}
+   * @param topicId the topic ID, which is written to {@code partition.metadata} if that has none
+   * @throws LogFailedException if the log cannot be opened, or the directory has a different topic
+   *     ID
+   */
+  public static Opened open(
+      Path directory,
+      TopicPartition partition,
+      Optional<Uuid> topicId,
+      LogConfig config,
+      Clock clock,
+      OpenState state) {
+    long startNanos = clock.monotonicNanos();
+    try {
+      if (!Files.isDirectory(directory)) {
+        Files.createDirectories(directory);
+      }
+      if (topicId.isPresent()) {
+        LogIdentity.ensureTopicId(directory, partition, topicId.get(), state);
+      }
+      LogLoader loader =
+          new LogLoader(
+              directory, config, state, clock.wallClockMs(), config.producerExpirationMs());
+      loader.load();
+      LogState log = new LogState(directory, partition, config, loader);
+      log.recoveryPoint =
+          state.cleanShutdown()
+              ? log.logEndOffset
+              : Math.clamp(
+                  state.recoveryPoint(),
+                  Math.min(log.logStartOffset, log.logEndOffset),
+                  log.logEndOffset);
+      if (loader.report.foundSyncRequired) {
+        // After a crash of the process, such a batch may still be in the page cache only.
+        log.requireSync(log.recoveryPoint, log.logEndOffset);
+      }
+      if (loader.report.scannedBytes > 0) {
+        log.markValidated();
+      }
+      return new Opened(
+          new PartitionLog(log),
+          loader.report.build(
+              partition, loader.segments.size(), clock.monotonicNanos() - startNanos));
+    } catch (IOException e) {
+      throw LogFailedException.of(directory, "opening it", e);
+    }
+  }
+
+  /**
+   * Returns the producer ID of the first batch, or -1 if there is none.
+   *
+   * @param records records as a client sent them, which have not been validated and may be
+   *     malformed
+   */
+  public static long producerId(MemoryRecords records) {
+    ByteBuffer buffer = records.buffer();
+    int position = buffer.position();
+    return buffer.remaining() >= BatchLayout.HEADER_BYTES
+            && BatchLayout.magic(buffer, position) == BatchLayout.CURRENT_MAGIC
+        ? BatchLayout.producerId(buffer, position)
+        : RecordBatch.NO_PRODUCER_ID;
+  }
+
+  // ---- accessors
+
+  public TopicPartition partition() {
+    return log.partition;
+  }
+
+  public Path directory() {
+    return log.directory;
+  }
+
+  public LogConfig config() {
+    return log.config;
+  }
+
+  /** Returns the latest view. This is a single volatile read and is safe on any thread. */
+  @Override
+  public LogView view() {
+    return log.view;
+  }
+
+  @Override
+  public long logStartOffset() {
+    return log.logStartOffset;
+  }
+
+  @Override
+  public long logEndOffset() {
+    return log.logEndOffset;
+  }
+
+  /**
+   * Returns the offset below which all records are flushed, as stored in {@code
+   * recovery-point-offset-checkpoint}.
+   */
+  @Override
+  public long recoveryPoint() {
+    return log.recoveryPoint;
+  }
+
+  @Override
+  public long firstOffsetAwaitingSync() {
+    return log.firstOffsetAwaitingSync();
+  }
+
+  /** Returns the base offset of the active segment. All earlier offsets are in sealed segments. */
+  public long activeBaseOffset() {
+    return log.segments.active().baseOffset();
+  }
+
+  /** Returns the first offset of the earliest open or not yet replicated transaction (the LSO). */
+  @Override
+  public OptionalLong firstUnstableOffset() {
+    return log.producers.firstUnstableOffset();
+  }
+
+  /** Marks the transactions that ended below the high watermark as stable. */
+  @Override
+  public void onHighWatermark(long highWatermark) {
+    log.producers.onHighWatermark(highWatermark);
+  }
+
+  /** Returns the producers that have state in this log, ordered by producer ID. */
+  public List<ActiveProducer> activeProducers() {
+    return log.producers.active();
+  }
+
+  /** See {@link ProducerStates#expectTransaction}. */
+  public long expectTransaction(long producerId, short epoch) {
+    return log.producers.expectTransaction(producerId, epoch);
+  }
+
+  /** Removes the state of producers that have been idle for {@code producer.id.expiration.ms}. */
+  public void removeExpiredProducers(long nowMs) {
+    log.producers.removeExpired(nowMs, log.config.producerExpirationMs());
+  }
+
+  /**
+   * Verifies that the files of all segments still exist. Flushes check the files that they touch,
+   * and appends do so once per second.
+   *
+   * @throws LogFailedException if a file was deleted or replaced externally; the message names it
+   */
+  public void checkFiles() {
+    try {
+      for (Segment segment : log.segments.array()) {
+        segment.checkFileExists();
+      }
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "checking that its files exist", e);
+    }
+  }
+
+  /** Applies a new configuration to subsequent operations. */
+  public void updateConfig(LogConfig newConfig) {
+    log.config = newConfig;
+    if (appender != null) {
+      appender.onConfig();
+    }
+  }
+
+  // ---- appending
+
+  private LogAppender appender() {
+    LogAppender present = appender;
+    if (present == null) {
+      present = new LogAppender(log, log.partition.hashCode());
+      appender = present;
+    }
+    return present;
+  }
+
+  /**
+   * Validates batches, assigns them the next offsets and the leader epoch, and appends them.
+   *
+   * @param records the batches; offsets, epoch and timestamps are written into this buffer
+   * @param leaderEpoch the caller's leader epoch, which must not be below the latest epoch in the
+   *     log
+   * @param nowMs the wall-clock time
+   * @throws LogFailedException if the write fails; the log is unchanged
+   */
+  public AppendOutcome appendAsLeader(
+      MemoryRecords records, int leaderEpoch, AppendOrigin origin, long nowMs) {
+    return appender().appendAsLeader(records, leaderEpoch, origin, nowMs);
+  }
+
+  /**
+   * Appends batches from the leader unmodified. An incomplete last batch is ignored.
+   *
+   * @param records batches in offset order, with offsets and epochs assigned. They must start at
+   *     the log end offset, or after it if compaction has left a gap on the leader.
+   * @return a rejection with CORRUPT_MESSAGE for a corrupt batch, or with OFFSET_OUT_OF_RANGE for a
+   *     batch that starts below the log end offset; the preceding batches have been appended
+   * @throws LogFailedException if the write fails; the log is unchanged
+   */
+  @Override
+  public AppendOutcome appendAsFollower(MemoryRecords records, long nowMs) {
+    return appender().appendAsFollower(records, nowMs);
+  }
+
+  /** Rolls a new segment at the log end offset, unless the active segment is empty. */
+  public void roll(long nowMs) {
+    appender().roll(nowMs);
+  }
+
+  /**
+   * Rolls the active segment if its first record is older than {@code max.compaction.lag.ms}, even
+   * if the log is idle. On a full disk, the roll is postponed.
+   */
+  void rollForCompaction(long nowMs) {
+    Segment active = log.segments.active();
+    if (log.config.maxCompactionLagMs() == Long.MAX_VALUE || active.sizeBytes() == 0) {
+      return;
+    }
+    try {
+      long first = active.firstTimestamp();
+      if (first >= 0 && nowMs - first > log.config.maxCompactionLagMs()) {
+        roll(nowMs);
+      }
+    } catch (LogFailedException e) {
+      if (e.kind() != LogFailedException.Kind.SHORTAGE) {
+        throw e;
+      }
+    } catch (IOException e) {
+      throw LogFailedException.of(
+          log.directory, "reading the first timestamp of its active segment", e);
+    }
+  }
+
+  // ---- flushing
+
+  /**
+   * A flush that is prepared on the owner thread, run on any thread, and then completed on the
+   * owner thread. {@link #isEmpty()} returns true if there is nothing to flush.
+   */
+  public static final class PendingFlush {
+    final @Nullable Segment unsealed;
+    final int truncationsBefore;
+    final int directoryChanges;
+
+    private final boolean forceDirectory;
+    private final LogState log;
+    private final List<Segment> flushed;
+    private final List<Path> snapshots;
+    private final int savedEpoch;
+    private volatile long offset;
+
+    PendingFlush(LogState log, List<Segment> flushed, List<Path> snapshots, long offset) {
+      this.log = log;
+      this.flushed = flushed;
+      this.snapshots = snapshots;
+      this.unsealed = flushed.contains(log.segments.active()) ? log.segments.active() : null;
+      this.savedEpoch = log.epochs.latestEpoch();
+      this.offset = offset;
+      this.truncationsBefore = log.truncations;
+      this.directoryChanges = log.directoryChanges;
+      this.forceDirectory = log.directoryChangesForced != log.directoryChanges;
+    }
+
+    public boolean isEmpty() {
+      return flushed.isEmpty();
+    }
+
+    /** Returns the offset below which all records are durable once this flush completes. */
+    public long offset() {
+      return offset;
+    }
+
+    /** Syncs the files, blocking until the disk is done. May be called from any thread. */
+    public void run() {
+      includeLaterAppends();
+      try {
+        for (Segment segment : flushed) {
+          segment.flush();
+        }
+        for (Path snapshot : snapshots) {
+          LogFiles.force(snapshot);
+        }
+        if (forceDirectory) {
+          log.forceDirectory();
+        }
+      } catch (IOException e) {
+        throw LogFailedException.of(log.directory, "flushing", e);
+      }
+    }
+
+    /**
+     * Extends the flush to the records that were appended while it waited for its turn. Syncing the
+     * active segment covers them anyway, because a view is published only after its records are
+     * written. A new segment or leader epoch needs other files to be synced, so it must wait for
+     * the next flush. A truncation voids the whole flush when it is completed.
+     */
+    private void includeLaterAppends() {
+      PublishedView now = log.view;
+      Segment active = now.segments()[now.segments().length - 1];
+      if (active.equals(unsealed) && now.latestLeaderEpoch() == savedEpoch) {
+        offset = now.logEndOffset();
+      }
+    }
+  }
+
+  /**
+   * Prepares a flush of all records below an offset.
+   *
+   * @param upToOffset the exclusive upper bound, which is capped at the log end offset
+   */
+  public PendingFlush prepareFlush(long upToOffset) {
+    return LogFlusher.prepare(log, upToOffset);
+  }
+
+  /** Advances the recovery point after a prepared flush has run. */
+  public void completeFlush(PendingFlush flush) {
+    if (flush.log == log) {
+      LogFlusher.complete(log, flush);
+    }
+  }
+
+  /** Returns the number of flushes that the logs of this process have completed. */
+  public static long completedFlushes() {
+    return LogFlusher.COMPLETED.sum();
+  }
+
+  /** Flushes all records below an offset synchronously. */
+  public void flush(long upToOffset) {
+    PendingFlush flush = prepareFlush(upToOffset);
+    if (!flush.isEmpty()) {
+      flush.run();
+      completeFlush(flush);
+    }
+  }
+
+  // ---- retention and truncation
+
+  /**
+   * Deletes the oldest segments that exceed the topic's retention limits or are below the log start
+   * offset. A segment that extends past the high watermark is never deleted. If the active segment
+   * is eligible, it is rolled first.
+   *
+   * @return the number of segments deleted
+   */
+  public int enforceRetention(long nowMs, long highWatermark) {
+    deleteExpiredFiles(nowMs);
+    try {
+      int count = Retention.deletable(log.view, log.config, nowMs, highWatermark);
+      if (count == 0) {
+        return 0;
+      }
+      if (count == log.segments.count() && !rollForRetention(nowMs)) {
+        count--;
+      }
+      if (count == 0) {
+        return 0;
+      }
+      long newStart = log.segments.get(count).baseOffset();
+      FirstSegmentMarker.advance(log.directory, newStart);
+      log.removeSegments(0, count, nowMs);
+      if (newStart > log.logStartOffset) {
+        log.moveLogStart(newStart);
+      }
+      log.publish();
+      return count;
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "deleting old segments", e);
+    }
+  }
+
+  /** Returns false if the disk is full. The older segments can still be deleted in that case. */
+  private boolean rollForRetention(long nowMs) {
+    try {
+      roll(nowMs);
+      return true;
+    } catch (LogFailedException e) {
+      if (e.kind() == LogFailedException.Kind.SHORTAGE) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Advances the log start offset. Has no effect if the offset is not higher than the current one.
+   *
+   * @param offset at most the log end offset; the caller must keep it at or below the high
+   *     watermark
+   */
+  @Override
+  public void advanceLogStartOffset(long offset) {
+    if (offset > log.logEndOffset) {
+      throw new IllegalArgumentException(
+          "log start offset " + offset + " is beyond the log end offset " + log.logEndOffset);
+    }
+    if (offset > log.logStartOffset) {
+      log.moveLogStart(offset);
+      log.publish();
+    }
+  }
+
+  /**
+   * Removes all records at and after an offset.
+   *
+   * @param offset the new log end offset. If it is inside a batch, the whole batch is removed, but
+   *     the log end offset never drops below the log start offset.
+   * @return the resulting log end offset
+   */
+  @Override
+  public long truncateTo(long offset) {
+    return LogTruncation.truncateTo(log, offset);
+  }
+
+  /** Deletes all records and restarts the empty log at an offset. */
+  @Override
+  public void truncateFullyAndStartAt(long offset) {
+    LogTruncation.truncateFully(log, offset);
+  }
+
+  // ---- compaction
+
+  /**
+   * Durably replaces the record of what compaction has removed from this log.
+   *
+   * @throws LogFailedException if the state cannot be written; the log is unchanged
+   */
+  @Override
+  public void updateCompaction(CompactionState state) {
+    if (state.equals(log.compaction)) {
+      return;
+    }
+    try {
+      log.saveCompaction(state);
+      log.publish();
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "writing " + CompactionStateFile.NAME, e);
+    }
+  }
+
+  /** Makes compaction keep the tombstones and transaction markers at and after an offset. */
+  public void limitPurges(long offset) {
+    purgeLimit = offset;
+  }
+
+  long purgeLimit() {
+    return purgeLimit;
+  }
+
+  /** Returns false while the log is being moved, or is a partial copy of a compacted log. */
+  boolean isCompactable() {
+    return !moving && !log.compaction.isPartial(log.logEndOffset);
+  }
+
+  /** Returns the segments for compaction planning, with the active segment last. */
+  List<CompactionSource> compactionSources() {
+    return SegmentReplacement.sources(log);
+  }
+
+  /** Returns the last batch of every producer, which compaction must retain. */
+  Map<Long, ProducerStates.LastBatch> lastBatches() {
+    return log.producers.lastBatches();
+  }
+
+  /**
+   * Replaces segments with their compacted version, which must be complete as {@code .cleaned}
+   * files. This is crash-safe: opening the log completes or rolls back the replacement.
+   *
+   * @param directory the log's directory at the time of compaction, which holds the files
+   * @param baseOffsets the ascending base offsets of the old, sealed segments; the new segment has
+   *     the first
+   * @param endOffset the exclusive end of the range that the new segment covers
+   * @return false if the log no longer has exactly these segments, in which case it is unchanged
+   */
+  boolean replaceSegments(Path directory, List<Long> baseOffsets, long endOffset, long nowMs) {
+    return log.directory.equals(directory)
+        && SegmentReplacement.replace(log, baseOffsets, endOffset, nowMs);
+  }
+
+  /**
+   * Deletes the files that were removed from the log more than {@code file.delete.delay.ms} ago.
+   */
+  public void deleteExpiredFiles(long nowMs) {
+    takeExpiredFiles(nowMs).run();
+  }
+
+  /**
+   * Hands over the files that were removed from the log more than {@code file.delete.delay.ms} ago.
+   *
+   * @return a task that deletes them; it may run on another thread, as deleting large files is slow
+   */
+  public Runnable takeExpiredFiles(long nowMs) {
+    List<Segment> taken = log.segments.takeExpired(nowMs);
+    Path path = log.directory;
+    return () -> {
+      try {
+        for (Segment segment : taken) {
+          segment.dispose();
+        }
+      } catch (IOException e) {
+        throw LogFailedException.of(path, "deleting files of old segments", e);
+      }
+    };
+  }
+
+  /**
+   * Returns the wall-clock time at which the next files can be deleted, or empty if there are none.
+   */
+  public OptionalLong nextExpiryMs() {
+    return log.segments.nextExpiryMs();
+  }
+
+  // ---- moving to another directory
+
+  /** Suspends or resumes compaction for a move. Any thread may call this method. */
+  void setMoving(boolean isMoving) {
+    moving = isMoving;
+  }
+
+  /** Returns the number of truncations since the log was opened. */
+  int truncations() {
+    return log.truncations;
+  }
+
+  /**
+   * Adopts the producer state of another log with the same end offset. That state also covers
+   * producers whose batches have been deleted, and more than the last batch of each producer.
+   */
+  void adoptProducers(PartitionLog other) {
+    try {
+      log.snapshots.delete(log.logEndOffset);
+      log.producers = other.log.producers;
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "replacing a producer snapshot", e);
+    }
+  }
+
+  /**
+   * Switches to the files of another log, which must have the same content and no other owner. The
+   * old files are no longer written.
+   *
+   * @param highWatermark the high watermark (exclusive)
+   * @return the old files, which remain readable through older views until they are deleted
+   */
+  OldFiles switchTo(PartitionLog other, long highWatermark) {
+    LogState old = log;
+    other.updateConfig(old.config);
+    other.log.producers = old.producers;
+    other.onHighWatermark(highWatermark);
+    for (Segment segment : old.segments.array()) {
+      segment.retire();
+    }
+    appender = other.appender;
+    log = other.log;
+    return new OldFiles(old);
+  }
+
+  /**
+   * The old files of a log that has moved. Any thread may use this class, but only one at a time.
+   */
+  public static final class OldFiles {
+    private final LogState old;
+
+    OldFiles(LogState old) {
+      this.old = old;
+    }
+
+    /** Returns how long readers of older views may still need the files, in milliseconds. */
+    public long delayMs() {
+      return old.config.fileDeleteDelayMs();
+    }
+
+    /** Durably renames the directory to mark it for deletion, so that a crash cannot restore it. */
+    public void markForDeletion() {
+      rename(old);
+      forceParent(old);
+      for (Segment segment : old.segments.array()) {
+        segment.movedTo(old.directory);
+      }
+    }
+
+    /** Closes the files and deletes the directory. */
+    public void delete() {
+      PartitionLog.delete(old);
+    }
+  }
+
+  // ---- closing, deletion and verification
+
+  /** Flushes the log and closes its files. The log cannot be used afterwards. */
+  public void close() {
+    try {
+      if (appender != null) {
+        appender.discardPartialWrite();
+      }
+      flush(log.logEndOffset);
+      log.saveEpochs();
+      log.takeSnapshot(true);
+      log.snapshots.retain(log.segments.baseOffsets());
+      deleteExpiredFiles(Long.MAX_VALUE);
+      for (Segment segment : log.segments.array()) {
+        segment.close();
+      }
+      if (log.logEndOffset > 0) { // An empty log has no data to lose.
+        log.forceDirectory();
+      }
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "closing it", e);
+    }
+  }
+
+  /** Stops writing to the files and leaves them unchanged, so that the log can be reopened. */
+  public void abandon() {
+    for (Segment segment : log.segments.array()) {
+      segment.retire();
+    }
+  }
+
+  /** Closes the files without flushing. The log must not have been read or written. */
+  public void discard() {
+    try {
+      log.segments.closeQuietly();
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "closing it", e);
+    }
+  }
+
+  /**
+   * Renames the directory to mark it for deletion, so that a process crash cannot restore it. A
+   * machine crash can until {@link LogDirectory#force} is called. Appends are no longer possible,
+   * but reads continue to work until {@link #delete()}.
+   */
+  public void renameForDeletion() {
+    rename(log);
+  }
+
+  private static void rename(LogState log) {
+    String name = LogFiles.deletedName(log.partition);
+    Path target = log.directory.resolveSibling(name);
+    try {
+      Files.move(log.directory, target, StandardCopyOption.ATOMIC_MOVE);
+      log.directory = target;
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "renaming it to " + name, e);
+    }
+  }
+
+  private static void forceParent(LogState log) {
+    try {
+      AtomicFileWriter.syncDirectory(log.directory.toAbsolutePath().getParent());
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "syncing its parent directory", e);
+    }
+  }
+
+  /** Closes the files and deletes the directory recursively. */
+  public void delete() {
+    delete(log);
+  }
+
+  private static void delete(LogState log) {
+    try {
+      log.segments.closeQuietly();
+      LogFiles.deleteRecursively(log.directory);
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "deleting it", e);
+    }
+  }
+
+  /**
+   * Reads the whole log and validates every batch.
+   *
+   * @return a description of the first invalid batch, or empty if all are valid
+   */
+  public Optional<String> verify() {
+    try {
+      PublishedView current = log.view;
+      for (int i = 0; i < current.segments().length; i++) {
+        SegmentReader reader = current.reader(i);
+        BatchScanner scanner =
+            BatchScanner.verifying(reader.segment().channel(), 0, reader.sizeBytes());
+        BatchHeader batch;
+        do {
+          batch = scanner.next();
+        } while (batch != null);
+        if (scanner.fault() != null) {
+          return Optional.of(reader.segment().file() + ": " + scanner.fault());
+        }
+      }
+      return Optional.empty();
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "verifying it", e);
+    }
+  }
+}

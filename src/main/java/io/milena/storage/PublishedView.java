@@ -1,0 +1,461 @@
+package io.milena.storage;
+
+import io.milena.storage.segment.CheckBudget;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LeaderEpochHistory;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.PositionHints;
+import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentFile;
+import io.milena.storage.segment.SegmentIndex;
+import io.milena.storage.segment.SegmentReader;
+import io.milena.storage.segment.SegmentRegion;
+import io.milena.storage.segment.TransactionIndex;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.kafka.common.errors.OffsetOutOfRangeException;
+import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The view that {@link PartitionLog} publishes. It consists of the segments and of how much of the
+ * active segment is written and indexed. The segment array is in offset order with the active
+ * segment last. It is never empty or modified, and views share it until the segments change.
+ */
+final class PublishedView implements LogView {
+
+  private final Segment[] segments;
+  private final long sealedBytes;
+  private final long logStartOffset;
+  private final long logEndOffset;
+  private final int activeSizeBytes;
+  private final SegmentIndex activeOffsets;
+  private final SegmentIndex activeTimes;
+  private final LeaderEpochHistory epochs;
+  private final CompactionState compaction;
+
+  PublishedView(
+      Segment[] segments,
+      long sealedBytes,
+      long logStartOffset,
+      long logEndOffset,
+      int activeSizeBytes,
+      SegmentIndex activeOffsets,
+      SegmentIndex activeTimes,
+      LeaderEpochHistory epochs,
+      CompactionState compaction) {
+    this.segments = segments;
+    this.sealedBytes = sealedBytes;
+    this.logStartOffset = logStartOffset;
+    this.logEndOffset = logEndOffset;
+    this.activeSizeBytes = activeSizeBytes;
+    this.activeOffsets = activeOffsets;
+    this.activeTimes = activeTimes;
+    this.epochs = epochs;
+    this.compaction = compaction;
+  }
+
+  @Override
+  public CompactionState compaction() {
+    return compaction;
+  }
+
+  @Override
+  public long logStartOffset() {
+    return logStartOffset;
+  }
+
+  @Override
+  public long logEndOffset() {
+    return logEndOffset;
+  }
+
+  /** Returns the segments. The caller must not modify the array. */
+  Segment[] segments() {
+    return segments;
+  }
+
+  int activeSizeBytes() {
+    return activeSizeBytes;
+  }
+
+  @Override
+  public FileRegion read(
+      long startOffset, int maxBytes, long upperBoundOffset, boolean wholeFirstBatch)
+      throws IOException {
+    return read(startOffset, maxBytes, upperBoundOffset, wholeFirstBatch, null);
+  }
+
+  @Override
+  public FileRegion readVerified(
+      long startOffset,
+      int maxBytes,
+      long upperBoundOffset,
+      boolean wholeFirstBatch,
+      CheckBudget budget)
+      throws IOException {
+    return read(startOffset, maxBytes, upperBoundOffset, wholeFirstBatch, budget);
+  }
+
+  private FileRegion read(
+      long startOffset,
+      int maxBytes,
+      long upperBoundOffset,
+      boolean wholeFirstBatch,
+      @Nullable CheckBudget budget)
+      throws IOException {
+    if (startOffset < logStartOffset || startOffset > logEndOffset) {
+      throw new OffsetOutOfRangeException(
+          "offset "
+              + startOffset
+              + " is outside of the log, which has offsets from "
+              + logStartOffset
+              + " to "
+              + logEndOffset);
+    }
+    long bound = Math.min(upperBoundOffset, logEndOffset);
+    if (startOffset >= bound) {
+      return SegmentRegion.empty(startOffset);
+    }
+    for (int i = floor(startOffset); i < segments.length; i++) {
+      if (segments[i].baseOffset() >= bound) {
+        break;
+      }
+      SegmentReader reader = reader(i);
+      SegmentReader.Located first = reader.find(startOffset);
+      if (first == null) {
+        checkGap(i, reader, startOffset, budget != null);
+        continue;
+      }
+      int limit = bound >= endOffset(i) ? reader.sizeBytes() : reader.positionOf(bound);
+      int available = limit - first.positionBytes();
+      if (available <= 0) {
+        break;
+      }
+      int wanted = wholeFirstBatch ? Math.max(maxBytes, first.header().sizeBytes()) : maxBytes;
+      int size = Math.min(available, wanted);
+      if (size == available) {
+        // The next read will most likely continue from here.
+        reader.segment().hints().add(Math.min(bound, endOffset(i)), limit);
+      }
+      if (i < segments.length - 1) {
+        size = reader.presentBytes(first, size);
+      }
+      if (budget != null && i < segments.length - 1 && size >= first.header().sizeBytes()) {
+        size = reader.verifiedBytes(first, size, budget);
+      }
+      return size <= 0
+          ? SegmentRegion.empty(startOffset)
+          : new SegmentRegion(
+              reader.segment().channel(), first.positionBytes(), size, first.header().baseOffset());
+    }
+    return SegmentRegion.empty(startOffset);
+  }
+
+  /**
+   * Checks that a read may skip the offsets from the last batch of a segment to its end.
+   *
+   * @param isForClient whether the read must fail even if the records can never be restored.
+   *     Followers and coordinators continue in that case, because they cannot seek past the gap.
+   * @throws CorruptSegmentException if the records are lost, and were not removed by compaction
+   */
+  private void checkGap(int i, SegmentReader reader, long startOffset, boolean isForClient)
+      throws IOException {
+    if (reader.hasLostTail(startOffset, endOffset(i))) {
+      throw new CorruptSegmentException(
+          segments[i], "the file ends before the last batch in its index");
+    }
+    boolean isLost = i < segments.length - 1 && endOffset(i) > compaction.compactedOffset();
+    if (isLost && (isForClient || !segments[i].precedesPermanentGap())) {
+      throw new CorruptSegmentException(
+          segments[i], "the offsets after it up to " + (endOffset(i) - 1) + " are missing");
+    }
+  }
+
+  @Override
+  public long availableBytes(long startOffset, long upperBoundOffset) {
+    long from = Math.max(startOffset, logStartOffset);
+    long bound = Math.min(upperBoundOffset, logEndOffset);
+    if (from >= bound) {
+      return 0;
+    }
+    int first = floor(from);
+    int last = floor(bound - 1);
+    long bytes = 0;
+    for (int i = first; i <= last; i++) {
+      bytes += sizeBytes(i);
+    }
+    bytes -= estimate(first, from);
+    // Without an index the bound's position is unknown, and too low an estimate delays readers.
+    if (bound < endOffset(last) && offsetsInHeap(last) != null) {
+      bytes -= sizeBytes(last) - estimate(last, bound);
+    }
+    return Math.max(1, bytes);
+  }
+
+  /**
+   * Estimates the file position of an offset without I/O, from the nearest lower hint or index
+   * entry.
+   */
+  private int estimate(int i, long offset) {
+    Segment segment = segments[i];
+    SegmentIndex offsets = offsetsInHeap(i);
+    int entry = offsets == null ? -1 : offsets.floorByOffset(offset - segment.baseOffset());
+    int position =
+        offsets == null || entry < 0 ? 0 : Math.clamp(offsets.position(entry), 0, sizeBytes(i));
+    PositionHints.Hint hint = segment.hints().floor(offset, sizeBytes(i));
+    return hint == null ? position : Math.max(position, hint.position());
+  }
+
+  private @Nullable SegmentIndex offsetsInHeap(int i) {
+    return i == segments.length - 1 ? activeOffsets : segments[i].offsetIndexIfInHeap();
+  }
+
+  @Override
+  public Optional<TimestampedOffset> offsetForTimestamp(long timestampMs, long upperBoundOffset)
+      throws IOException {
+    long bound = Math.min(upperBoundOffset, logEndOffset);
+    for (int i = floor(logStartOffset); i < segments.length; i++) {
+      SegmentReader reader = reader(i);
+      if (segments[i].baseOffset() >= bound) {
+        break;
+      }
+      if (i < segments.length - 1 && newestIndexed(reader) < timestampMs) {
+        continue;
+      }
+      TimestampedOffset found = reader.firstAtOrAfter(timestampMs, logStartOffset, bound);
+      if (found != null) {
+        return Optional.of(found);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns an upper bound of the timestamps. There is none if the index is missing or corrupt. */
+  private static long newestIndexed(SegmentReader sealed) {
+    SegmentIndex times = sealed.times();
+    return times.count() == 0 ? Long.MAX_VALUE : times.timestamp(times.count() - 1);
+  }
+
+  @Override
+  public Optional<TimestampedOffset> maxTimestamp(long upperBoundOffset) throws IOException {
+    long bound = Math.min(upperBoundOffset, logEndOffset);
+    long from = logStartOffset;
+    Optional<TimestampedOffset> inFirst = Optional.empty();
+    SegmentReader first = reader(floor(from));
+    SegmentReader.Located boundary = first.find(from);
+    if (boundary != null && boundary.header().baseOffset() < from) {
+      // The log starts inside this batch, so its header also covers deleted records.
+      if (boundary.header().lastOffset() < bound) {
+        inFirst = newestRecord(first, boundary);
+      }
+      from = boundary.header().nextOffset();
+    }
+    Optional<TimestampedOffset> inOthers = maxTimestamp(from, bound);
+    return inOthers.isEmpty()
+            || (inFirst.isPresent() && inFirst.get().timestampMs() >= inOthers.get().timestampMs())
+        ? inFirst
+        : inOthers;
+  }
+
+  private Optional<TimestampedOffset> maxTimestamp(long from, long bound) throws IOException {
+    SegmentReader.Located best = null;
+    SegmentReader holder = null;
+    for (int i = floor(from); i < segments.length && segments[i].baseOffset() < bound; i++) {
+      SegmentReader reader = reader(i);
+      if (best != null
+          && i < segments.length - 1
+          && newestIndexed(reader) <= best.header().maxTimestamp()) {
+        continue;
+      }
+      SegmentReader.Located batch = reader.maxTimestampBatch(from, bound);
+      if (batch != null
+          && (best == null || batch.header().maxTimestamp() > best.header().maxTimestamp())) {
+        best = batch;
+        holder = reader;
+      }
+    }
+    return best == null || holder == null ? Optional.empty() : newestRecord(holder, best);
+  }
+
+  private Optional<TimestampedOffset> newestRecord(
+      SegmentReader reader, SegmentReader.Located batch) throws IOException {
+    Record newest = null;
+    for (Record record : reader.records(batch.positionBytes(), batch.header().sizeBytes())) {
+      if (record.offset() >= logStartOffset
+          && (newest == null || record.timestamp() > newest.timestamp())) {
+        newest = record;
+      }
+    }
+    return newest == null
+        ? Optional.empty()
+        : Optional.of(
+            new TimestampedOffset(
+                newest.offset(), newest.timestamp(), batch.header().leaderEpoch()));
+  }
+
+  @Override
+  public List<SegmentFile> segmentFiles(long upperBoundOffset) throws IOException {
+    long bound = Math.min(upperBoundOffset, logEndOffset);
+    List<SegmentFile> files = new ArrayList<>();
+    for (int i = floor(logStartOffset); i < segments.length; i++) {
+      segmentFile(i, bound).ifPresent(files::add);
+    }
+    return files;
+  }
+
+  @Override
+  public Optional<SegmentFile> segmentFile(long baseOffset, long upperBoundOffset)
+      throws IOException {
+    int i = floor(baseOffset);
+    return segments[i].baseOffset() == baseOffset && endOffset(i) > logStartOffset
+        ? segmentFile(i, Math.min(upperBoundOffset, logEndOffset))
+        : Optional.empty();
+  }
+
+  private Optional<SegmentFile> segmentFile(int i, long bound) throws IOException {
+    Segment segment = segments[i];
+    long from = Math.max(segment.baseOffset(), logStartOffset);
+    if (bound <= from) {
+      return Optional.empty();
+    }
+    SegmentReader reader = reader(i);
+    SegmentReader.Located first = reader.find(from);
+    int limit = bound >= endOffset(i) ? reader.sizeBytes() : reader.positionOf(bound);
+    if (first == null || first.positionBytes() >= limit) {
+      return Optional.empty(); // Compaction or DeleteRecords left nothing to read.
+    }
+    // Skip records that DeleteRecords has removed but that are still in the file.
+    int start = segment.baseOffset() >= logStartOffset ? 0 : first.positionBytes();
+    return Optional.of(part(i, first, start, limit, Math.min(bound, endOffset(i))));
+  }
+
+  private SegmentFile part(int i, SegmentReader.Located first, int start, int limit, long endOffset)
+      throws IOException {
+    Segment segment = segments[i];
+    long firstTimestamp = first.header().maxTimestamp();
+    SegmentReader.Located newest =
+        reader(i).maxTimestampBatch(first.header().baseOffset(), endOffset);
+    return new SegmentFile(
+        segment.baseOffset(),
+        endOffset,
+        new SegmentRegion(segment.channel(), start, limit - start, first.header().baseOffset()),
+        firstTimestamp,
+        newest == null ? firstTimestamp : newest.header().maxTimestamp(),
+        "%x-%x-%x-%x".formatted(segment.fileId(), start, limit, epochAt(endOffset - 1) + 1),
+        i < segments.length - 1,
+        i < segments.length - 1 && start == 0 && limit == segment.sizeBytes()
+            ? LogFiles.changedMs(segment.file(), segment.fileId())
+            : OptionalLong.empty());
+  }
+
+  @Override
+  public List<SegmentFile> batches(long startOffset, long endOffset) throws IOException {
+    long from = Math.max(startOffset, logStartOffset);
+    long bound = Math.min(endOffset, logEndOffset);
+    List<SegmentFile> parts = new ArrayList<>();
+    if (from >= bound) {
+      return parts;
+    }
+    for (int i = floor(from); i < segments.length && segments[i].baseOffset() < bound; i++) {
+      SegmentReader reader = reader(i);
+      SegmentReader.Located first = reader.find(from);
+      if (first == null || first.header().baseOffset() >= bound) {
+        continue;
+      }
+      SegmentReader.Located after = bound >= endOffset(i) ? null : reader.find(bound);
+      int limit = reader.sizeBytes();
+      long end = endOffset(i);
+      if (after != null) {
+        boolean shared = after.header().baseOffset() < bound;
+        limit = after.positionBytes() + (shared ? after.header().sizeBytes() : 0);
+        end = shared ? after.header().nextOffset() : after.header().baseOffset();
+      }
+      parts.add(part(i, first, first.positionBytes(), limit, end));
+    }
+    return parts;
+  }
+
+  @Override
+  public int latestLeaderEpoch() {
+    return epochs.latestEpoch();
+  }
+
+  @Override
+  public int epochAt(long offset) {
+    return epochs.epochAt(offset);
+  }
+
+  @Override
+  public EpochEnd endOffsetForEpoch(int leaderEpoch) {
+    return epochs.endOf(leaderEpoch, logEndOffset);
+  }
+
+  @Override
+  public long sizeBytes() {
+    return sealedBytes + activeSizeBytes;
+  }
+
+  @Override
+  public List<AbortedTransaction> abortedTransactions(long startOffset, long upperBoundOffset)
+      throws IOException {
+    List<AbortedTransaction> found = new ArrayList<>();
+    for (int i = floor(startOffset); i < segments.length; i++) {
+      @Nullable TransactionIndex index = segments[i].transactions();
+      if (index != null && index.collect(startOffset, upperBoundOffset, found)) {
+        break;
+      }
+    }
+    found.sort(java.util.Comparator.comparingLong(AbortedTransaction::firstOffset));
+    return found;
+  }
+
+  /**
+   * Returns the index of the last segment that starts at or before an offset, or 0 if none does.
+   */
+  int floor(long offset) {
+    int last = segments.length - 1;
+    if (segments[last].baseOffset() <= offset) {
+      return last;
+    }
+    int low = 0;
+    int high = last - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      if (segments[middle].baseOffset() <= offset) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return Math.max(0, high);
+  }
+
+  SegmentReader reader(int i) throws IOException {
+    Segment segment = segments[i];
+    return i == segments.length - 1
+        ? new SegmentReader(segment, activeSizeBytes, activeOffsets, activeTimes)
+        : new SegmentReader(
+            segment, segment.sizeBytes(), segment.offsetIndex(), segment.timeIndex());
+  }
+
+  private int sizeBytes(int i) {
+    return i == segments.length - 1 ? activeSizeBytes : segments[i].sizeBytes();
+  }
+
+  /** Returns the exclusive end offset of a segment. */
+  private long endOffset(int i) {
+    return i == segments.length - 1 ? logEndOffset : segments[i + 1].baseOffset();
+  }
+
+  @Override
+  public String toString() {
+    return "log from " + logStartOffset + " to " + logEndOffset + " in " + segments.length;
+  }
+}

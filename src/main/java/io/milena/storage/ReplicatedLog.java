@@ -1,0 +1,56 @@
+package io.milena.storage;
+
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.LogView;
+import java.util.OptionalLong;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/**
+ * The log operations that replication needs, implemented by {@link PartitionLog} and by a model in
+ * simulations. Only the log's owner thread may call these methods.
+ */
+public interface ReplicatedLog {
+
+  /** Returns the latest view. */
+  LogView view();
+
+  /** Returns the first offset that can be read. */
+  long logStartOffset();
+
+  /** Returns the next offset to assign. */
+  long logEndOffset();
+
+  /** Returns the offset below which all records are flushed. */
+  long recoveryPoint();
+
+  /**
+   * Returns the offset from which records must not be acknowledged yet, because a batch that
+   * {@linkplain io.milena.storage.batch.BatchHeader#requiresSync requires a sync} has not been flushed.
+   * Without such a batch, this is the log end offset.
+   */
+  default long firstOffsetAwaitingSync() {
+    return logEndOffset();
+  }
+
+  /** Returns the first offset of the earliest open or not yet replicated transaction (the LSO). */
+  OptionalLong firstUnstableOffset();
+
+  /** Marks the transactions that ended below the high watermark as stable. */
+  void onHighWatermark(long highWatermark);
+
+  /** See {@link PartitionLog#appendAsFollower}. */
+  AppendOutcome appendAsFollower(MemoryRecords records, long nowMs);
+
+  /** See {@link PartitionLog#truncateTo}. */
+  long truncateTo(long offset);
+
+  /** See {@link PartitionLog#truncateFullyAndStartAt}. */
+  void truncateFullyAndStartAt(long offset);
+
+  /** See {@link PartitionLog#advanceLogStartOffset}. */
+  void advanceLogStartOffset(long offset);
+
+  /** See {@link PartitionLog#updateCompaction}. */
+  void updateCompaction(CompactionState state);
+}

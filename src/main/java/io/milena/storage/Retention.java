@@ -1,0 +1,59 @@
+package io.milena.storage;
+
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.segment.Segment;
+import java.io.IOException;
+
+/** Determines which segments exceed a topic's retention limits, following Kafka's rules. */
+public final class Retention {
+
+  private Retention() {}
+
+  /**
+   * Returns how many of the oldest segments to delete. This can include the active segment, unless
+   * it is empty.
+   *
+   * @param highWatermark segments with offsets at or above this offset are never deleted
+   */
+  static int deletable(PublishedView view, LogConfig config, long nowMs, long highWatermark)
+      throws IOException {
+    int byStart = 0;
+    Segment[] segments = view.segments();
+    while (byStart < segments.length - 1
+        && segments[byStart + 1].baseOffset() <= Math.min(view.logStartOffset(), highWatermark)) {
+      byStart++;
+    }
+    if (!config.delete()) {
+      return byStart;
+    }
+    int count = byStart;
+    long excess = config.retentionBytes() < 0 ? -1 : view.sizeBytes() - config.retentionBytes();
+    for (int i = 0; i < segments.length; i++) {
+      boolean last = i == segments.length - 1;
+      int size = last ? view.activeSizeBytes() : segments[i].sizeBytes();
+      long end = last ? view.logEndOffset() : segments[i + 1].baseOffset();
+      if (end > highWatermark || (last && size == 0)) {
+        break;
+      }
+      excess -= size;
+      if (i >= byStart && excess < 0 && !isExpired(view, i, config.retentionMs(), nowMs)) {
+        break;
+      }
+      count = Math.max(count, i + 1);
+    }
+    return count;
+  }
+
+  /**
+   * The largest timestamp may come from the time index, which has no checksum. If the batch does
+   * not confirm it, the file must be old enough too.
+   */
+  private static boolean isExpired(PublishedView view, int index, long retentionMs, long nowMs)
+      throws IOException {
+    Segment segment = view.segments()[index];
+    return retentionMs >= 0
+        && nowMs - segment.largestTimestamp() > retentionMs
+        && (nowMs - segment.modifiedMs() > retentionMs
+            || view.reader(index).isLastTimeEntryValid());
+  }
+}

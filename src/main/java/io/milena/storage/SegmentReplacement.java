@@ -1,0 +1,63 @@
+package io.milena.storage;
+
+import io.milena.storage.compaction.CompactionSource;
+import io.milena.storage.compaction.SegmentSwap;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.Segment;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Describes a log's segments to compaction, and swaps the compacted segments into the log. */
+final class SegmentReplacement {
+
+  private SegmentReplacement() {}
+
+  /** Returns the segments for compaction planning, with the active segment last. */
+  static List<CompactionSource> sources(LogState log) {
+    try {
+      List<CompactionSource> sources = new ArrayList<>(log.segments.count());
+      for (Segment segment : log.segments.array()) {
+        sources.add(
+            new CompactionSource(
+                segment.baseOffset(),
+                segment.file(),
+                segment.sizeBytes(),
+                Math.max(-1, segment.firstTimestamp()),
+                segment.largestTimestamp()));
+      }
+      return sources;
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "listing the segments to compact", e);
+    }
+  }
+
+  /** See {@link PartitionLog#replaceSegments}. */
+  static boolean replace(LogState log, List<Long> baseOffsets, long endOffset, long nowMs) {
+    List<Long> present = log.segments.baseOffsets();
+    int from = present.indexOf(baseOffsets.getFirst());
+    int to = from + baseOffsets.size();
+    if (from < 0
+        || to >= present.size()
+        || present.get(to) != endOffset
+        || !present.subList(from, to).equals(baseOffsets)) {
+      return false;
+    }
+    try {
+      long base = baseOffsets.getFirst();
+      SegmentSwap.commit(log.directory, base);
+      for (int i = from; i < to; i++) {
+        log.expire(log.segments.get(i), nowMs);
+      }
+      SegmentSwap.finish(log.directory, base);
+      Segment compacted = Segment.existing(log.directory, base);
+      compacted.openTransactions();
+      log.segments.replace(from, to, compacted);
+      log.snapshots.retain(log.segments.baseOffsets());
+      log.publish();
+      return true;
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "replacing segments with a compacted one", e);
+    }
+  }
+}

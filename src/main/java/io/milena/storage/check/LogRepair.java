@@ -1,0 +1,169 @@
+package io.milena.storage.check;
+
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.log.LogLoader;
+import io.milena.log.check.SegmentCheck;
+import io.milena.storage.CheckpointFile;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.check.LogCondition.Finding;
+import io.milena.storage.check.LogCondition.Kind;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.TransactionIndex;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Repairs a log that is not open. It deletes corrupt auxiliary files, which the next startup
+ * rebuilds from the records, and optionally truncates the log at the first corrupt batch.
+ */
+public final class LogRepair {
+
+  private final Path directory;
+  private final List<String> done = new ArrayList<>();
+
+  private LogRepair(Path directory) {
+    this.directory = directory;
+  }
+
+  /**
+   * Repairs the problems that a check has found.
+   *
+   * @param found the result of a {@link LogCheck} that has just run
+   * @param truncate whether the log may be truncated, which loses all records from {@link
+   *     LogCondition#endOffset()} on; otherwise corrupt records are left in place
+   * @return one sentence for each action taken
+   * @throws LogFailedException if a file cannot be modified
+   */
+  public static List<String> repair(LogCondition found, boolean truncate) {
+    LogRepair repair = new LogRepair(found.directory());
+    try {
+      if (truncate && found.has(Kind.CORRUPT)) {
+        repair.truncate(found);
+      }
+      repair.removeSideFiles(found);
+      AtomicFileWriter.syncDirectory(found.directory());
+      return List.copyOf(repair.done);
+    } catch (IOException e) {
+      throw LogFailedException.of(found.directory(), "repairing it", e);
+    }
+  }
+
+  private void removeSideFiles(LogCondition found) throws IOException {
+    for (Finding finding : found.findings()) {
+      if (finding.kind() != Kind.SIDE_FILE) {
+        continue;
+      }
+      if (finding.file().equals(LogLoader.EPOCHS_FILE)) {
+        CheckpointFile.writeEpochs(directory.resolve(finding.file()), found.epochs());
+        LogFiles.force(directory.resolve(finding.file()));
+        done.add("rebuilt " + finding.file() + " from the records");
+      } else if (Files.deleteIfExists(directory.resolve(finding.file()))) {
+        done.add("removed " + finding.file() + ": the next startup rebuilds it from the records");
+      }
+    }
+  }
+
+  private void truncate(LogCondition found) throws IOException {
+    long end = found.endOffset();
+    for (long baseOffset : baseOffsets().reversed()) {
+      if (baseOffset >= end && baseOffset > found.startOffset()) {
+        deleteSegment(baseOffset);
+      } else {
+        truncateSegment(baseOffset, end);
+        break;
+      }
+    }
+    lowerCheckpoint(LogDirectory.RECOVERY_POINTS, end);
+    lowerCheckpoint(LogDirectory.HIGH_WATERMARKS, end);
+  }
+
+  /**
+   * Lowers a checkpoint in the parent directory so that it does not exceed the truncated log's end.
+   */
+  private void lowerCheckpoint(String name, long end) throws IOException {
+    Path above = directory.getParent();
+    TopicPartition partition = LogFiles.partitionOf(directory.getFileName().toString());
+    if (above == null || partition == null) {
+      return;
+    }
+    Path file = above.resolve(name);
+    Map<TopicPartition, Long> offsets = CheckpointFile.readOffsets(file);
+    if (offsets.getOrDefault(partition, 0L) > end) {
+      offsets.put(partition, end);
+      CheckpointFile.writeOffsets(file, offsets);
+    }
+  }
+
+  private List<Long> baseOffsets() throws IOException {
+    List<Long> baseOffsets = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + LogFiles.LOG)) {
+      for (Path file : files) {
+        long offset = LogFiles.offsetOf(file.getFileName().toString());
+        if (offset >= 0) {
+          baseOffsets.add(offset);
+        }
+      }
+    }
+    baseOffsets.sort(null);
+    return baseOffsets;
+  }
+
+  /** Deletes the log file last, so that an interrupted repair finds the segment again. */
+  private void deleteSegment(long baseOffset) throws IOException {
+    deleteIndexes(baseOffset);
+    Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
+    long size = Files.size(file);
+    Files.delete(file);
+    done.add("deleted " + file.getFileName() + " with " + size + " bytes");
+  }
+
+  private void truncateSegment(long baseOffset, long end) throws IOException {
+    SegmentCheck segment = new SegmentCheck(directory, baseOffset);
+    segment.run();
+    if (segment.fault == null) {
+      return;
+    }
+    if (segment.endOffset > end) {
+      throw new IOException(
+          LogFiles.prefix(baseOffset) + LogFiles.LOG + " has changed since it was checked");
+    }
+    Path transactions = LogFiles.file(directory, baseOffset, LogFiles.TRANSACTION_INDEX);
+    if (Files.exists(transactions)) {
+      try (TransactionIndex index = TransactionIndex.open(transactions, baseOffset)) {
+        index.truncateTo(end);
+      }
+    }
+    Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.truncate(segment.validBytes);
+      channel.force(true);
+    }
+    // The indexes may point past the new end. The next startup rebuilds them.
+    Files.deleteIfExists(LogFiles.file(directory, baseOffset, LogFiles.OFFSET_INDEX));
+    Files.deleteIfExists(LogFiles.file(directory, baseOffset, LogFiles.TIME_INDEX));
+    done.add(
+        "truncated "
+            + file.getFileName()
+            + " from "
+            + segment.sizeBytes
+            + " to "
+            + segment.validBytes
+            + " bytes");
+  }
+
+  private void deleteIndexes(long baseOffset) throws IOException {
+    for (String kind :
+        List.of(LogFiles.OFFSET_INDEX, LogFiles.TIME_INDEX, LogFiles.TRANSACTION_INDEX)) {
+      Files.deleteIfExists(LogFiles.file(directory, baseOffset, kind));
+    }
+  }
+}

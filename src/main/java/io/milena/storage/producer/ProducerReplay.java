@@ -1,0 +1,75 @@
+package io.milena.storage.producer;
+
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.segment.BatchScanner;
+import io.milena.storage.segment.CompletedTransaction;
+import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentReader;
+import io.milena.storage.segment.TransactionIndex;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+
+/** Updates the producer state from batches that are in the log. */
+public final class ProducerReplay {
+
+  private ProducerReplay() {}
+
+  /** Replays the given segments from the state's end offset on, reading only the batch headers. */
+  public static void replay(Collection<Segment> segments, ProducerStates producers)
+      throws IOException {
+    Segment previous = null;
+    for (Segment segment : segments) {
+      // A segment must be replayed if the next one starts after the state's end offset.
+      if (previous != null && segment.baseOffset() > producers.endOffset()) {
+        replay(previous, producers);
+      }
+      previous = segment;
+    }
+    if (previous != null && previous.sizeBytes() > 0) {
+      replay(previous, producers);
+    }
+  }
+
+  private static void replay(Segment segment, ProducerStates producers) throws IOException {
+    SegmentReader reader =
+        new SegmentReader(segment, segment.sizeBytes(), segment.offsetIndex(), segment.timeIndex());
+    BatchScanner scanner =
+        BatchScanner.headers(
+            segment.channel(), reader.positionOf(producers.endOffset()), segment.sizeBytes());
+    for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
+      if (batch.lastOffset() >= producers.endOffset()) {
+        applyBatch(producers, null, scanner.producerBytes(), 0);
+      }
+    }
+    if (scanner.fault() != null) {
+      throw new CorruptSegmentException(segment, scanner.fault());
+    }
+  }
+
+  /**
+   * Applies one batch to the producer state.
+   *
+   * @param segment the segment that indexes a transaction aborted by this batch, or null if the
+   *     transaction is already indexed
+   */
+  public static void applyBatch(
+      ProducerStates producers, @Nullable Segment segment, ByteBuffer batch, int position)
+      throws IOException {
+    CompletedTransaction completed = producers.update(batch, position);
+    if (completed == null) {
+      return;
+    }
+    if (segment != null && completed.aborted()) {
+      segment.addAborted(
+          new TransactionIndex.Entry(
+              completed.producerId(),
+              completed.firstOffset(),
+              completed.lastOffset(),
+              producers.lastStableOffset(completed)));
+    }
+    producers.complete(completed);
+  }
+}

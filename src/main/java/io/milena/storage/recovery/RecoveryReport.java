@@ -1,0 +1,129 @@
+package io.milena.storage.recovery;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The recovery work that was done when a log was opened.
+ *
+ * @param partition the log's partition
+ * @param segments the number of segments after recovery
+ * @param scannedSegments the number of segments that were validated
+ * @param scannedBytes the number of bytes that were validated
+ * @param truncatedBytes the number of bytes truncated from an incomplete or corrupt tail
+ * @param deletedSegments the number of segments deleted after the truncation point
+ * @param rebuiltIndexes the number of segments whose indexes were missing or corrupt
+ * @param durationNanos how long it took to open the log
+ * @param faults one sentence for each problem that was found and resolved
+ * @param corruptRanges the ranges whose records were written but are lost; the log continues after
+ *     them
+ * @param firstMissingOffset the start of a gap before the end of the log, if its first segments are
+ *     lost or if the end of a segment was never flushed
+ */
+public record RecoveryReport(
+    TopicPartition partition,
+    int segments,
+    int scannedSegments,
+    long scannedBytes,
+    long truncatedBytes,
+    int deletedSegments,
+    int rebuiltIndexes,
+    long durationNanos,
+    List<String> faults,
+    List<CorruptRange> corruptRanges,
+    OptionalLong firstMissingOffset) {
+
+  public RecoveryReport {
+    faults = List.copyOf(faults);
+    corruptRanges = List.copyOf(corruptRanges);
+  }
+
+  /**
+   * A corrupt range of a log file, which every reader rejects.
+   *
+   * @param position the position of its first byte
+   * @param firstOffset the first lost offset
+   * @param nextOffset the first offset after the range
+   * @param fault a description of the corruption
+   */
+  public record CorruptRange(
+      Path file, long position, int sizeBytes, long firstOffset, long nextOffset, String fault) {
+    @Override
+    public String toString() {
+      return file
+          + " is corrupt from byte "
+          + position
+          + " to "
+          + (position + sizeBytes)
+          + ", offsets "
+          + firstOffset
+          + " to "
+          + (nextOffset - 1)
+          + " are lost ("
+          + fault
+          + ")";
+    }
+  }
+
+  /** Returns whether nothing was scanned, truncated or rebuilt. */
+  public boolean untouched() {
+    return scannedSegments == 0
+        && truncatedBytes == 0
+        && deletedSegments == 0
+        && rebuiltIndexes == 0;
+  }
+
+  /** Returns a one-line summary for the node's log. */
+  public String summary() {
+    if (untouched()) {
+      return partition + ": opened " + segments + " segment(s), nothing to recover";
+    }
+    StringBuilder text = new StringBuilder(partition.toString()).append(": recovered in ");
+    text.append(durationNanos / 1_000_000).append(" ms: checked ").append(scannedBytes);
+    text.append(" bytes in ").append(scannedSegments).append(" segment(s)");
+    if (truncatedBytes > 0 || deletedSegments > 0) {
+      text.append(", truncated ").append(truncatedBytes).append(" bytes of an incomplete tail");
+      if (deletedSegments > 0) {
+        text.append(" and deleted ").append(deletedSegments).append(" later segment(s)");
+      }
+    }
+    if (rebuiltIndexes > 0) {
+      text.append(", rebuilt the indexes of ").append(rebuiltIndexes).append(" segment(s)");
+    }
+    if (!faults.isEmpty()) {
+      text.append(" (").append(String.join("; ", faults)).append(')');
+    }
+    return text.toString();
+  }
+
+  /** Collects the statistics while a log is being opened. */
+  public static final class Builder {
+    public int scannedSegments;
+    public long scannedBytes;
+    public boolean foundSyncRequired;
+    public long truncatedBytes;
+    public int deletedSegments;
+    public int rebuiltIndexes;
+    public final List<String> faults = new ArrayList<>();
+    public final List<CorruptRange> corruptRanges = new ArrayList<>();
+    public OptionalLong firstMissingOffset = OptionalLong.empty();
+
+    public RecoveryReport build(TopicPartition partition, int segments, long durationNanos) {
+      return new RecoveryReport(
+          partition,
+          segments,
+          scannedSegments,
+          scannedBytes,
+          truncatedBytes,
+          deletedSegments,
+          rebuiltIndexes,
+          durationNanos,
+          faults,
+          corruptRanges,
+          firstMissingOffset);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.milena.storage.scrub;
+
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentIndex;
+import io.milena.storage.segment.SegmentReader;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the offset index and the time index of a sealed segment, which have no checksums, with
+ * the segment's batches. It checks only what lookups rely on, because the choice of entries depends
+ * on {@code index.interval.bytes} at the time of writing.
+ */
+final class IndexCheck {
+
+  private final Segment segment;
+  private final SegmentIndex offsets;
+  private final SegmentIndex times;
+
+  // The numbers of entries that have matched a batch. A wrong entry is never passed.
+  private int matchedOffsets;
+  private int matchedTimes;
+
+  private long maxTimestamp = Long.MIN_VALUE;
+
+  IndexCheck(SegmentReader reader) {
+    this.segment = reader.segment();
+    this.offsets = reader.offsets();
+    this.times = reader.times();
+  }
+
+  /** Checks the next batch of the segment, which is valid and starts at the given position. */
+  void onBatch(BatchHeader batch, int position) {
+    long first = batch.baseOffset() - segment.baseOffset();
+    long last = batch.lastOffset() - segment.baseOffset();
+    maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
+    if (matchedOffsets < offsets.count()
+        && offsets.position(matchedOffsets) == position
+        && offsets.relativeOffset(matchedOffsets) >= first) {
+      matchedOffsets++;
+    }
+    if (matchedTimes < times.count()
+        && times.relativeOffset(matchedTimes) >= first
+        && times.relativeOffset(matchedTimes) <= last
+        && times.timestamp(matchedTimes) == maxTimestamp) {
+      matchedTimes++;
+    }
+  }
+
+  /** Returns the problem with the indexes, or null. All batches must have been checked. */
+  @Nullable String fault() throws IOException {
+    if (segment.hasCorruptIndexFile()) {
+      return "an index file is missing or out of order";
+    }
+    if (matchedOffsets < offsets.count()) {
+      return "entry " + matchedOffsets + " of the offset index matches no batch";
+    }
+    if (matchedTimes < times.count()) {
+      return "entry " + matchedTimes + " of the time index matches no batch";
+    }
+    boolean isComplete =
+        maxTimestamp < 0 || (matchedTimes > 0 && times.timestamp(matchedTimes - 1) == maxTimestamp);
+    return isComplete ? null : "the time index lacks the largest timestamp";
+  }
+}

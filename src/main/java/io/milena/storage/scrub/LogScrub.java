@@ -1,0 +1,153 @@
+package io.milena.storage.scrub;
+
+import io.milena.storage.CleanableLog;
+import io.milena.storage.SegmentSnapshot;
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.compaction.CompactionThrottle;
+import io.milena.storage.segment.RepairOutcome;
+import java.io.IOException;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+
+/**
+ * Verifies parts of an open log and repairs the corruption that it finds. The methods block on the
+ * disk, on the log's owner and on other replicas. Several instances may work on a log at once.
+ */
+public final class LogScrub {
+
+  /** The throttle is consulted once per this many bytes. */
+  private static final int PACED_BYTES = 1 << 20;
+
+  private final CleanableLog.Owner owner;
+  private final RepairSources sources;
+  private final BiConsumer<Corruption, RepairOutcome> listener;
+
+  /** Whether this is part of an {@link OfflineRepair}. */
+  private final boolean isOffline;
+
+  /**
+   * Creates an instance.
+   *
+   * @param listener is notified of each corruption, and of the attempt to repair it
+   */
+  public LogScrub(
+      CleanableLog.Owner owner,
+      RepairSources sources,
+      BiConsumer<Corruption, RepairOutcome> listener) {
+    this(owner, sources, listener, false);
+  }
+
+  LogScrub(
+      CleanableLog.Owner owner,
+      RepairSources sources,
+      BiConsumer<Corruption, RepairOutcome> listener,
+      boolean isOffline) {
+    this.owner = owner;
+    this.sources = sources;
+    this.listener = listener;
+    this.isOffline = isOffline;
+  }
+
+  /** Takes a snapshot of a log's segments on its owner thread. */
+  public static SegmentSnapshot snapshot(CleanableLog.Owner owner)
+      throws IOException, InterruptedException {
+    SegmentSnapshot[] taken = new SegmentSnapshot[1];
+    owner.run(log -> taken[0] = new SegmentSnapshot(log));
+    return taken[0];
+  }
+
+  /**
+   * Verifies and repairs the batches that a reader of an offset depends on: the batch with that
+   * offset, and those that lead to it from the preceding index entry.
+   *
+   * @return the outcome for the last corruption among them
+   */
+  public RepairOutcome repairAt(long offset) throws IOException, InterruptedException {
+    SegmentSnapshot log = snapshot(owner);
+    RepairOutcome outcome = RepairOutcome.VALID;
+    for (int index = log.indexOf(offset); ; index++) {
+      try (SegmentVerifier verifier = SegmentVerifier.cached(log, index)) {
+        verifier.seek(offset);
+        SegmentRepair repair = new SegmentRepair(log, index, owner, sources, listener, isOffline);
+        BatchHeader batch;
+        do {
+          batch = repair.nextBatch(verifier, 0, offset);
+        } while (batch != null && batch.lastOffset() < offset);
+        outcome = repair.outcome() == RepairOutcome.VALID ? outcome : repair.outcome();
+        // Compaction may have removed the offset, in which case readers continue in the next file.
+        if (batch != null || outcome != RepairOutcome.VALID || log.isActive(index)) {
+          return outcome;
+        }
+      }
+    }
+  }
+
+  /**
+   * Verifies and repairs the segment that contains an offset, including its indexes.
+   *
+   * @param pace receives the number of bytes read; if it returns false, the rest is left out
+   * @return the base offset of the next segment, or empty if this was the active segment. If the
+   *     log has changed so that a fault may be only apparent, the given offset is returned instead.
+   * @throws UnreadableSegmentException if the segment's files cannot be read
+   * @throws IOException if the log is no longer available
+   */
+  public OptionalLong verifySegment(long offset, CompactionThrottle pace)
+      throws IOException, InterruptedException {
+    SegmentSnapshot log = snapshot(owner);
+    long logStartOffset = log.view().logStartOffset();
+    int index = log.indexOf(Math.max(offset, logStartOffset));
+    OptionalLong next =
+        log.isActive(index) ? OptionalLong.empty() : OptionalLong.of(log.endOffset(index));
+    SegmentRepair repair = new SegmentRepair(log, index, owner, sources, listener, isOffline);
+    try (SegmentVerifier verifier = SegmentVerifier.uncached(log, index)) {
+      TransactionIndexCheck transactions =
+          new TransactionIndexCheck(log.segment(index), log.view(), log.endOffset(index));
+      IndexCheck indexes = new IndexCheck(log.reader(index));
+      if (verifyBatches(verifier, repair, indexes, transactions, logStartOffset, pace)) {
+        // The indexes of the active segment are incomplete. They are checked once it is sealed.
+        String indexFault = log.isActive(index) ? null : indexes.fault();
+        if (indexFault != null) {
+          repair.rebuildIndexes(indexFault);
+        }
+        String transactionFault = transactions.fault();
+        if (transactionFault != null) {
+          repair.rebuildTransactionIndex(transactionFault);
+        }
+      } else if (repair.outcome() == RepairOutcome.POSTPONED && !repair.isCurrent()) {
+        return OptionalLong.of(offset);
+      }
+    } catch (IOException failure) {
+      if (repair.isCurrent()) {
+        throw new UnreadableSegmentException(log.segment(index).file(), next, failure);
+      }
+      return OptionalLong.of(offset);
+    }
+    return next;
+  }
+
+  /** Returns whether every batch of the segment was valid, or has been repaired. */
+  private static boolean verifyBatches(
+      SegmentVerifier verifier,
+      SegmentRepair repair,
+      IndexCheck indexes,
+      TransactionIndexCheck transactions,
+      long logStartOffset,
+      CompactionThrottle pace)
+      throws IOException, InterruptedException {
+    int pacedTo = 0;
+    for (BatchHeader batch = repair.nextBatch(verifier, logStartOffset, Long.MAX_VALUE);
+        batch != null;
+        batch = repair.nextBatch(verifier, logStartOffset, Long.MAX_VALUE)) {
+      int position = verifier.position() - batch.sizeBytes();
+      indexes.onBatch(batch, position);
+      transactions.onBatch(batch, position);
+      if (verifier.position() - pacedTo >= PACED_BYTES) {
+        if (!pace.proceed(verifier.position() - pacedTo)) {
+          return false;
+        }
+        pacedTo = verifier.position();
+      }
+    }
+    return pace.proceed(verifier.position() - pacedTo) && repair.isComplete();
+  }
+}

@@ -1,0 +1,146 @@
+package io.milena.storage.scrub;
+
+import io.milena.storage.PartitionLog;
+import io.milena.storage.SegmentSnapshot;
+import io.milena.storage.recovery.RecoveryReport.CorruptRange;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.RepairOutcome;
+import java.io.IOException;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Repairs the corrupt ranges that recovery has found, or decides whether a log that has lost
+ * segment files may be copied again, before the log is put into service.
+ *
+ * <p>Recovery has built the producer state and the indexes without these ranges. The log must
+ * therefore be discarded and opened again afterwards, which scans the repaired segments again. In
+ * return, transactional batches can be restored too. One thread at a time may use an instance, and
+ * other threads may read the log only through {@link #snapshot}.
+ */
+public final class OfflineRepair {
+
+  private final PartitionLog log;
+  private final SegmentSnapshot snapshot;
+  private final List<CorruptRange> ranges;
+
+  /** The offset from which the whole log must be copied again, or empty to repair the ranges. */
+  private final OptionalLong recopyOffset;
+
+  private @Nullable LogFailedException failure;
+
+  private OfflineRepair(PartitionLog log, List<CorruptRange> ranges, OptionalLong recopyOffset) {
+    this.log = log;
+    this.snapshot = new SegmentSnapshot(log);
+    this.ranges = ranges;
+    this.recopyOffset = recopyOffset;
+  }
+
+  /**
+   * Prepares the repair of corrupt ranges.
+   *
+   * @param ranges the ranges to repair, in offset order; must not be empty
+   * @throws LogFailedException if the log cannot be marked for a rescan
+   */
+  public static OfflineRepair ofRanges(PartitionLog log, List<CorruptRange> ranges) {
+    requireRescan(log, ranges.getFirst());
+    return new OfflineRepair(log, ranges, OptionalLong.empty());
+  }
+
+  /**
+   * Prepares the repair of a log that has lost segment files, and must be copied again in full.
+   *
+   * @param firstLostOffset the first offset that may be lost; at most the log start offset
+   */
+  public static OfflineRepair ofMissingFiles(PartitionLog log, long firstLostOffset) {
+    return new OfflineRepair(log, List.of(), OptionalLong.of(firstLostOffset));
+  }
+
+  /**
+   * Makes recovery scan a corrupt range and everything after it when the log is next opened, even
+   * if the node crashes first.
+   *
+   * @throws LogFailedException if the marker file cannot be written
+   */
+  public static void requireRescan(PartitionLog log, CorruptRange range) {
+    try {
+      LogFiles.requireRescan(
+          log.directory(), LogFiles.offsetOf(range.file().getFileName().toString()));
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory(), "marking a segment for a rescan", e);
+    }
+  }
+
+  /**
+   * Overwrites the ranges for which another replica has the batches, or has another replica verify
+   * its log. Blocks on the disk and on the other replicas.
+   *
+   * @param listener is notified of each corruption, and of the attempt to repair it
+   * @return an {@linkplain RepairOutcome#isUnresolved unresolved} outcome if the log must stay
+   *     offline, and the attempt should be repeated. A corrupt range that no replica can provide is
+   *     no reason for that, because readers cannot skip it.
+   * @throws LogFailedException if the log cannot be read or written
+   */
+  public RepairOutcome attempt(
+      RepairSources sources, BiConsumer<Corruption, RepairOutcome> listener)
+      throws InterruptedException {
+    try {
+      return recopyOffset.isPresent()
+          ? new SegmentRepair(snapshot, 0, this::run, sources, listener, true)
+              .recopyLog(recopyOffset.getAsLong())
+          : repairRanges(new LogScrub(this::run, sources, listener, true));
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory(), "repairing it", e);
+    }
+  }
+
+  private RepairOutcome repairRanges(LogScrub scrub) throws IOException, InterruptedException {
+    for (CorruptRange range : ranges) {
+      RepairOutcome outcome = scrub.repairAt(range.nextOffset() - 1);
+      if (outcome == RepairOutcome.RECOPYING) {
+        return outcome;
+      }
+      if (failure != null) {
+        throw failure;
+      }
+      if (outcome == RepairOutcome.POSTPONED) {
+        return outcome;
+      }
+    }
+    return RepairOutcome.REPAIRED;
+  }
+
+  /**
+   * Returns the segments of the log, from which other replicas can repair their own corruption in
+   * the meantime. Any thread may read them.
+   */
+  public SegmentSnapshot snapshot() {
+    return snapshot;
+  }
+
+  /** Returns whether segment files are missing, and no replica has been verified as a source. */
+  public boolean lacksSource() {
+    return recopyOffset.isPresent() && failure == null;
+  }
+
+  /**
+   * Returns the offset at which the log must be truncated, or {@code Long.MAX_VALUE} if there is
+   * none. The leader has verified its copy of everything from that offset on.
+   */
+  public long truncationOffset() {
+    return failure == null ? Long.MAX_VALUE : failure.firstLostOffset();
+  }
+
+  private void run(Consumer<PartitionLog> change) throws IOException {
+    try {
+      change.accept(log);
+    } catch (LogFailedException e) {
+      failure = e;
+      throw new IOException(e);
+    }
+  }
+}

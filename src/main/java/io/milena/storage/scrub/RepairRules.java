@@ -1,0 +1,124 @@
+package io.milena.storage.scrub;
+
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.batch.BatchLayout;
+import java.nio.ByteBuffer;
+import java.util.function.LongToIntFunction;
+
+/**
+ * Decides which batches of another replica may overwrite a corrupt range. A batch qualifies only if
+ * it is the one that was stored there, so a repair changes no file position, index entry or
+ * producer state. The rules use no I/O.
+ *
+ * <p>Two replicas that have a batch with the same offset and leader epoch have the same batch
+ * (KIP-101), unless compaction has rewritten it on one of them. Replicas compact independently, and
+ * mixing their results could restore a deleted key. Where either may have compacted, a batch must
+ * therefore also match the checksum of the corrupt batch.
+ */
+final class RepairRules {
+
+  private static final int TRANSACTION_FLAGS =
+      BatchLayout.TRANSACTIONAL_FLAG | BatchLayout.CONTROL_FLAG;
+
+  private RepairRules() {}
+
+  /**
+   * Returns how many of the offered bytes may be written at the start of a corrupt range.
+   *
+   * @param stored the start of the corrupt range: as many bytes as are offered, or all of them
+   * @param epochAt returns the leader epoch of an offset in the local log, or -1 if it is unknown
+   * @return the size of a whole number of batches, which may be 0
+   */
+  static int replaceableBytes(
+      Corruption corruption, ByteBuffer stored, VerifiedBatches offer, LongToIntFunction epochAt) {
+    int bytes = matchingBytes(corruption, stored, offer, epochAt, true);
+    return bytes > 0
+            && hidesProducerState(corruption, stored, BatchHeader.read(offer.bytes().slice(), 0))
+        ? 0
+        : bytes;
+  }
+
+  /**
+   * Like {@link #replaceableBytes}, for a log that has just been recovered and will be scanned
+   * again, which rebuilds its producer state.
+   *
+   * <p>If the epoch history was lost, recovery has guessed the leader epoch of the range. Only the
+   * valid batch after the range can confirm the guess: the leader that wrote it also wrote every
+   * earlier batch of its epoch. Without that confirmation, a batch must match the checksum.
+   */
+  static int replaceableBytesAfterRecovery(
+      Corruption corruption,
+      ByteBuffer stored,
+      VerifiedBatches offer,
+      LongToIntFunction epochAt,
+      int segmentBytes) {
+    boolean isEpochCertain =
+        corruption.endPosition() < segmentBytes
+            && epochAt.applyAsInt(corruption.firstOffset())
+                == epochAt.applyAsInt(corruption.nextOffset());
+    return matchingBytes(corruption, stored, offer, epochAt, isEpochCertain);
+  }
+
+  private static int matchingBytes(
+      Corruption corruption,
+      ByteBuffer stored,
+      VerifiedBatches offer,
+      LongToIntFunction epochAt,
+      boolean isEpochCertain) {
+    ByteBuffer offered = offer.bytes().slice().limit(stored.limit());
+    boolean isUnchanged =
+        corruption.isOffsetCertain() && offer.compactedOffset() <= corruption.firstOffset();
+    int position = 0;
+    long offset = corruption.firstOffset();
+    while (isValidBatch(offered, position)) {
+      BatchHeader batch = BatchHeader.read(offered, position);
+      int epoch = epochAt.applyAsInt(batch.lastOffset());
+      if (batch.baseOffset() != offset
+          || batch.nextOffset() > corruption.nextOffset()
+          || (epoch >= 0 && epoch != batch.leaderEpoch())) {
+        break;
+      }
+      if (!isUnchanged || !isEpochCertain || epoch < 0) {
+        return position == 0 && hasSameChecksum(stored, batch) ? batch.sizeBytes() : position;
+      }
+      position += batch.sizeBytes();
+      offset = batch.nextOffset();
+    }
+    return position;
+  }
+
+  /** Verifies a batch again, because it may have been corrupted on its way here. */
+  private static boolean isValidBatch(ByteBuffer bytes, int position) {
+    if (bytes.limit() - position < BatchLayout.HEADER_BYTES) {
+      return false;
+    }
+    int size = BatchLayout.sizeBytes(bytes, position);
+    return size >= BatchLayout.HEADER_BYTES
+        && size <= bytes.limit() - position
+        && BatchLayout.magic(bytes, position) == BatchLayout.CURRENT_MAGIC
+        && BatchLayout.computedCrc(bytes, position, size) == BatchLayout.storedCrc(bytes, position);
+  }
+
+  /** Either the checksum field of the corrupt batch is intact, or the bytes that it covers are. */
+  private static boolean hasSameChecksum(ByteBuffer stored, BatchHeader batch) {
+    return BatchLayout.storedCrc(stored, 0) == batch.crc()
+        || BatchLayout.computedCrc(stored, 0, batch.sizeBytes()) == batch.crc();
+  }
+
+  /**
+   * Returns whether the range may be a placeholder that recovery wrote over transactional batches.
+   * Recovery built the producer state and the transaction index without those batches, so restoring
+   * only their bytes could expose aborted records.
+   */
+  private static boolean hidesProducerState(
+      Corruption corruption, ByteBuffer stored, BatchHeader first) {
+    boolean mayBePlaceholder =
+        BatchLayout.baseOffset(stored, 0) == corruption.firstOffset()
+            && BatchLayout.sizeBytes(stored, 0) == corruption.sizeBytes()
+            && (BatchLayout.attributes(stored, 0) & TRANSACTION_FLAGS) == 0
+            && BatchLayout.computedCrc(stored, 0, first.sizeBytes()) != first.crc();
+    return mayBePlaceholder
+        && (first.sizeBytes() != corruption.sizeBytes()
+            || (first.attributes() & TRANSACTION_FLAGS) != 0);
+  }
+}

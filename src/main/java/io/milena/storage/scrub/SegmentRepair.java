@@ -1,0 +1,339 @@
+package io.milena.storage.scrub;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.storage.CleanableLog;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.SegmentSnapshot;
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.scrub.RepairSources.Source;
+import io.milena.storage.segment.ForceFailedException;
+import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.RepairOutcome;
+import io.milena.storage.segment.Segment;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Repairs the corruption in one segment, without discarding a batch that no other replica has.
+ *
+ * <ol>
+ *   <li>If another replica has the batches that were stored in the corrupt range, they are written
+ *       over it ({@link RepairRules}). The replica stays in service. A crash during the write
+ *       leaves a part of the range corrupt, which is found and repaired again.
+ *   <li>Otherwise, if another replica verifies everything that this one would copy from it, the log
+ *       is failed. The replica then goes offline, truncates its log and catches up.
+ *   <li>Otherwise the log is left as it is.
+ * </ol>
+ */
+final class SegmentRepair {
+
+  private final SegmentSnapshot log;
+  private final int index;
+  private final Segment segment;
+  private final CleanableLog.Owner owner;
+  private final RepairSources sources;
+  private final BiConsumer<Corruption, RepairOutcome> listener;
+
+  /** Whether this is part of an {@link OfflineRepair}. */
+  private final boolean isOffline;
+
+  private RepairOutcome outcome = RepairOutcome.VALID;
+  private boolean isComplete = true;
+
+  /** The position that was overwritten last. If it is still corrupt, the disk lost the write. */
+  private int overwritten = -1;
+
+  /**
+   * The {@link Segment#overwrites} that the verifier has seen. If there are more, a concurrent
+   * repair may already have restored and reported the range that the verifier has found corrupt.
+   */
+  private int seenOverwrites;
+
+  SegmentRepair(
+      SegmentSnapshot log,
+      int index,
+      CleanableLog.Owner owner,
+      RepairSources sources,
+      BiConsumer<Corruption, RepairOutcome> listener,
+      boolean isOffline) {
+    this.log = log;
+    this.index = index;
+    this.segment = log.segment(index);
+    this.owner = owner;
+    this.sources = sources;
+    this.listener = listener;
+    this.isOffline = isOffline;
+    this.seenOverwrites = segment.overwrites();
+  }
+
+  /** Returns the outcome for the last corruption that was found. */
+  RepairOutcome outcome() {
+    return outcome;
+  }
+
+  /** Returns whether {@link #nextBatch} has left out no batch. */
+  boolean isComplete() {
+    return isComplete;
+  }
+
+  /**
+   * Returns the next valid batch, after repairing or skipping any corruption before it.
+   *
+   * @param firstOffset the first offset of interest; corruption that ends before it is ignored
+   * @param lastOffset the last offset of interest; no corruption that extends past it is skipped
+   * @return null at the end of the segment, or if there is no point in continuing
+   */
+  @Nullable BatchHeader nextBatch(SegmentVerifier verifier, long firstOffset, long lastOffset)
+      throws IOException, InterruptedException {
+    while (true) {
+      BatchHeader batch = verifier.next();
+      Corruption corruption = verifier.corruption();
+      if (corruption == null) {
+        return batch;
+      }
+      if (!isCurrent()) {
+        // A concurrent truncation looks like corruption.
+        outcome = RepairOutcome.POSTPONED;
+        isComplete = false;
+        return null;
+      }
+      if (corruption.nextOffset() > firstOffset) {
+        RepairOutcome attempted = repair(corruption);
+        if (attempted.isUnresolved() && segment.overwrites() != seenOverwrites) {
+          seenOverwrites = segment.overwrites();
+          verifier.reread();
+          continue;
+        }
+        outcome = attempted;
+        // Only a copy of another log can fill a gap, and that log must have the whole gap.
+        if (corruption.sizeBytes() == 0
+            && outcome == RepairOutcome.UNREPAIRABLE
+            && !segment.precedesPermanentGap()
+            && sources.allLack(corruption.nextOffset() - 1)) {
+          segment.markPermanentGap();
+        }
+        listener.accept(corruption, outcome);
+        if (outcome == RepairOutcome.REPAIRED) {
+          verifier.reread();
+          continue;
+        }
+      }
+      isComplete = false;
+      if (outcome == RepairOutcome.RECOPYING || corruption.nextOffset() > lastOffset) {
+        return null;
+      }
+      verifier.skip(corruption);
+    }
+  }
+
+  /** Rebuilds the offset index and the time index of a sealed segment whose batches are valid. */
+  void rebuildIndexes(String fault) throws IOException, InterruptedException {
+    Segment reindexed = segment.reindexed(log.indexIntervalBytes());
+    if (writeIfCurrent(() -> segment.replaceIndexes(reindexed))) {
+      listener.accept(
+          inIndex("the indexes of %s (%s)".formatted(segment.file(), fault)),
+          RepairOutcome.REPAIRED);
+    }
+  }
+
+  /**
+   * Marks the segment for a rescan, which rebuilds its indexes when the log is next opened, and
+   * reopens the log now if another replica can take over.
+   */
+  void rebuildTransactionIndex(String fault) throws IOException, InterruptedException {
+    if (!isCurrent()) {
+      return;
+    }
+    LogFiles.requireRescan(requireNonNull(segment.file().getParent()), segment.baseOffset());
+    Corruption corruption =
+        inIndex(
+            "the transaction index of %s (%s), which is rebuilt when the log is next opened"
+                .formatted(segment.file(), fault));
+    listener.accept(corruption, repair(corruption));
+  }
+
+  /**
+   * Fails a log that has lost segment files, if another replica verifies its own log from the first
+   * offset that may be lost. The segment must be the first one.
+   */
+  RepairOutcome recopyLog(long firstLostOffset) throws IOException, InterruptedException {
+    Corruption corruption =
+        new Corruption(
+            0,
+            0,
+            firstLostOffset,
+            log.view().logEndOffset(),
+            false,
+            false,
+            "a segment file is missing in " + segment.file().getParent());
+    outcome = repair(corruption);
+    listener.accept(corruption, outcome);
+    return outcome;
+  }
+
+  private Corruption inIndex(String description) {
+    return new Corruption(
+        0, 0, segment.baseOffset(), log.endOffset(index), false, true, description);
+  }
+
+  private RepairOutcome repair(Corruption corruption) throws IOException, InterruptedException {
+    boolean isPostponed = false;
+    Map<Source, VerifiedBatches> candidates = new LinkedHashMap<>();
+    for (Source source : sources.list()) {
+      VerifiedBatches offer = request(source, corruption.firstOffset(), true);
+      if (offer == null) {
+        isPostponed |= source.isInSync();
+        continue;
+      }
+      ByteBuffer replacement = replacement(corruption, offer);
+      if (replacement.hasRemaining()) {
+        return overwrite(corruption.position(), replacement);
+      }
+      // The offer for a missing file may begin with corrupt records that have since been deleted.
+      if (source.allowsRecopy() && (corruption.sizeBytes() == 0 || !offer.corrupt())) {
+        candidates.put(source, offer);
+      }
+    }
+    for (Map.Entry<Source, VerifiedBatches> candidate : candidates.entrySet()) {
+      RepairOutcome recopied = recopy(candidate.getKey(), candidate.getValue(), corruption);
+      if (recopied == RepairOutcome.RECOPYING) {
+        return recopied;
+      }
+      isPostponed |= recopied == RepairOutcome.POSTPONED;
+    }
+    return isPostponed ? RepairOutcome.POSTPONED : RepairOutcome.UNREPAIRABLE;
+  }
+
+  /** Returns null if the other replica is unavailable. */
+  private @Nullable VerifiedBatches request(Source source, long offset, boolean withBytes) {
+    try {
+      return sources.read(source.nodeId(), offset, withBytes);
+    } catch (IOException unavailable) {
+      return null;
+    }
+  }
+
+  private ByteBuffer replacement(Corruption corruption, VerifiedBatches offer) throws IOException {
+    int bytes =
+        corruption.position() == overwritten
+            ? 0
+            : Math.min(corruption.sizeBytes(), offer.bytes().remaining());
+    ByteBuffer stored = SegmentVerifier.storedBytes(segment, corruption.position(), bytes);
+    int replaceable =
+        isOffline
+            ? RepairRules.replaceableBytesAfterRecovery(
+                corruption, stored, offer, log.view()::epochAt, segment.sizeBytes())
+            : RepairRules.replaceableBytes(corruption, stored, offer, log.view()::epochAt);
+    return offer.bytes().slice().limit(replaceable);
+  }
+
+  /** Writes on the owner thread, so that no truncation can intervene, and flushes on this one. */
+  private RepairOutcome overwrite(int position, ByteBuffer batches)
+      throws IOException, InterruptedException {
+    boolean[] isWritten = new boolean[1];
+    writeIfCurrent(() -> {
+      if (segment.overwrites() == seenOverwrites) {
+        segment.overwrite(position, batches);
+        isWritten[0] = true;
+      }
+    });
+    if (!isWritten[0]) {
+      return RepairOutcome.POSTPONED;
+    }
+    seenOverwrites++;
+    overwritten = position;
+    try {
+      segment.channel().force(false);
+    } catch (IOException e) {
+      // The kernel reports a write-back error only once, and it may concern appended records too.
+      ifCurrent(owned -> {
+        throw LogFailedException.of(
+            owned.directory(), "flushing", ForceFailedException.of(segment.file(), e));
+      });
+      return RepairOutcome.POSTPONED;
+    }
+    return RepairOutcome.REPAIRED;
+  }
+
+  /** Fails the log if the source has a valid copy of everything that the log would lose. */
+  private RepairOutcome recopy(Source source, VerifiedBatches offer, Corruption corruption)
+      throws InterruptedException {
+    // Recovery truncates at the first corruption in the segments that it scans, and a compacted
+    // log may have to be copied from its start.
+    long scanned = log.segment(Math.min(index, log.indexOf(log.recoveryPoint()))).baseOffset();
+    long offset =
+        log.isCompacted() || offer.compactedOffset() > 0
+            ? 0
+            : Math.min(scanned, corruption.firstOffset());
+    while (offset < offer.logEndOffset()) {
+      VerifiedBatches verified = request(source, offset, false);
+      if (verified != null && verified.corrupt()) {
+        return RepairOutcome.UNREPAIRABLE;
+      }
+      if (verified == null || verified.nextOffset() <= offset) {
+        return RepairOutcome.POSTPONED;
+      }
+      offset = verified.nextOffset();
+    }
+    // The rescan alone rebuilds an index, so no records need to be copied for that.
+    long firstLostOffset = corruption.isInIndex() ? Long.MAX_VALUE : corruption.firstOffset();
+    boolean[] isFailed = new boolean[1];
+    ifCurrent(owned -> {
+      if (sources.list().contains(source)) {
+        isFailed[0] = true;
+        throw LogFailedException.lostRecords(
+            owned.directory(), corruption.description(), firstLostOffset);
+      }
+    });
+    return isFailed[0] ? RepairOutcome.RECOPYING : RepairOutcome.POSTPONED;
+  }
+
+  /** Returns whether the segment is still part of an open log, and has not been truncated. */
+  boolean isCurrent() throws InterruptedException {
+    return ifCurrent(_ -> {});
+  }
+
+  private interface Write {
+    void run() throws IOException;
+  }
+
+  /** Like {@link #ifCurrent}, but a failed write does not take the replica offline. */
+  private boolean writeIfCurrent(Write write) throws IOException, InterruptedException {
+    IOException[] failure = new IOException[1];
+    boolean isWritten =
+        ifCurrent(_ -> {
+          try {
+            write.run();
+          } catch (IOException e) {
+            failure[0] = e; // The data was corrupt already, so the replica can stay in service.
+          }
+        });
+    if (failure[0] != null) {
+      throw failure[0];
+    }
+    return isWritten;
+  }
+
+  /** Runs a change on the owner thread if the segment is current. Returns whether it completed. */
+  private boolean ifCurrent(Consumer<PartitionLog> change) throws InterruptedException {
+    boolean[] isDone = new boolean[1];
+    try {
+      owner.run(owned -> {
+        if (log.isCurrent(owned, index)) {
+          change.accept(owned);
+          isDone[0] = true;
+        }
+      });
+    } catch (IOException closedOrFailed) {
+      return false;
+    }
+    return isDone[0];
+  }
+}

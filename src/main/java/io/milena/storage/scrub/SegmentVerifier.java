@@ -1,0 +1,250 @@
+package io.milena.storage.scrub;
+
+import io.milena.storage.SegmentSnapshot;
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.BatchScanner;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentIndex;
+import io.milena.storage.segment.SegmentReader;
+import io.milena.storage.segment.UncachedFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Verifies the batches of a segment in order. The checksum does not cover a batch's base offset and
+ * leader epoch, so these are compared with the preceding batch and with the log's epoch history.
+ */
+final class SegmentVerifier implements Closeable {
+
+  private static final int BUFFER_BYTES = 128 * 1024;
+
+  private final SegmentSnapshot log;
+  private final int index;
+  private final LogView view;
+  private final Segment segment;
+  private final SegmentIndex offsets;
+  private final int sizeBytes;
+  private final long endOffset;
+  private final @Nullable UncachedFile uncached;
+  private final ByteBuffer buffer;
+
+  private @Nullable BatchScanner scanner;
+  private @Nullable Corruption corruption;
+  private int position;
+
+  /** The offset after the preceding batch. */
+  private long nextOffset;
+
+  /** The position of the first batch after a skipped range, whose offset nothing confirms. */
+  private int resumedAt = -1;
+
+  private boolean isOffsetConfirmed = true;
+
+  private SegmentVerifier(
+      SegmentSnapshot log, int index, SegmentReader reader, @Nullable UncachedFile uncached) {
+    this.log = log;
+    this.index = index;
+    this.view = log.view();
+    this.segment = reader.segment();
+    this.offsets = reader.offsets();
+    this.sizeBytes = reader.sizeBytes();
+    this.endOffset = log.endOffset(index);
+    this.uncached = uncached;
+    this.buffer =
+        ByteBuffer.allocate(Math.clamp(sizeBytes, BatchLayout.HEADER_BYTES, BUFFER_BYTES));
+    this.nextOffset = segment.baseOffset();
+  }
+
+  /** Returns a verifier that reads through the page cache, as clients do. */
+  static SegmentVerifier cached(SegmentSnapshot log, int index) throws IOException {
+    return new SegmentVerifier(log, index, log.reader(index), null);
+  }
+
+  /**
+   * Returns a verifier that bypasses the page cache if possible. It does not for the active
+   * segment, because a direct read would write back the dirty pages and delay appends.
+   */
+  static SegmentVerifier uncached(SegmentSnapshot log, int index) throws IOException {
+    SegmentReader reader = log.reader(index);
+    return new SegmentVerifier(
+        log, index, reader, log.isActive(index) ? null : UncachedFile.open(reader.segment()));
+  }
+
+  /** Moves to the last valid, indexed batch that ends before an offset, if there is one. */
+  void seek(long offset) throws IOException {
+    for (int entry = offsets.floorByOffset(offset - 1 - segment.baseOffset());
+        entry >= 0;
+        entry--) {
+      BatchHeader batch = indexedBatch(entry);
+      if (batch != null) {
+        position = offsets.position(entry);
+        nextOffset = batch.baseOffset();
+        reread();
+        return;
+      }
+    }
+  }
+
+  /** Returns the next batch, or null at the end of the segment or at a {@link #corruption}. */
+  @Nullable BatchHeader next() throws IOException {
+    if (position >= sizeBytes) {
+      if (log.isMissingRecordsAfter(index, nextOffset)) {
+        corruption = corruption("offsets up to " + (endOffset - 1) + " are missing", false);
+      }
+      return null;
+    }
+    BatchScanner batches = scanner();
+    BatchHeader batch = batches.next();
+    String fault = batch == null ? batches.fault() : headerFault(batch);
+    if (batch == null || fault != null) {
+      corruption = corruption(String.valueOf(fault), hasValidChecksum(position));
+      return null;
+    }
+    isOffsetConfirmed = position != resumedAt;
+    position += batch.sizeBytes();
+    nextOffset = batch.nextOffset();
+    return batch;
+  }
+
+  /** Returns the position after the batch that {@link #next} returned last. */
+  int position() {
+    return position;
+  }
+
+  /** Returns the corruption at which {@link #next} has stopped, or null if there is none. */
+  @Nullable Corruption corruption() {
+    return corruption;
+  }
+
+  /** Discards buffered bytes, so that {@link #next} sees the result of a repair. */
+  void reread() {
+    scanner = null;
+    corruption = null;
+  }
+
+  /** Continues after a corrupt range. */
+  void skip(Corruption skipped) {
+    position = skipped.endPosition();
+    nextOffset = skipped.nextOffset();
+    resumedAt = position;
+    isOffsetConfirmed = false;
+    reread();
+  }
+
+  private BatchScanner scanner() {
+    BatchScanner present = scanner;
+    if (present == null) {
+      present =
+          uncached != null
+              ? uncached.scanner(position, sizeBytes)
+              : BatchScanner.verifying(segment.channel(), position, sizeBytes, buffer);
+      scanner = present;
+    }
+    return present;
+  }
+
+  private boolean mayBeCompacted() {
+    return nextOffset < view.compaction().compactedOffset();
+  }
+
+  private @Nullable String headerFault(BatchHeader batch) {
+    if (!isPlausible(batch.baseOffset()) || batch.nextOffset() > endOffset) {
+      return "the batch at byte %d has base offset %d, but %d was expected"
+          .formatted(position, batch.baseOffset(), nextOffset);
+    }
+    int epoch = view.epochAt(batch.lastOffset());
+    return epoch < 0 || epoch == batch.leaderEpoch()
+        ? null
+        : "the batch at byte %d has leader epoch %d, but %d was expected"
+            .formatted(position, batch.leaderEpoch(), epoch);
+  }
+
+  private boolean isPlausible(long baseOffset) {
+    return baseOffset == nextOffset
+        || (baseOffset > nextOffset
+            && baseOffset <= view.compaction().compactedOffset()
+            && baseOffset < endOffset);
+  }
+
+  /**
+   * Describes the corruption at the current position.
+   *
+   * @param hasValidChecksum whether the batch there has intact records, which only the same records
+   *     may replace
+   */
+  private Corruption corruption(String fault, boolean hasValidChecksum) throws IOException {
+    long firstOffset = nextOffset;
+    int end = sizeBytes;
+    if (sizeBytes - position >= BatchLayout.HEADER_BYTES) {
+      ByteBuffer header = storedBytes(segment, position, BatchLayout.HEADER_BYTES);
+      long storedOffset = BatchLayout.baseOffset(header, 0);
+      firstOffset = isPlausible(storedOffset) ? storedOffset : nextOffset;
+      end = nextValidPosition(BatchLayout.sizeBytes(header, 0));
+    }
+    BatchHeader following = validBatch(end);
+    return new Corruption(
+        position,
+        end,
+        firstOffset,
+        following == null ? endOffset : following.baseOffset(),
+        isOffsetConfirmed && !mayBeCompacted() && !hasValidChecksum,
+        false,
+        segment.file() + ": " + fault);
+  }
+
+  /** Reads a corrupt range. Bytes that are missing because the file is too short are zero. */
+  static ByteBuffer storedBytes(Segment segment, int position, int bytes) throws IOException {
+    int present = Math.clamp(segment.channel().size() - position, 0, bytes);
+    ByteBuffer stored = SegmentReader.readFully(segment.channel(), position, present);
+    return present == bytes ? stored : ByteBuffer.allocate(bytes).put(stored).clear();
+  }
+
+  /** Finds a valid batch after a corrupt one, using its length field or else the offset index. */
+  private int nextValidPosition(int storedSize) throws IOException {
+    if (storedSize >= BatchLayout.HEADER_BYTES && storedSize < sizeBytes - position) {
+      BatchHeader batch = validBatch(position + storedSize);
+      if (batch != null && batch.baseOffset() > nextOffset && batch.nextOffset() <= endOffset) {
+        return position + storedSize;
+      }
+    }
+    int first = Math.max(0, offsets.floorByOffset(nextOffset - segment.baseOffset()));
+    long fileBytes = segment.channel().size();
+    for (int entry = first;
+        entry < offsets.count() && offsets.position(entry) < fileBytes;
+        entry++) {
+      if (offsets.position(entry) > position && indexedBatch(entry) != null) {
+        return offsets.position(entry);
+      }
+    }
+    return sizeBytes;
+  }
+
+  /** Returns the batch of an index entry if it is valid and has the indexed offset. */
+  private @Nullable BatchHeader indexedBatch(int entry) throws IOException {
+    BatchHeader batch = validBatch(offsets.position(entry));
+    return batch != null
+            && batch.lastOffset() == segment.baseOffset() + offsets.relativeOffset(entry)
+        ? batch
+        : null;
+  }
+
+  private boolean hasValidChecksum(int at) throws IOException {
+    return validBatch(at) != null;
+  }
+
+  /** Must not be called while a scanner that shares the buffer is still needed. */
+  private @Nullable BatchHeader validBatch(int at) throws IOException {
+    return BatchScanner.verifying(segment.channel(), at, sizeBytes, buffer).next();
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (uncached != null) {
+      uncached.close();
+    }
+  }
+}

@@ -1,0 +1,15 @@
+package io.milena.storage.segment;
+
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** Thrown if a file of an open log was deleted or replaced externally. */
+final class MissingLogFileException extends IOException {
+  MissingLogFileException(Path file) {
+    super(
+        "its file "
+            + file.getFileName()
+            + " was removed or replaced while the node had it open: its records are lost unless"
+            + " you restore the file from a backup before restarting the node");
+  }
+}

@@ -1,0 +1,748 @@
+package io.milena.storage.segment;
+
+import io.milena.common.files.OpenFiles;
+import io.milena.common.files.ReopenableFileChannel;
+import io.milena.log.segment.VerifiedRanges;
+import io.milena.storage.batch.BatchHeader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A log segment, which consists of a log file, an offset index and a time index.
+ *
+ * <p>The log's owner thread appends and truncates, one other thread may flush, and any thread may
+ * read the data in a published view. The log file is only open while it is in use, and loaded
+ * indexes are released when it is closed. New index entries stay on the heap until a flush, roll or
+ * close writes the index files. Those files are only needed below the recovery point, because
+ * everything above it is scanned again after a crash.
+ */
+public final class Segment {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Segment.class);
+
+  private static final String[] INDEXES = {LogFiles.OFFSET_INDEX, LogFiles.TIME_INDEX};
+
+  private volatile Path directory;
+  private final long baseOffset;
+
+  // Created lazily, as most segments never need these. A race between readers only costs a scan.
+  private volatile @Nullable PositionHints hints;
+  private volatile @Nullable VerifiedRanges verifiedRanges;
+  private volatile @Nullable ReopenableFileChannel channel;
+
+  private volatile int sizeBytes;
+
+  /** The loaded index files, which are cached until the idle log file is closed. */
+  private volatile @Nullable Indexes read;
+
+  // The indexes with entries that are not written yet, or null if the files are complete.
+  private volatile @Nullable SegmentIndex offsetIndex;
+  private volatile @Nullable SegmentIndex timeIndex;
+  private volatile @Nullable TransactionIndex transactions;
+  private volatile boolean sealed;
+  private volatile boolean isDisposed;
+  private volatile boolean precedesPermanentGap;
+  private volatile int overwrites;
+  private final long fileId;
+
+  /** The suffix that is appended to the file names. */
+  private volatile String suffix = "";
+
+  // Confined to the owner thread:
+  private int bytesSinceIndexEntry;
+  private long maxTimestamp = Long.MIN_VALUE;
+  private long offsetOfMaxTimestamp;
+  private long firstTimestamp = Long.MIN_VALUE;
+  private long createdMs;
+
+  // Guarded by this:
+  private volatile boolean indexesDirty;
+  private boolean corruptionLogged;
+
+  /** The number of times the index files were written, which invalidates cached indexes. */
+  private volatile int written;
+
+  private record Indexes(int written, SegmentIndex offsets, SegmentIndex times) {}
+
+  private Segment(Path directory, long baseOffset, long fileId, int sizeBytes, long createdMs) {
+    this.directory = directory;
+    this.fileId = fileId;
+    this.baseOffset = baseOffset;
+    this.sizeBytes = sizeBytes;
+    this.createdMs = createdMs;
+    this.offsetOfMaxTimestamp = baseOffset;
+  }
+
+  /** Creates an empty segment and its log file. Index files are created once they have an entry. */
+  public static Segment create(Path directory, long baseOffset, long nowMs) throws IOException {
+    Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
+    FileChannel.open(
+            file,
+            StandardOpenOption.CREATE,
+            StandardOpenOption.WRITE,
+            StandardOpenOption.TRUNCATE_EXISTING)
+        .close();
+    for (String index : INDEXES) {
+      Path leftover = LogFiles.file(directory, baseOffset, index);
+      if (Files.exists(leftover)) { // Checking first is cheaper than catching an exception.
+        Files.delete(leftover);
+      }
+    }
+    Segment segment = new Segment(directory, baseOffset, LogFiles.attributes(file).id(), 0, nowMs);
+    segment.resetIndexes();
+    return segment;
+  }
+
+  /** Returns a segment for an existing file, reading only the file's attributes. */
+  public static Segment existing(Path directory, long baseOffset) throws IOException {
+    Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
+    LogFiles.Attributes found = LogFiles.attributes(file);
+    long size = found.sizeBytes();
+    if (size > Integer.MAX_VALUE) {
+      throw new IOException(
+          file + " is " + size + " bytes long, which exceeds the maximum segment size");
+    }
+    Segment segment =
+        new Segment(directory, baseOffset, found.id(), (int) size, found.modifiedMs());
+    segment.sealed = true;
+    return segment;
+  }
+
+  public long baseOffset() {
+    return baseOffset;
+  }
+
+  public int sizeBytes() {
+    return sizeBytes;
+  }
+
+  /** Returns an ID that distinguishes this file from a replacement written by compaction. */
+  public long fileId() {
+    return fileId;
+  }
+
+  /**
+   * Returns whether records are missing after this segment, and no replica can restore them. This
+   * is not stored, so it is false until a repair has failed since the log was opened.
+   */
+  public boolean precedesPermanentGap() {
+    return precedesPermanentGap;
+  }
+
+  /** Sets {@link #precedesPermanentGap()}. Any thread may call this. */
+  public void markPermanentGap() {
+    precedesPermanentGap = true;
+  }
+
+  public PositionHints hints() {
+    PositionHints present = hints;
+    if (present == null) {
+      present = new PositionHints();
+      hints = present;
+    }
+    return present;
+  }
+
+  VerifiedRanges verifiedRanges() {
+    VerifiedRanges present = verifiedRanges;
+    if (present == null) {
+      present = new VerifiedRanges();
+      verifiedRanges = present;
+    }
+    return present;
+  }
+
+  public Path file() {
+    return LogFiles.file(directory, baseOffset, LogFiles.LOG);
+  }
+
+  /** Returns the log file's channel, which is opened on demand. Use absolute positions only. */
+  public ReopenableFileChannel channel() {
+    ReopenableFileChannel present = channel;
+    return present != null ? present : firstChannel();
+  }
+
+  private synchronized ReopenableFileChannel firstChannel() {
+    ReopenableFileChannel present = channel;
+    if (present == null) {
+      present = OpenFiles.ofProcess().file(new LogFile());
+      channel = present;
+    }
+    return present;
+  }
+
+  private final class LogFile implements ReopenableFileChannel.Source {
+    @Override
+    public FileChannel open() throws IOException {
+      Path file = path(LogFiles.LOG);
+      FileChannel open;
+      try {
+        open = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+      } catch (NoSuchFileException e) {
+        throw new MissingLogFileException(file);
+      }
+      if (!LogFiles.has(file, fileId)) {
+        open.close();
+        throw new MissingLogFileException(file);
+      }
+      return open;
+    }
+
+    @Override
+    public void onRelease() {
+      read = null;
+    }
+  }
+
+  /**
+   * Verifies that the log file still exists, because writes to a deleted file would be lost. This
+   * reads only the file's metadata.
+   *
+   * @throws MissingLogFileException if the file was deleted or replaced
+   */
+  public synchronized void checkFileExists() throws IOException {
+    Path file = path(LogFiles.LOG);
+    if (!isDisposed && !LogFiles.has(file, fileId)) {
+      throw new MissingLogFileException(file);
+    }
+  }
+
+  public SegmentIndex offsetIndex() throws IOException {
+    SegmentIndex index = offsetIndex;
+    return index != null ? index : read().offsets();
+  }
+
+  /** Returns the offset index if using it needs neither a read nor a page fault, and else null. */
+  public @Nullable SegmentIndex offsetIndexIfInHeap() {
+    SegmentIndex index = offsetIndex;
+    Indexes loaded = read;
+    if (index == null && loaded != null && loaded.written == written) {
+      index = loaded.offsets();
+    }
+    return index == null || index.buffer().isDirect() ? null : index;
+  }
+
+  public SegmentIndex timeIndex() throws IOException {
+    SegmentIndex index = timeIndex;
+    return index != null ? index : read().times();
+  }
+
+  /** Returns whether both index files are valid. Other methods treat a corrupt index as empty. */
+  public boolean hasValidIndexes() throws IOException {
+    return SegmentIndex.read(SegmentIndex.Kind.OFFSET, path(LogFiles.OFFSET_INDEX)).fault() == null
+        && SegmentIndex.read(SegmentIndex.Kind.TIME, path(LogFiles.TIME_INDEX)).fault() == null;
+  }
+
+  /** Returns whether an index file that has been written is missing or invalid. */
+  public synchronized boolean hasCorruptIndexFile() throws IOException {
+    try {
+      return !indexesDirty && sizeBytes > 0 && !hasValidIndexes();
+    } catch (NoSuchFileException e) {
+      return true;
+    }
+  }
+
+  /**
+   * Indexes the batches of a sealed segment again, without changing it. Any thread may call this.
+   *
+   * @return a copy of the segment that is only to be passed to {@link #replaceIndexes}
+   */
+  public Segment reindexed(int indexIntervalBytes) throws IOException {
+    Segment copy = new Segment(directory, baseOffset, fileId, 0, createdMs);
+    copy.resetIndexes();
+    BatchScanner scanner = BatchScanner.headers(channel(), 0, sizeBytes);
+    for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
+      copy.indexBatch(batch, indexIntervalBytes);
+    }
+    if (scanner.fault() != null) {
+      throw new CorruptSegmentException(this, scanner.fault());
+    }
+    copy.seal();
+    return copy;
+  }
+
+  private Indexes read() throws IOException {
+    Indexes present = read;
+    int now = written;
+    if (present == null || present.written != now) {
+      present =
+          new Indexes(
+              now,
+              read(SegmentIndex.Kind.OFFSET, path(LogFiles.OFFSET_INDEX)),
+              read(SegmentIndex.Kind.TIME, path(LogFiles.TIME_INDEX)));
+      read = present;
+      // Cached indexes are released when the idle log file is closed, so make sure that it is open.
+      channel().size();
+    }
+    return present;
+  }
+
+  private SegmentIndex read(SegmentIndex.Kind kind, Path file) throws IOException {
+    SegmentIndex index;
+    try {
+      index = SegmentIndex.read(kind, file);
+    } catch (NoSuchFileException e) {
+      return SegmentIndex.empty(kind);
+    }
+    String fault = index.fault();
+    if (fault == null) {
+      return index;
+    }
+    if (!corruptionLogged) {
+      corruptionLogged = true;
+      LOG.warn(
+          "Index {} is corrupt ({}). Reads continue without it, but are slower. The next scrub pass"
+              + " rebuilds it; to start one, run 'bin/milena scrub --start'",
+          file,
+          fault);
+    }
+    return SegmentIndex.empty(kind);
+  }
+
+  /** Returns the index of the transactions aborted in this segment, or null if there is none. */
+  public @Nullable TransactionIndex transactions() {
+    return transactions;
+  }
+
+  /** Opens the transaction index if its file exists. */
+  public void openTransactions() throws IOException {
+    Path file = path(LogFiles.TRANSACTION_INDEX);
+    if (Files.exists(file)) {
+      transactions = TransactionIndex.open(file, baseOffset);
+    }
+  }
+
+  /** Returns the offset index of the active segment. */
+  public SegmentIndex heapOffsetIndex() {
+    SegmentIndex index = offsetIndex;
+    return index == null ? SegmentIndex.empty(SegmentIndex.Kind.OFFSET) : index;
+  }
+
+  /** Returns the time index of the active segment. */
+  public SegmentIndex heapTimeIndex() {
+    SegmentIndex index = timeIndex;
+    return index == null ? SegmentIndex.empty(SegmentIndex.Kind.TIME) : index;
+  }
+
+  // ---- methods for the owner thread
+
+  /** Adds an aborted transaction whose marker has been appended here. */
+  public void addAborted(TransactionIndex.Entry entry) throws IOException {
+    TransactionIndex index = transactions;
+    if (index == null) {
+      index = TransactionIndex.open(path(LogFiles.TRANSACTION_INDEX), baseOffset);
+      transactions = index;
+    }
+    index.append(entry);
+  }
+
+  /**
+   * Writes complete batches at the end of the file. The caller must then call {@link #indexBatch}.
+   */
+  public void write(ByteBuffer bytes) throws IOException {
+    FileChannel target = channel();
+    long position = sizeBytes;
+    while (bytes.hasRemaining()) {
+      position += target.write(bytes, position);
+    }
+  }
+
+  /** Restores corrupt batches by writing their original bytes over them. Does not flush. */
+  public void overwrite(int position, ByteBuffer batches) throws IOException {
+    FileChannel target = channel();
+    for (long at = position; batches.hasRemaining(); ) {
+      at += target.write(batches, at);
+    }
+    clearPositionCaches(); // A corrupt base offset may have produced a wrong hint.
+    int before = overwrites; // Volatile for readers; only the owner writes it.
+    overwrites = before + 1;
+  }
+
+  /** Returns how often {@link #overwrite} has completed. Any thread may call this. */
+  public int overwrites() {
+    return overwrites;
+  }
+
+  /** Replaces the indexes of a sealed segment with those of {@link #reindexed}, and syncs them. */
+  public synchronized void replaceIndexes(Segment reindexed) throws IOException {
+    offsetIndex = reindexed.offsetIndex;
+    timeIndex = reindexed.timeIndex;
+    maxTimestamp = reindexed.maxTimestamp;
+    offsetOfMaxTimestamp = reindexed.offsetOfMaxTimestamp;
+    clearPositionCaches();
+    deleteIndexFiles(); // Readers may have mapped the old files, so these must not be truncated.
+    writeIndexes(true);
+  }
+
+  /** Truncates any bytes that a failed write left after the end of the segment. */
+  public void discardPartialWrite() throws IOException {
+    channel().truncate(sizeBytes);
+  }
+
+  /**
+   * Extends the segment by a batch that has been written, and adds an index entry if one is due.
+   */
+  public void indexBatch(BatchHeader batch, int indexIntervalBytes) throws IOException {
+    if (firstTimestamp == Long.MIN_VALUE) {
+      firstTimestamp = batch.maxTimestamp();
+    }
+    if (batch.maxTimestamp() > maxTimestamp) {
+      maxTimestamp = batch.maxTimestamp();
+      offsetOfMaxTimestamp = batch.lastOffset();
+    }
+    if (bytesSinceIndexEntry > indexIntervalBytes) {
+      addIndexEntry(batch.lastOffset());
+      bytesSinceIndexEntry = 0;
+    }
+    bytesSinceIndexEntry += batch.sizeBytes();
+    int before = sizeBytes; // Volatile for readers; only the owner writes it.
+    sizeBytes = before + batch.sizeBytes();
+  }
+
+  private synchronized void addIndexEntry(long lastOffset) throws IOException {
+    offsetIndex = offsetIndex().withOffset((int) (lastOffset - baseOffset), sizeBytes);
+    indexesDirty = true;
+    addTimeEntry();
+  }
+
+  /** Indexes the largest timestamp so far, unless it is already indexed. Entries only increase. */
+  private synchronized void addTimeEntry() throws IOException {
+    SegmentIndex times = timeIndex();
+    if (maxTimestamp >= 0
+        && (times.count() == 0 || maxTimestamp > times.timestamp(times.count() - 1))) {
+      timeIndex = times.withTimestamp(maxTimestamp, (int) (offsetOfMaxTimestamp - baseOffset));
+      indexesDirty = true;
+    }
+  }
+
+  /** Ends appends and adds the final time index entry. The next flush writes the indexes. */
+  public void seal() throws IOException {
+    addTimeEntry();
+    sealed = true;
+  }
+
+  /** Makes the segment writable again after opening or truncation, using the given heap indexes. */
+  public synchronized void unseal(SegmentIndex offsets, SegmentIndex times) {
+    offsetIndex = offsets;
+    timeIndex = times;
+    sealed = false;
+  }
+
+  /** Clears both indexes, so that {@link #indexBatch} can rebuild them. */
+  synchronized void resetIndexes() {
+    offsetIndex = SegmentIndex.empty(SegmentIndex.Kind.OFFSET);
+    timeIndex = SegmentIndex.empty(SegmentIndex.Kind.TIME);
+    bytesSinceIndexEntry = 0;
+    maxTimestamp = Long.MIN_VALUE;
+    offsetOfMaxTimestamp = baseOffset;
+    firstTimestamp = Long.MIN_VALUE;
+    indexesDirty = true;
+  }
+
+  /** Resets the size and all indexes, including the transaction index, for a rescan. */
+  public void rewind() throws IOException {
+    TransactionIndex aborted = transactions;
+    if (aborted != null) {
+      aborted.truncateTo(baseOffset);
+    }
+    resetSize();
+  }
+
+  /**
+   * Resets the size and the offset and time indexes, so that {@link #indexBatch} can rebuild them.
+   */
+  public void resetSize() {
+    sizeBytes = 0;
+    clearPositionCaches();
+    resetIndexes();
+  }
+
+  private void clearPositionCaches() {
+    hints().clear();
+    verifiedRanges().clear();
+  }
+
+  /** Truncates the file to the segment's current size. */
+  public void trimFile() throws IOException {
+    channel().truncate(sizeBytes);
+  }
+
+  /**
+   * Truncates the segment and its indexes at a batch. Earlier views retain their index entries.
+   *
+   * @param position the position of the first batch to remove
+   * @param offset the base offset of that batch
+   */
+  public synchronized void truncate(int position, long offset) throws IOException {
+    rewindTo(position, offset);
+    channel().truncate(position);
+  }
+
+  /**
+   * Resets the size and indexes to the start of a batch for a rescan, without changing the log
+   * file.
+   */
+  public synchronized void rewindTo(int position, long offset) throws IOException {
+    SegmentIndex offsets = offsetIndex();
+    SegmentIndex times = timeIndex();
+    int retainedOffsets = offsets.floorByOffset(offset - 1 - baseOffset) + 1;
+    int retainedTimes = times.count();
+    while (retainedTimes > 0 && times.relativeOffset(retainedTimes - 1) >= offset - baseOffset) {
+      retainedTimes--;
+    }
+    SegmentIndex newOffsets = offsets.truncated(retainedOffsets);
+    SegmentIndex newTimes = times.truncated(retainedTimes);
+    clearPositionCaches();
+    precedesPermanentGap = false;
+    sizeBytes = position;
+    TransactionIndex aborted = transactions;
+    if (aborted != null) {
+      aborted.truncateTo(offset);
+    }
+    unseal(newOffsets, newTimes);
+    indexesDirty = true;
+    restoreCounters();
+  }
+
+  /**
+   * Restores the largest timestamp and the bytes since the last index entry, from the indexes and
+   * the batch headers after their last entries.
+   *
+   * @return the offset after the last batch, or the base offset if the segment is empty
+   */
+  public long restoreCounters() throws IOException {
+    SegmentIndex offsets = offsetIndex();
+    SegmentIndex times = timeIndex();
+    maxTimestamp = times.count() == 0 ? Long.MIN_VALUE : times.timestamp(times.count() - 1);
+    offsetOfMaxTimestamp =
+        baseOffset + (times.count() == 0 ? 0 : times.relativeOffset(times.count() - 1));
+    firstTimestamp = Long.MIN_VALUE;
+    bytesSinceIndexEntry = 0;
+    if (sizeBytes == 0) {
+      return baseOffset;
+    }
+    int from = offsets.count() == 0 ? 0 : offsets.position(offsets.count() - 1);
+    long nextOffset = baseOffset;
+    BatchScanner scanner = BatchScanner.headers(channel(), from, sizeBytes);
+    for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
+      if (batch.maxTimestamp() > maxTimestamp) {
+        maxTimestamp = batch.maxTimestamp();
+        offsetOfMaxTimestamp = batch.lastOffset();
+      }
+      bytesSinceIndexEntry += batch.sizeBytes();
+      nextOffset = batch.nextOffset();
+    }
+    if (scanner.fault() != null) {
+      throw new CorruptSegmentException(this, scanner.fault());
+    }
+    return nextOffset;
+  }
+
+  /**
+   * Returns the first batch's timestamp, from which {@code segment.ms} is measured, or {@code
+   * Long.MIN_VALUE} if the segment is empty.
+   */
+  public long firstTimestamp() throws IOException {
+    if (firstTimestamp == Long.MIN_VALUE && sizeBytes > 0) {
+      BatchHeader first = BatchScanner.headers(channel(), 0, sizeBytes).next();
+      firstTimestamp = first == null ? Long.MIN_VALUE : first.maxTimestamp();
+    }
+    return firstTimestamp;
+  }
+
+  public long createdMs() {
+    return createdMs;
+  }
+
+  /**
+   * Returns the largest timestamp of the active segment, or {@code Long.MIN_VALUE} if it has none.
+   */
+  public long maxTimestampSoFar() {
+    return maxTimestamp;
+  }
+
+  /** Returns the largest record timestamp, or the file's modification time if no record has one. */
+  public long largestTimestamp() throws IOException {
+    if (maxTimestamp < 0 && sealed) {
+      SegmentIndex times = timeIndex();
+      maxTimestamp = times.count() == 0 ? maxTimestamp : times.timestamp(times.count() - 1);
+    }
+    return maxTimestamp >= 0 ? maxTimestamp : modifiedMs();
+  }
+
+  /** Returns the modification time of the log file. */
+  public long modifiedMs() throws IOException {
+    return Files.getLastModifiedTime(path(LogFiles.LOG)).toMillis();
+  }
+
+  // ---- flushing, closing, deleting
+
+  /**
+   * Syncs the log file, and also the indexes if the segment is sealed. The active segment's indexes
+   * are rebuilt after a crash anyway. May run concurrently with appends.
+   *
+   * @throws MissingLogFileException if the synced file has been deleted or replaced
+   */
+  public void flush() throws IOException {
+    boolean withIndexes = sealed;
+    FileChannel forced = channel();
+    try {
+      forced.force(false);
+    } catch (IOException e) {
+      if (isDisposed) {
+        // Retention has deleted the segment, so there is nothing to flush.
+        return;
+      }
+      throw ForceFailedException.of(file(), e);
+    }
+    checkFileExists();
+    flushTransactions();
+    if (withIndexes) {
+      writeIndexes(true);
+    }
+  }
+
+  /**
+   * Syncs the transaction index. Recovery does not rebuild it below the recovery point, and a lost
+   * entry would expose aborted records, so it is flushed with the records even in the active
+   * segment.
+   */
+  public void flushTransactions() throws IOException {
+    TransactionIndex aborted = transactions;
+    try {
+      if (aborted != null) {
+        aborted.flush();
+      }
+    } catch (IOException e) {
+      if (!isDisposed) {
+        throw ForceFailedException.of(path(LogFiles.TRANSACTION_INDEX), e);
+      }
+    }
+  }
+
+  /**
+   * Writes the index files if they are out of date, and releases a sealed segment's heap indexes.
+   * No files are created for empty segments, of which there may be thousands.
+   */
+  public synchronized void writeIndexes(boolean force) throws IOException {
+    if (indexesDirty
+        && !isDisposed
+        && (sizeBytes > 0 || Files.exists(path(LogFiles.OFFSET_INDEX)))) {
+      offsetIndex().writeTo(path(LogFiles.OFFSET_INDEX), force);
+      timeIndex().writeTo(path(LogFiles.TIME_INDEX), force);
+      indexesDirty = false;
+      written++; // guarded by this
+      if (sealed) {
+        offsetIndex = null;
+        timeIndex = null;
+      }
+    }
+  }
+
+  /** Returns whether the index files are out of date. */
+  public boolean hasUnwrittenIndexes() {
+    return indexesDirty;
+  }
+
+  /** Deletes the offset and time index files, until {@link #writeIndexes} writes them again. */
+  public synchronized void deleteIndexFiles() throws IOException {
+    indexesDirty = true;
+    Files.deleteIfExists(path(LogFiles.OFFSET_INDEX));
+    Files.deleteIfExists(path(LogFiles.TIME_INDEX));
+  }
+
+  /** Writes the indexes and closes the file. */
+  public void close() throws IOException {
+    addTimeEntry();
+    writeIndexes(true);
+    closeQuietly();
+    TransactionIndex aborted = transactions;
+    if (aborted != null && aborted.isEmpty()) {
+      // A truncation has removed all entries. The next startup would suspect that they were lost.
+      Files.deleteIfExists(path(LogFiles.TRANSACTION_INDEX));
+    }
+  }
+
+  /** Closes the files without flushing, because they are about to be deleted. */
+  public void closeQuietly() throws IOException {
+    TransactionIndex aborted = transactions;
+    if (aborted != null) {
+      aborted.close();
+    }
+    FileChannel open = channel;
+    if (open != null) {
+      open.close();
+    }
+  }
+
+  /** Updates the segment's path after its directory was renamed. */
+  public void movedTo(Path newDirectory) {
+    directory = newDirectory;
+  }
+
+  /**
+   * Stops checking these files and writing their indexes, because the log has switched to other
+   * files. Readers of earlier views are not affected.
+   */
+  public synchronized void retire() {
+    isDisposed = true;
+  }
+
+  /** Renames all files of the segment. Readers of earlier views can continue to read them. */
+  public synchronized void rename(String newSuffix) throws IOException {
+    channel()
+        .runExclusively(() -> {
+          renameFiles(newSuffix);
+          suffix = newSuffix;
+        });
+  }
+
+  private void renameFiles(String newSuffix) throws IOException {
+    TransactionIndex aborted = transactions;
+    if (aborted != null) {
+      aborted.renameTo(
+          LogFiles.file(directory, baseOffset, LogFiles.TRANSACTION_INDEX + newSuffix));
+    }
+    for (String kind : new String[] {LogFiles.LOG, LogFiles.OFFSET_INDEX, LogFiles.TIME_INDEX}) {
+      Path from = path(kind);
+      if (Files.exists(from)) {
+        Files.move(
+            from,
+            LogFiles.file(directory, baseOffset, kind + newSuffix),
+            StandardCopyOption.ATOMIC_MOVE,
+            StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
+  }
+
+  /** Deletes the files and closes the channel. Reads through earlier views fail afterwards. */
+  public synchronized void dispose() throws IOException {
+    isDisposed = true;
+    TransactionIndex aborted = transactions;
+    if (aborted != null) {
+      aborted.delete();
+    }
+    for (String kind : new String[] {LogFiles.LOG, LogFiles.OFFSET_INDEX, LogFiles.TIME_INDEX}) {
+      Files.deleteIfExists(path(kind));
+    }
+    channel().close();
+  }
+
+  private Path path(String kind) {
+    return LogFiles.file(directory, baseOffset, kind + suffix);
+  }
+
+  @Override
+  public String toString() {
+    return file().toString();
+  }
+}

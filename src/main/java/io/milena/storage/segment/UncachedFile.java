@@ -1,0 +1,86 @@
+package io.milena.storage.segment;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A segment file that is read with direct I/O. Such reads test the disk instead of the page cache,
+ * and do not evict the data that consumers need. Confined to the thread that opens it.
+ */
+public final class UncachedFile implements Closeable {
+
+  private static final int BUFFER_BYTES = 1 << 20;
+
+  private static final @Nullable OpenOption DIRECT = directOption();
+
+  private final FileChannel channel;
+  private final int blockBytes;
+  private final Arena arena = Arena.ofConfined();
+  private final ByteBuffer buffer;
+
+  private UncachedFile(FileChannel channel, int blockBytes) {
+    this.channel = channel;
+    this.blockBytes = blockBytes;
+    this.buffer = arena.allocate(BUFFER_BYTES, blockBytes).asByteBuffer();
+  }
+
+  /** The option is in the module jdk.unsupported, whose use causes a compiler warning. */
+  private static @Nullable OpenOption directOption() {
+    try {
+      return (OpenOption)
+          Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
+    } catch (ReflectiveOperationException missing) {
+      return null;
+    }
+  }
+
+  /**
+   * Opens a segment's log file. Returns null if the file system does not support direct I/O, or if
+   * the file has been renamed or replaced.
+   */
+  public static @Nullable UncachedFile open(Segment segment) {
+    OpenOption direct = DIRECT;
+    if (direct == null) {
+      return null;
+    }
+    Path file = segment.file();
+    try {
+      long blockBytes = Files.getFileStore(file).getBlockSize();
+      if (Long.bitCount(blockBytes) != 1 || blockBytes > BUFFER_BYTES / 2) {
+        return null;
+      }
+      FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, direct);
+      boolean isSameFile = false;
+      try {
+        isSameFile = LogFiles.has(file, segment.fileId());
+        return isSameFile ? new UncachedFile(channel, (int) blockBytes) : null;
+      } finally {
+        if (!isSameFile) {
+          channel.close();
+        }
+      }
+    } catch (IOException | UnsupportedOperationException unsupported) {
+      return null;
+    }
+  }
+
+  /** Returns a verifying scanner for a range. Earlier scanners must no longer be used. */
+  public BatchScanner scanner(long from, long end) {
+    return BatchScanner.aligned(channel, from, end, buffer, blockBytes);
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (arena) {
+      channel.close();
+    }
+  }
+}

@@ -1,0 +1,221 @@
+package io.milena.broker.coordinator.actor;
+
+import static io.milena.broker.group.actor.CoordinatorFixture.get;
+import static io.milena.broker.group.actor.CoordinatorFixture.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.typed.ActorRef;
+import io.milena.broker.coordinator.CoordinatorEvent;
+import io.milena.broker.group.GroupRequest;
+import io.milena.broker.group.TestGroups;
+import io.milena.broker.group.actor.CoordinatorFixture;
+import io.milena.broker.group.actor.GroupCoordinator;
+import io.milena.broker.group.classic.ClassicRequest;
+import io.milena.common.Clock;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the actors of one partition without the coordinator that starts and stops them. */
+class PartitionActorTest {
+
+  private static final long LOADING = -2;
+
+  private final ActorTestKit kit = ActorTestKit.create();
+  private final Routes routes = new Routes();
+  private final FakeReplica replica =
+      new FakeReplica(new TopicPartition(GroupCoordinator.topicName(), 0));
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  @Test
+  void stoppedPartitionRejectsRequests() {
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    StateMachineActor.Serve<DescribedGroup> late = describe();
+    partition.tell(PartitionActor.Stop.INSTANCE);
+    partition.tell(new PartitionActor.Route(late));
+    assertThat(Errors.forCode(get(late.future()).errorCode())).isEqualTo(Errors.NOT_COORDINATOR);
+    kit.createTestProbe().expectTerminated(partition, CoordinatorFixture.DEADLINE);
+  }
+
+  @Test
+  void stoppedGroupRejectsRequests() {
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    StateMachineActor.Serve<DescribedGroup> first = describe();
+    until(() -> !routes.listings().isEmpty());
+    partition.tell(new PartitionActor.Route(first));
+    get(first.future());
+    ActorRef<StateMachineActor.Command> group = Objects.requireNonNull(routes.actor("g"));
+    StateMachineActor.Serve<DescribedGroup> late = describe();
+    group.tell(StateMachineActor.Stop.INSTANCE);
+    group.tell(late);
+    assertThat(Errors.forCode(get(late.future()).errorCode())).isEqualTo(Errors.NOT_COORDINATOR);
+  }
+
+  @Test
+  void removesOffsetsOfTopicDeletedDuringLoading() {
+    ActorRef<PartitionActor.Command> earlier = startPartition();
+    until(() -> !routes.listings().isEmpty());
+    commit(earlier);
+    earlier.tell(PartitionActor.Stop.INSTANCE);
+    until(() -> routes.listings().isEmpty());
+    replica.setLagging(true);
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    partition.tell(
+        new PartitionActor.DeliverEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic"))));
+    until(() -> replica.listenerCount() == 1);
+    // Once this message is handled, all earlier messages have been handled too.
+    StateMachineActor.Serve<DescribedGroup> rejected = describe();
+    partition.tell(new PartitionActor.Route(rejected));
+    assertThat(Errors.forCode(get(rejected.future()).errorCode()))
+        .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+    replica.setLagging(false);
+    until(() -> !routes.listings().isEmpty());
+    until(() -> committed(partition) == -1);
+  }
+
+  @Test
+  void removesOffsetsOfTopicDeletedWhileGroupRetires() {
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    until(() -> !routes.listings().isEmpty());
+    commit(partition);
+    ActorRef<StateMachineActor.Command> group = Objects.requireNonNull(routes.actor("g"));
+    // Send both together, so that the group is retired or retiring when the topic deletion reaches
+    // it.
+    partition.tell(new PartitionActor.Idle("g", group));
+    partition.tell(
+        new PartitionActor.DeliverEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic"))));
+    until(() -> committed(partition) == -1);
+  }
+
+  @Test
+  void removesOffsetsOfTopicDeletedWhileGroupFails() {
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    until(() -> !routes.listings().isEmpty());
+    commit(partition);
+    CompletableFuture<Void> notified = new CompletableFuture<>();
+    replica.beforeAppends(() -> {
+      get(notified);
+      throw new IllegalStateException("as the test wants it");
+    });
+    StateMachineActor.Serve<OffsetCommitResponseData> breaking = commitRequest();
+    partition.tell(new PartitionActor.Route(breaking));
+    partition.tell(
+        new PartitionActor.DeliverEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic"))));
+    // A response from another group shows that the partition has handled all earlier messages.
+    StateMachineActor.Serve<DescribedGroup> other =
+        new StateMachineActor.Serve<>(
+            new ClassicRequest.Describe("other", (short) 6), new CompletableFuture<>());
+    partition.tell(new PartitionActor.Route(other));
+    get(other.future());
+    notified.complete(null);
+    get(breaking.future());
+    replica.beforeAppends(() -> {});
+    until(() -> committed(partition) == -1);
+  }
+
+  @Test
+  void partitionStoppedDuringLoadingRemovesReplicaListener() {
+    ActorRef<PartitionActor.Command> earlier = startPartition();
+    until(() -> !routes.listings().isEmpty());
+    commit(earlier);
+    replica.setLagging(true);
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    until(() -> replica.listenerCount() == 1);
+    partition.tell(PartitionActor.Stop.INSTANCE);
+    until(() -> replica.listenerCount() == 0);
+  }
+
+  @Test
+  void skipsCorruptCommitAndUsesPreviousOne() {
+    ActorRef<PartitionActor.Command> earlier = startPartition();
+    until(() -> !routes.listings().isEmpty());
+    commit(earlier);
+    commit(earlier, 43);
+    replica.corruptLastBatch();
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    until(() -> committed(partition) == 42);
+  }
+
+  private static void commit(ActorRef<PartitionActor.Command> partition) {
+    commit(partition, 42);
+  }
+
+  private static void commit(ActorRef<PartitionActor.Command> partition, long offset) {
+    StateMachineActor.Serve<OffsetCommitResponseData> serve = commitRequest(offset);
+    partition.tell(new PartitionActor.Route(serve));
+    assertThat(get(serve.future()).topics().getFirst().partitions().getFirst().errorCode())
+        .isEqualTo(Errors.NONE.code());
+  }
+
+  private static StateMachineActor.Serve<OffsetCommitResponseData> commitRequest() {
+    return commitRequest(42);
+  }
+
+  private static StateMachineActor.Serve<OffsetCommitResponseData> commitRequest(long offset) {
+    OffsetCommitRequestData data =
+        new OffsetCommitRequestData()
+            .setGroupId("g")
+            .setTopics(
+                List.of(
+                    new OffsetCommitRequestTopic()
+                        .setName("topic")
+                        .setPartitions(
+                            List.of(
+                                new OffsetCommitRequestPartition()
+                                    .setPartitionIndex(0)
+                                    .setCommittedOffset(offset)))));
+    return new StateMachineActor.Serve<>(
+        new GroupRequest.CommitOffsets(data, (short) 9), new CompletableFuture<>());
+  }
+
+  /** Returns the committed offset, -1 if there is none, or {@link #LOADING}. */
+  private static long committed(ActorRef<PartitionActor.Command> partition) {
+    OffsetFetchRequestGroup requested =
+        new OffsetFetchRequestGroup()
+            .setGroupId("g")
+            .setTopics(
+                List.of(
+                    new OffsetFetchRequestTopics()
+                        .setName("topic")
+                        .setPartitionIndexes(List.of(0))));
+    StateMachineActor.Serve<OffsetFetchResponseGroup> serve =
+        new StateMachineActor.Serve<>(
+            new GroupRequest.FetchOffsets(requested, false), new CompletableFuture<>());
+    partition.tell(new PartitionActor.Route(serve));
+    OffsetFetchResponseGroup response = get(serve.future());
+    return response.errorCode() == Errors.COORDINATOR_LOAD_IN_PROGRESS.code()
+        ? LOADING
+        : response.topics().getFirst().partitions().getFirst().committedOffset();
+  }
+
+  private ActorRef<PartitionActor.Command> startPartition() {
+    return kit.spawn(
+        PartitionActor.create(
+            new CoordinatorLog(
+                replica, 0, TestGroups.kind(CoordinatorFixture.quickConfig()), Clock.system()),
+            routes));
+  }
+
+  private static StateMachineActor.Serve<DescribedGroup> describe() {
+    return new StateMachineActor.Serve<>(
+        new ClassicRequest.Describe("g", (short) 6), new CompletableFuture<>());
+  }
+}

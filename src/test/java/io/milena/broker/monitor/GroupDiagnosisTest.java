@@ -1,0 +1,136 @@
+package io.milena.broker.monitor;
+
+import static io.milena.broker.monitor.Reports.group;
+import static io.milena.broker.monitor.Reports.orders;
+import static io.milena.broker.monitor.Reports.snapshot;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.broker.group.GroupState;
+import io.milena.broker.group.GroupStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class GroupDiagnosisTest {
+
+  private StalledGroupTracker stalledGroups = StalledGroupTracker.NONE;
+  private NodeReport.Partition led = orders(0, 1_214, 1_214);
+  private long oldestMs = 0;
+
+  private String at(long atMs, GroupStatus group) {
+    ClusterSnapshot snapshot = snapshot(null, atMs, led, group);
+    stalledGroups = stalledGroups.next(snapshot);
+    return new GroupDiagnosis(
+            snapshot,
+            stalledGroups,
+            positions ->
+                positions.stream()
+                    .collect(Collectors.toMap(place -> place, _ -> new Backlog(1, oldestMs))))
+        .of(group, _ -> true)
+        .map(found ->
+            found.severity()
+                + " "
+                + found.title()
+                + " since "
+                + found.sinceMs()
+                + ": "
+                + found.cause())
+        .orElse("");
+  }
+
+  @Test
+  void slowRebalanceReportsAwaitedMembers() {
+    GroupStatus group = group(GroupState.PREPARING_REBALANCE, 1, 10, 0);
+    assertThat(at(9_999, group)).isEmpty();
+    assertThat(at(10_000, group))
+        .isEqualTo(
+            "CRITICAL Group billing is stuck in a rebalance since 0: The rebalance began because"
+                + " billing-2 left, and is waiting for billing-1 at 10.0.0.7 to rejoin.");
+  }
+
+  @Test
+  void streamsGroupThatWaitsForTopicsIsReported() {
+    GroupStatus group = group(GroupState.NOT_READY, 1, 10, 0);
+    assertThat(at(9_999, group)).isEmpty();
+    assertThat(at(10_000, group)).startsWith("CRITICAL Group billing is waiting for its topics");
+  }
+
+  @Test
+  void frequentRebalancesAreReportedTemporarily() {
+    assertThat(at(1_000, group(GroupState.STABLE, 4, 1_214, 0))).isEmpty();
+    assertThat(at(1_000, group(GroupState.STABLE, 5, 1_214, 0)))
+        .contains("rebalancing repeatedly", "billing-2 left");
+    assertThat(at(300_001, group(GroupState.STABLE, 5, 1_214, 0))).isEmpty();
+  }
+
+  @Test
+  void repeatedCommitsOfSameOffsetCountAsStalled() {
+    assertThat(at(70_000, group(GroupState.STABLE, 1, 10, 70_000))).isEmpty();
+    assertThat(at(130_000, group(GroupState.STABLE, 1, 10, 130_000)))
+        .contains(
+            "is stalled in orders-0 since 70000",
+            "billing-1 at 10.0.0.7",
+            "offset 10, with 1,204 records");
+    assertThat(at(131_000, group(GroupState.STABLE, 1, 11, 131_000))).isEmpty();
+  }
+
+  @Test
+  void newRecordOrTransactionMarkerDoesNotCountAsStall() {
+    oldestMs = 99_000;
+    assertThat(at(100_000, group(GroupState.STABLE, 1, 10, 0))).isEmpty();
+    oldestMs = Backlog.NONE;
+    assertThat(at(100_000, group(GroupState.STABLE, 1, 10, 0))).isEmpty();
+  }
+
+  @Test
+  void anOpenTransactionIsNotTheMembersFault() {
+    led = orders(0, 10, 20);
+    assertThat(at(100_000, group(GroupState.STABLE, 1, 10, 0)))
+        .contains("transaction that began at offset 10")
+        .doesNotContain("billing-1");
+  }
+
+  @Test
+  void reportsRecordsDeletedBeforeBeingConsumed() {
+    led = orders(15, 20, 20);
+    assertThat(at(1_000, group(GroupState.STABLE, 1, 15, 0))).isEmpty();
+    assertThat(at(1_000, group(GroupState.STABLE, 1, 14, 0)))
+        .contains("WARNING", "all records before offset 15 have been deleted");
+  }
+
+  @Test
+  void emptyGroupIsReportedUnlessItCommitsOrHasNoLag() {
+    assertThat(at(2_000, group(GroupState.EMPTY, 1, 10, 0)))
+        .contains("NOTE", "1,204 waiting records: billing-2 left.");
+    assertThat(at(2_000, group(GroupState.EMPTY, 1, 10, 1_000))).isEmpty();
+    assertThat(at(2_000, group(GroupState.EMPTY, 1, 1_214, 0))).isEmpty();
+  }
+
+  @Test
+  void aPartitionWithoutACommitIsReportedUnlessItIsEmpty() {
+    GroupStatus stable = group(GroupState.STABLE, 1, 0, 0);
+    GroupStatus group =
+        new GroupStatus(
+            "billing",
+            "consumer",
+            GroupState.STABLE,
+            0,
+            stable.members(),
+            List.of(),
+            Map.of("other", Map.of()));
+    assertThat(at(1_000, group))
+        .contains("NOTE", "no committed offset in orders-0", "up to 1,214 records");
+    assertThat(at(60_000, group)).contains("WARNING");
+    led = orders(7, 7, 7);
+    assertThat(at(60_000, group)).isEmpty();
+  }
+
+  @Test
+  void lagIsUnknownWhileTheLeaderDoesNotReport() {
+    GroupStatus group = group(GroupState.STABLE, 1, 10, 0);
+    ClusterSnapshot idle =
+        snapshot(null, 0, new NodeReport.Partition("other", 0, 0, 0, 0, 0, 0), group);
+    assertThat(idle.lag(group, Reports.ORDERS, Map.of())).isNull();
+  }
+}

@@ -1,0 +1,102 @@
+package io.milena.broker.monitor.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.metadata.MetadataFixture;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.TopicPartitions;
+import io.milena.metadata.raft.LogPosition;
+import io.milena.metadata.raft.Membership;
+import io.milena.metadata.raft.RaftStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class NodeHealthTest {
+
+  private final MetadataFixture cluster =
+      MetadataFixture.withNodes(3, Map.of("min.insync.replicas", "2"));
+
+  NodeHealthTest() {
+    cluster.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1, 2), 1, List.of(0, 1, 2))));
+  }
+
+  /** Returns the status of node 0 as the leader of three voters. */
+  private static RaftStatus quorum(boolean isNode2Active) {
+    return new RaftStatus(
+        0,
+        RaftStatus.RoleName.LEADER,
+        1,
+        0,
+        5,
+        5,
+        new LogPosition(5, 1),
+        0,
+        new Membership(Set.of(0, 1, 2), Set.of()),
+        Map.of(
+            1,
+            new RaftStatus.Peer(5, true, false),
+            2,
+            new RaftStatus.Peer(5, isNode2Active, false)));
+  }
+
+  private NodeHealth health(int node) {
+    return new NodeHealth(cluster.image(), node);
+  }
+
+  private NodeHealth.StopImpact stop(int node) {
+    return health(node).stopImpact(quorum(true), _ -> true);
+  }
+
+  @Test
+  void nextNodeMayStopOnlyAfterRestartedNodeHasRejoinedTheIsr() {
+    assertThat(stop(1)).isEqualTo(new NodeHealth.StopImpact(List.of(), List.of()));
+    cluster.fence(2);
+    cluster.start(2, Optional.empty());
+    assertThat(health(2).partitionsCatchingUp()).isEqualTo(2);
+    assertThat(stop(2).isSafe()).isTrue();
+    assertThat(stop(1).risks())
+        .containsExactly(
+            "2 partition(s) would have fewer in-sync replicas than min.insync.replicas, including"
+                + " some of: t");
+    assertThat(health(1).stopImpact(quorum(true), _ -> false).risks().getFirst())
+        .endsWith("min.insync.replicas");
+
+    cluster.catchUp(cluster.setOf("t", 0), 0, 1, 2);
+    assertThat(health(2).partitionsCatchingUp()).isZero();
+    assertThat(stop(1).isSafe()).isTrue();
+  }
+
+  @Test
+  void failedLogDoesNotBlockReadiness() {
+    cluster.submit(
+        new MetadataCommand.ReportOffline(
+            2,
+            cluster.image().nodes().get(2).nodeEpoch(),
+            List.of(new TopicPartitions(cluster.image().topic("t").id(), List.of(0))),
+            false));
+    assertThat(health(2).partitionsCatchingUp()).isZero();
+    assertThat(stop(1).risks().getFirst()).startsWith("1 partition(s)");
+  }
+
+  @Test
+  void partitionsThatNoStopCanSpareAreReportedButDoNotBlock() {
+    cluster.create(MetadataFixture.topic("single", Map.of(0, List.of(1))));
+    cluster.create(MetadataFixture.topic("pair", Map.of(0, List.of(1, 2))));
+    assertThat(stop(1).isSafe()).isTrue();
+    assertThat(stop(1).unavoidable())
+        .satisfiesExactly(
+            single -> assertThat(single).contains("offline for reads").endsWith(": single"),
+            pair -> assertThat(pair).contains("acks=all writes").endsWith(": pair"));
+  }
+
+  @Test
+  void voterThatTheQuorumNeedsMustNotStop() {
+    assertThat(health(1).stopImpact(quorum(false), _ -> true).risks())
+        .containsExactly("the metadata quorum would have 1 of its 3 voters, and needs 2");
+    assertThat(health(2).stopImpact(quorum(false), _ -> true).isSafe()).isTrue();
+    assertThat(health(2).stopImpact(null, _ -> true).isSafe()).isFalse();
+  }
+}

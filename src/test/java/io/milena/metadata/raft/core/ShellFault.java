@@ -1,0 +1,16 @@
+package io.milena.metadata.raft.core;
+
+/** Bugs that can be injected into the simulated shell to verify that the checkers detect them. */
+enum ShellFault {
+  NONE,
+  /** Votes and epochs are not written to disk. */
+  FORGETS_VOTES,
+  /** Messages are sent before the state that they depend on is durable. */
+  SENDS_BEFORE_PERSISTING,
+  /** Every vote request is granted. */
+  GRANTS_EVERY_VOTE,
+  /** Followers acknowledge entries that they rejected. */
+  ACKNOWLEDGES_WHAT_IT_REJECTED,
+  /** A leader serves reads from its local state without confirming that it is still the leader. */
+  READS_WITHOUT_QUORUM_CHECK
+}

@@ -1,0 +1,105 @@
+package io.milena.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.common.Clock;
+import io.milena.storage.batch.AppendOrigin;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.LogFiles;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests a power failure that keeps a new segment, but loses whole batches of the previous one. */
+class UnflushedSegmentTest {
+
+  private static final OpenState CRASHED = new OpenState(0, 0, false);
+
+  @TempDir Path directory;
+  private PartitionLog log;
+
+  /** Writes a segment with two batches of two records each, and rolls it. */
+  @BeforeEach
+  void fill() {
+    open(CRASHED);
+    appendBatch();
+    appendBatch();
+    log.roll(1);
+  }
+
+  @AfterEach
+  void close() {
+    log.discard();
+  }
+
+  /** Opens the log, and returns the first missing offset. */
+  private OptionalLong open(OpenState state) {
+    PartitionLog.Opened opened =
+        PartitionLog.open(
+            directory,
+            new TopicPartition("t", 0),
+            Optional.empty(),
+            LogConfig.of(Map.of()),
+            Clock.system(),
+            state);
+    log = opened.log();
+    return opened.report().firstMissingOffset();
+  }
+
+  private void appendBatch() {
+    log.appendAsLeader(LogFixtures.batch(1, 2, 10), 0, AppendOrigin.CLIENT, 1);
+  }
+
+  private void crashKeeping(int batches) throws IOException {
+    log.discard();
+    try (FileChannel first =
+        FileChannel.open(LogFiles.file(directory, 0, LogFiles.LOG), StandardOpenOption.WRITE)) {
+      first.truncate(first.size() / 2 * batches);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void logWithAnEmptyLastSegmentEndsAfterItsLastRecord(int batches) throws IOException {
+    crashKeeping(batches);
+    assertThat(open(CRASHED)).isEmpty();
+    assertThat(log.logEndOffset()).isEqualTo(2 * batches);
+    appendBatch();
+    assertThat(log.logEndOffset()).isEqualTo(2 * batches + 2);
+  }
+
+  @Test
+  void gapBeforeLaterRecordsIsReportedUntilTheLogIsTruncated() throws IOException {
+    appendBatch();
+    crashKeeping(1);
+    assertThat(open(CRASHED)).hasValue(2);
+    assertThat(log.logEndOffset()).isEqualTo(6);
+
+    log.discard();
+    assertThat(open(new OpenState(0, 0, true))).hasValue(2);
+
+    assertThat(log.truncateTo(2)).isEqualTo(2);
+    log.discard();
+    assertThat(open(CRASHED)).isEmpty();
+  }
+
+  @Test
+  void gapBelowTheLogStartOffsetIsNoLoss() throws IOException {
+    appendBatch();
+    crashKeeping(1);
+    assertThat(open(new OpenState(0, 4, false))).isEmpty();
+    assertThat(log.logEndOffset()).isEqualTo(6);
+  }
+}
