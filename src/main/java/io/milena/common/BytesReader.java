@@ -90,7 +90,11 @@ public final class BytesReader {
    * cannot cause a large allocation.
    */
   public int count() {
-    int count = int32();
+    return checkCount(int32());
+  }
+
+  /** Checks a number of items that was read in another encoding, like {@link #count}. */
+  public int checkCount(int count) {
     if (count < 0 || count > bytes.remaining()) {
       throw corrupt("declares " + count + " items in " + bytes.remaining() + " bytes");
     }
@@ -98,9 +102,27 @@ public final class BytesReader {
   }
 
   public byte[] bytes() {
-    byte[] value = new byte[count()];
+    return raw(count());
+  }
+
+  /** Reads bytes whose length is known. */
+  public byte[] raw(int length) {
+    byte[] value = new byte[length];
     bytes.get(value);
     return value;
+  }
+
+  /** Reads an unsigned number of {@code width} bytes, most significant first. */
+  public long fixed(int width) {
+    long value = 0;
+    for (int i = 0; i < width; i++) {
+      value = (value << 8) | u8();
+    }
+    return value;
+  }
+
+  public int remaining() {
+    return bytes.remaining();
   }
 
   public String string() {

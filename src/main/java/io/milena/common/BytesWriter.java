@@ -57,8 +57,8 @@ public final class BytesWriter {
   }
 
   public void uuid(Uuid value) {
-    int64(value.getMostSignificantBits());
-    int64(value.getLeastSignificantBits());
+    fixed(value.getMostSignificantBits(), Long.BYTES);
+    fixed(value.getLeastSignificantBits(), Long.BYTES);
   }
 
   public void ints(Collection<Integer> values) {
@@ -74,9 +74,15 @@ public final class BytesWriter {
     items.forEach(item);
   }
 
-  private void int64(long value) {
-    for (int shift = 56; shift >= 0; shift -= 8) {
+  /** Writes the low {@code width} bytes of a number, most significant first. */
+  public void fixed(long value, int width) {
+    for (int shift = 8 * (width - 1); shift >= 0; shift -= 8) {
       u8((int) (value >>> shift));
     }
+  }
+
+  /** Writes bytes without their length. */
+  public void raw(byte[] value) {
+    bytes.writeBytes(value);
   }
 }

@@ -1,5 +1,11 @@
 package io.milena.common;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
 /**
  * The source of time, which tests can replace. Pure state machines do not use it; they take the
  * time as an argument.
@@ -17,6 +23,19 @@ public interface Clock {
    * deadlines.
    */
   long monotonicNanos();
+
+  /** Returns an executor that passes each task to another executor after a delay. */
+  default Executor delayed(long delayMs, Executor executor) {
+    return CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, executor);
+  }
+
+  /**
+   * Blocks until another thread has completed a future. A simulation, which has only one thread,
+   * runs the other threads' work instead.
+   */
+  default <T> T await(Future<T> future) throws InterruptedException, ExecutionException {
+    return future.get();
+  }
 
   /** Returns the system clock. */
   static Clock system() {

@@ -1,0 +1,13 @@
+package io.milena.common;
+
+import java.util.Comparator;
+import org.apache.kafka.common.TopicPartition;
+
+/** The order in which partitions are listed. */
+public final class PartitionOrder {
+  /** Orders partitions by topic name, then by partition number. */
+  public static final Comparator<TopicPartition> BY_TOPIC =
+      Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
+
+  private PartitionOrder() {}
+}
