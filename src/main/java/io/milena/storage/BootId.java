@@ -1,8 +1,8 @@
 package io.milena.storage;
 
 import java.io.IOException;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Optional;
 
 /**
@@ -15,14 +15,14 @@ final class BootId {
   /**
    * A random ID that the Linux kernel generates at each boot. All containers on a host share it.
    */
-  private static final Path LINUX = Path.of("/proc/sys/kernel/random/boot_id");
+  private static final String LINUX = "/proc/sys/kernel/random/boot_id";
 
   private BootId() {}
 
   /** Returns the ID of the current boot, or empty if the platform does not provide one. */
-  static Optional<String> current() {
+  static Optional<String> current(FileSystem machine) {
     try {
-      String id = Files.readString(LINUX).trim();
+      String id = Files.readString(machine.getPath(LINUX)).trim();
       return id.isEmpty() ? Optional.empty() : Optional.of(id);
     } catch (IOException unknown) {
       return Optional.empty();

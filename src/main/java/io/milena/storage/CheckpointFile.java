@@ -83,11 +83,7 @@ public final class CheckpointFile {
     }
     List<String> offsets = entries.subList(0, entries.size() - 1);
     if (!entries.getLast().equals(checksumEntry(offsets))) {
-      throw new IOException(
-          "checkpoint file "
-              + file
-              + " does not match its checksum. Check the disk, then delete the file and restart the"
-              + " node");
+      throw new MalformedException(file, entries.getLast());
     }
     return offsets;
   }

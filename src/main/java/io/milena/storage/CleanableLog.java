@@ -7,6 +7,7 @@ import io.milena.storage.compaction.LogCompactor;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -34,6 +35,7 @@ public final class CleanableLog {
    */
   private final Path directory;
 
+  private final PublishedView view;
   private final int truncations;
 
   /** Compaction keeps the tombstones and transaction markers at and after this offset. */
@@ -51,10 +53,11 @@ public final class CleanableLog {
       Map<Long, ProducerStates.LastBatch> producers) {
     this.log = log;
     this.directory = log.directory();
+    this.view = (PublishedView) log.view();
     this.truncations = log.truncations();
     this.purgeLimit = log.purgeLimit();
     this.highWatermark = highWatermark;
-    this.compactable = log.isCompactable();
+    this.compactable = log.isCompactable() && log.knowsUnreplicatedMarkers(highWatermark);
     this.candidate = candidate;
     this.producers = producers;
   }
@@ -133,6 +136,10 @@ public final class CleanableLog {
    */
   public Result compact(long dedupeBufferBytes, CompactionThrottle pace, long nowMs, Owner owner)
       throws IOException, InterruptedException {
+    // Compaction would give a batch with a corrupt base offset a valid place in the manifest.
+    if (!view.verifyInherited(candidate.firstUncleanableOffset(), pace)) {
+      return new Result(candidate.firstDirtyOffset(), false, 0, 0);
+    }
     LogCompactor.Outcome outcome =
         new LogCompactor(directory, candidate.log().config(), dedupeBufferBytes, pace)
             .compact(
@@ -141,12 +148,16 @@ public final class CleanableLog {
                 purgeLimit,
                 highWatermark,
                 nowMs,
-                (baseOffsets, endOffset, compactedOffset, purgedOffset) ->
-                    change(
-                        owner,
-                        state -> state.compacted(compactedOffset, purgedOffset),
-                        purgedOffset,
-                        owned -> owned.replaceSegments(directory, baseOffsets, endOffset, nowMs)));
+                (baseOffsets, endOffset, compactedOffset, purgedOffset) -> {
+                  SegmentSummary summary =
+                      SegmentSummary.ofCleaned(directory, baseOffsets.getFirst());
+                  return change(
+                      owner,
+                      state -> state.compacted(compactedOffset, purgedOffset),
+                      purgedOffset,
+                      owned ->
+                          owned.replaceSegments(directory, baseOffsets, endOffset, summary, nowMs));
+                });
     boolean completed =
         outcome.completed()
             && change(owner, state -> state.cleanedTo(outcome.cleanedToOffset()), 0, _ -> true);

@@ -4,16 +4,17 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.segment.CompactionState;
-import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores a {@link CompactionState} in the directory of its log. Only logs that were compacted, or
- * were copied from a compacted log, have the file.
+ * were copied from a compacted log, have the file. It has no checksum, and is only used if the log
+ * has no manifest.
  */
 public final class CompactionStateFile {
 
@@ -35,19 +36,15 @@ public final class CompactionStateFile {
 
   private CompactionStateFile() {}
 
-  /**
-   * Reads the state of the log in a directory.
-   *
-   * @throws LogFailedException if the file is corrupt
-   */
-  public static CompactionState read(Path directory) throws IOException {
+  /** Reads the state of the log in a directory. Returns null if the file is malformed. */
+  public static @Nullable CompactionState read(Path directory) throws IOException {
     Path file = directory.resolve(NAME);
     if (!Files.exists(file)) {
       return CompactionState.NONE;
     }
     Matcher fields = CONTENT.matcher(Files.readString(file, ISO_8859_1));
     if (!fields.matches()) {
-      throw corrupt(directory);
+      return null;
     }
     try {
       return new CompactionState(
@@ -58,18 +55,8 @@ public final class CompactionStateFile {
           Integer.parseInt(fields.group(5)),
           Integer.parseInt(fields.group(6)));
     } catch (NumberFormatException outOfRange) {
-      throw corrupt(directory);
+      return null;
     }
-  }
-
-  private static LogFailedException corrupt(Path directory) {
-    return LogFailedException.corrupt(
-        directory,
-        "its file "
-            + NAME
-            + " cannot be parsed. Stop the node and delete the directory to copy the log from"
-            + " another replica. If there is no other replica, delete only the file."
-            + " Consumers may then receive CORRUPT_MESSAGE until the log has been compacted again");
   }
 
   /** Durably replaces the state of the log in a directory. */

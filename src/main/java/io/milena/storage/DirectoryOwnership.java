@@ -1,6 +1,5 @@
 package io.milena.storage;
 
-import io.milena.log.PartitionMetadataFile;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

@@ -1,6 +1,5 @@
 package io.milena.storage;
 
-import io.milena.log.FirstSegmentMarker;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchHeader;
@@ -88,13 +87,15 @@ final class LogAppender {
     }
     long baseOffset = log.logEndOffset;
     long next = baseOffset;
+    // Metadata that was restored from a backup can have an older epoch, which readers would reject.
+    int batchEpoch = Math.max(leaderEpoch, log.epochs.latestEpoch());
     for (int at = start; at < end; at += BatchLayout.sizeBytes(bytes, at)) {
       AppendOutcome rejection = log.producers.check(bytes, at, origin);
       if (rejection != null) {
         return rejection;
       }
       bytes.putLong(at, next);
-      bytes.putInt(at + BatchLayout.LEADER_EPOCH, leaderEpoch);
+      bytes.putInt(at + BatchLayout.LEADER_EPOCH, batchEpoch);
       next += BatchLayout.lastOffsetDelta(bytes, at) + 1L;
     }
     AppendOutcome.Rejected rejected = origin.rejection();
@@ -181,6 +182,13 @@ final class LogAppender {
               + ", but the log ends at "
               + expectedOffset);
     }
+    if (batch.baseOffset() > Math.max(expectedOffset, log.compaction.compactedOffset())) {
+      // The checksum does not cover the base offset.
+      return new AppendOutcome.Rejected(
+          Errors.CORRUPT_MESSAGE,
+          "the batch received for %s starts at offset %d instead of %d, and compaction does not explain the gap"
+              .formatted(log.partition, batch.baseOffset(), expectedOffset));
+    }
     return null;
   }
 
@@ -192,7 +200,7 @@ final class LogAppender {
       ByteBuffer bytes, int start, int end, long lastOffset, long maxTimestamp, long nowMs) {
     int previousSize;
     long previousEnd = log.logEndOffset;
-    LeaderEpochHistory previousEpochs = log.epochs;
+    LeaderEpochHistory epochs = epochsWith(bytes, start, end);
     Segment active;
     try {
       if (partialWrite) {
@@ -207,6 +215,7 @@ final class LogAppender {
         active.checkFileExists();
         checkedMs = nowMs;
       }
+      log.manifest.beforeAppending(epochs);
       previousSize = active.sizeBytes();
       partialWrite = true;
       active.write(bytes.duplicate().limit(end).position(start));
@@ -221,21 +230,29 @@ final class LogAppender {
         BatchHeader batch = BatchHeader.read(bytes, at);
         active.indexBatch(batch, interval);
         ProducerReplay.applyBatch(log.producers, active, bytes, at);
-        if (batch.requiresSync()) {
+        if (batch.requiresSync()
+            || batch.nextOffset() - log.recoveryPoint >= log.config.flushMessages()) {
           log.requireSync(batch.baseOffset(), batch.nextOffset());
-        }
-        if (batch.leaderEpoch() > log.epochs.latestEpoch()) {
-          log.epochs = log.epochs.with(batch.leaderEpoch(), batch.baseOffset());
         }
         at += batch.sizeBytes();
       }
+      log.epochs = epochs;
       log.logEndOffset = lastOffset + 1;
     } catch (IOException e) {
       // Only a transaction marker gets here: its index entry could not be written.
-      log.epochs = previousEpochs;
       undo(active, previousSize, previousEnd);
       throw LogFailedException.of(log.directory, "indexing an aborted transaction", e);
     }
+  }
+
+  /** Returns the log's epoch history, extended by the epochs that begin in the given batches. */
+  private LeaderEpochHistory epochsWith(ByteBuffer bytes, int start, int end) {
+    LeaderEpochHistory epochs = log.epochs;
+    for (int at = start; at < end; at += BatchLayout.sizeBytes(bytes, at)) {
+      int epoch = bytes.getInt(at + BatchLayout.LEADER_EPOCH);
+      epochs = epochs.withBatch(epoch, BatchLayout.baseOffset(bytes, at));
+    }
+    return epochs;
   }
 
   /** Tries to truncate the bytes that a failed write left behind. */
@@ -306,11 +323,9 @@ final class LogAppender {
       // Recovery will not scan this segment, so it must not find index files from an earlier run.
       log.segments.active().deleteIndexFiles();
     }
-    if (log.segments.count() == 1) {
-      FirstSegmentMarker.create(log.directory, log.segments.active().baseOffset());
-    }
     Segment next = Segment.create(log.directory, baseOffset, nowMs);
     log.directoryChanges++;
     log.segments.roll(next);
+    log.manifest.onNewSummary();
   }
 }

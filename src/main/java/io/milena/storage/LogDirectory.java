@@ -3,17 +3,18 @@ package io.milena.storage;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.common.files.AtomicFileWriter;
-import io.milena.log.LogLoader;
-import io.milena.log.PartitionMetadataFile;
-import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -22,6 +23,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +36,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A log directory, which holds the logs on one disk of a node and the same auxiliary files as in
@@ -47,6 +52,7 @@ import org.jspecify.annotations.Nullable;
  * topic-id-checkpoint                the topic IDs that the names in these three files refer to
  * .kafka_cleanshutdown               present if every log was closed cleanly
  * .boot-id                           the machine's boot ID when the logs were last written
+ * registration                       the node epoch of the last start, which reveals an old copy
  * .lock                              locked while a node uses the directory
  * topic-0/ ...                       the logs
  * topic-0.<id>-delete/               a log that was deleted or moved elsewhere
@@ -60,7 +66,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogDirectory implements AutoCloseable {
 
   public static final String RECOVERY_POINTS = "recovery-point-offset-checkpoint";
-  private static final String LOG_START_OFFSETS = "log-start-offset-checkpoint";
+  public static final String LOG_START_OFFSETS = "log-start-offset-checkpoint";
   public static final String HIGH_WATERMARKS = "replication-offset-checkpoint";
   private static final String TOPIC_IDS = "topic-id-checkpoint";
   public static final String CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
@@ -69,9 +75,18 @@ public final class LogDirectory implements AutoCloseable {
   private static final String LOCK = ".lock";
   static final String PROBE = ".probe";
 
+  /**
+   * Precedes the topic name in an entry that holds the leader epoch of a high watermark. Earlier
+   * releases ignore such an entry, because no topic can have that name.
+   */
+  private static final String EPOCH_PREFIX = "#epoch:";
+
+  private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
+
   private final Path path;
   private final FileChannel lockFile;
   private final Optional<String> bootId;
+  private volatile @Nullable FileStore store;
 
   private LogDirectory(Path path, FileChannel lockFile, Optional<String> bootId) {
     this.path = path;
@@ -92,7 +107,7 @@ public final class LogDirectory implements AutoCloseable {
    *     another process holds the lock
    */
   public static LogDirectory open(Path path) {
-    return open(path, BootId.current());
+    return open(path, BootId.current(path.getFileSystem()));
   }
 
   /** Opens a directory with the given boot ID, which is empty if it is unknown. */
@@ -446,7 +461,9 @@ public final class LogDirectory implements AutoCloseable {
     try {
       return bootId.isEmpty()
           || !Files.exists(path.resolve(BOOT_ID))
-          || !Files.readString(path.resolve(BOOT_ID)).trim().equals(bootId.get());
+          || !new String(Files.readAllBytes(path.resolve(BOOT_ID)), StandardCharsets.UTF_8)
+              .trim()
+              .equals(bootId.get());
     } catch (IOException e) {
       throw LogFailedException.of(path, "reading " + BOOT_ID, e);
     }
@@ -460,7 +477,16 @@ public final class LogDirectory implements AutoCloseable {
 
   /** Returns the free space of the disk in bytes, or 0 if it cannot be determined. */
   public long freeBytes() {
-    return path.toFile().getUsableSpace();
+    try {
+      FileStore known = store;
+      if (known == null) {
+        known = Files.getFileStore(path); // This parses the mount table, so it is done only once.
+        store = known;
+      }
+      return known.getUsableSpace();
+    } catch (IOException unknown) {
+      return 0;
+    }
   }
 
   /**
@@ -526,6 +552,8 @@ public final class LogDirectory implements AutoCloseable {
   public Map<String, Uuid> checkpointedTopicIds() {
     try {
       return CheckpointFile.readTopicIds(path.resolve(TOPIC_IDS));
+    } catch (CheckpointFile.MalformedException | CharacterCodingException corrupt) {
+      return ignore(TOPIC_IDS, corrupt);
     } catch (IOException e) {
       throw LogFailedException.of(path, "reading " + TOPIC_IDS, e);
     }
@@ -540,23 +568,39 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  public Map<TopicPartition, Long> highWatermarks() {
-    return read(HIGH_WATERMARKS);
+  /**
+   * The contents of {@code replication-offset-checkpoint}.
+   *
+   * @param epochs the leader epoch of the last record below each high watermark, if it is known
+   */
+  public record HighWatermarks(
+      Map<TopicPartition, Long> offsets, Map<TopicPartition, Integer> epochs) {}
+
+  public HighWatermarks highWatermarks() {
+    HighWatermarks found = new HighWatermarks(new LinkedHashMap<>(), new LinkedHashMap<>());
+    Map<String, String> topics = new HashMap<>();
+    read(HIGH_WATERMARKS)
+        .forEach((key, value) -> {
+          if (key.topic().startsWith(EPOCH_PREFIX)) {
+            String topic =
+                topics.computeIfAbsent(key.topic(), name -> name.substring(EPOCH_PREFIX.length()));
+            found.epochs().put(new TopicPartition(topic, key.partition()), value.intValue());
+          } else {
+            found.offsets().put(key, value);
+          }
+        });
+    return found;
   }
 
-  public void writeHighWatermarks(Map<TopicPartition, Long> offsets) {
-    write(HIGH_WATERMARKS, offsets);
-  }
-
-  /** Returns the checkpointed state that is needed to open a log. */
-  public OpenState openState(
-      TopicPartition partition,
-      Map<TopicPartition, Long> recoveryPoints,
-      Map<TopicPartition, Long> logStartOffsets) {
-    return new OpenState(
-        recoveryPoints.getOrDefault(partition, 0L),
-        logStartOffsets.getOrDefault(partition, 0L),
-        wasShutDownCleanly());
+  public void writeHighWatermarks(HighWatermarks committed) {
+    Map<TopicPartition, Long> entries = new LinkedHashMap<>(committed.offsets());
+    committed
+        .epochs()
+        .forEach((partition, epoch) ->
+            entries.put(
+                new TopicPartition(EPOCH_PREFIX + partition.topic(), partition.partition()),
+                (long) epoch));
+    write(HIGH_WATERMARKS, entries);
   }
 
   /** Reads {@code meta.properties}, or returns empty if the directory is new. */
@@ -573,7 +617,7 @@ public final class LogDirectory implements AutoCloseable {
               properties.getProperty("cluster.id", ""),
               Integer.parseInt(properties.getProperty("node.id", "-1")),
               Uuid.fromString(properties.getProperty("directory.id", Uuid.ZERO_UUID.toString()))));
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException | BufferUnderflowException | CharacterCodingException e) {
       throw LogFailedException.corrupt(path, META_PROPERTIES + ": " + e.getMessage());
     } catch (IOException e) {
       throw LogFailedException.of(path, "reading " + META_PROPERTIES, e);
@@ -605,9 +649,20 @@ public final class LogDirectory implements AutoCloseable {
   private Map<TopicPartition, Long> read(String name) {
     try {
       return CheckpointFile.readOffsets(path.resolve(name));
+    } catch (CheckpointFile.MalformedException | CharacterCodingException corrupt) {
+      return ignore(name, corrupt);
     } catch (IOException e) {
       throw LogFailedException.of(path, "reading " + name, e);
     }
+  }
+
+  /** Without a checkpoint, recovery reads the logs, and the leaders supply the other offsets. */
+  private <K, V> Map<K, V> ignore(String name, IOException corruption) {
+    LOG.warn(
+        "Ignoring {}, which is corrupt and will be written again; check the disk: {}",
+        path.resolve(name),
+        corruption.getMessage());
+    return Map.of();
   }
 
   private void write(String name, Map<TopicPartition, Long> offsets) {

@@ -2,6 +2,7 @@ package io.milena.storage;
 
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +17,7 @@ final class LogFlusher {
   private LogFlusher() {}
 
   /** See {@link PartitionLog#prepareFlush}. */
-  static PartitionLog.PendingFlush prepare(LogState log, long upToOffset) {
+  static PartitionLog.PendingFlush prepare(LogState log, long upToOffset) throws IOException {
     long offset = Math.min(upToOffset, log.logEndOffset);
     List<Segment> behind = new ArrayList<>();
     List<Path> snapshots = new ArrayList<>();
@@ -40,7 +41,16 @@ final class LogFlusher {
       }
       log.saveEpochs();
     }
-    return new PartitionLog.PendingFlush(log, behind, snapshots, offset);
+    ManifestWriter.Update update = null;
+    if (log.manifest.isBehind() && (!behind.isEmpty() || log.segments.count() > 1)) {
+      for (Segment segment : log.segments.array()) {
+        if (segment.hasUnflushedSummary() && !behind.contains(segment)) {
+          behind.add(segment);
+        }
+      }
+      update = behind.isEmpty() ? null : log.manifest.afterFlush();
+    }
+    return new PartitionLog.PendingFlush(log, behind, snapshots, offset, update);
   }
 
   /** See {@link PartitionLog#completeFlush}. */

@@ -1,7 +1,6 @@
 package io.milena.storage;
 
-import io.milena.log.PartitionMetadataFile;
-import io.milena.storage.recovery.OpenState;
+import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
@@ -28,20 +27,27 @@ final class LogIdentity {
   private LogIdentity() {}
 
   /**
-   * Writes {@code topicId} to {@code partition.metadata} unless the file already has a topic ID.
+   * Makes sure that a directory has a topic ID. If {@code partition.metadata} and the manifest
+   * disagree, the one with the expected ID is right.
    *
-   * @throws LogFailedException if the file has a different topic ID, or is empty although the log
-   *     was flushed
+   * @return false if the directory had records of an unknown topic, which are now quarantined
+   * @throws LogFailedException if the directory belongs to another topic
    */
-  static void ensureTopicId(Path directory, TopicPartition partition, Uuid topicId, OpenState state)
+  static boolean ensureTopicId(Path directory, TopicPartition partition, Uuid topicId)
       throws IOException {
-    Optional<Uuid> stored = PartitionMetadataFile.read(directory);
-    if (stored.isEmpty()) {
-      if (hasRecords(directory)) {
-        quarantine(directory, partition, topicId, state);
+    Optional<Uuid> expected = Optional.of(topicId);
+    Optional<Uuid> inManifest = PartitionMetadataFile.readManifest(directory);
+    if (inManifest.equals(expected)) {
+      return true; // LogLoader restores the file.
+    }
+    if (PartitionMetadataFile.readFile(directory).equals(expected)) {
+      if (inManifest.isPresent()) {
+        deleteManifest(directory);
       }
-      PartitionMetadataFile.write(directory, topicId);
-    } else if (!stored.get().equals(topicId)) {
+      return true;
+    }
+    Optional<Uuid> stored = PartitionMetadataFile.read(directory);
+    if (stored.isPresent()) {
       throw LogFailedException.corrupt(
           directory,
           "it belongs to topic id "
@@ -50,30 +56,30 @@ final class LogIdentity {
               + topicId
               + "; move the directory away if that topic was deleted");
     }
+    boolean hasRecords = hasRecords(directory);
+    if (hasRecords) {
+      quarantine(directory, partition);
+    } else if (inManifest.isPresent()) {
+      deleteManifest(directory);
+    }
+    PartitionMetadataFile.write(directory, topicId);
+    return !hasRecords;
   }
 
-  private static void quarantine(
-      Path directory, TopicPartition partition, Uuid topicId, OpenState state) throws IOException {
-    if (state.recoveryPoint() > 0) {
-      throw LogFailedException.corrupt(
-          directory,
-          PartitionMetadataFile.NAME
-              + " is missing or empty, although records up to offset "
-              + state.recoveryPoint()
-              + " were flushed; if they belong to topic id "
-              + topicId
-              + ", write the two lines 'version: 0' and 'topic_id: "
-              + topicId
-              + "' to the file and restart the node");
-    }
+  private static void deleteManifest(Path directory) throws IOException {
+    Files.deleteIfExists(directory.resolve(LogManifest.NAME));
+    Files.deleteIfExists(directory.resolve(LogManifest.RECENT_EPOCHS));
+  }
+
+  private static void quarantine(Path directory, TopicPartition partition) throws IOException {
     Path movedAside =
         directory.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
     Files.move(directory, movedAside);
     Files.createDirectory(directory);
     LOG.error(
         "{} starts with an empty log, because its directory has records but no topic ID in"
-            + " partition.metadata. The machine may have crashed before the first flush. The"
-            + " records are quarantined in {}; see docs/operations/deletion.md",
+            + " partition.metadata or the manifest. The machine may have crashed before the first"
+            + " flush. The records are quarantined in {}; see docs/operations/deletion.md",
         partition,
         movedAside);
   }

@@ -151,6 +151,7 @@ public final class LogMove {
     }
     ByteBuffer bytes = SegmentReader.readFully(channel, position, size);
     long before = to.logEndOffset();
+    to.updateCompaction(from.compactionFor(next, region).withGapsUpTo(gapsUpTo(to)));
     AppendOutcome outcome =
         to.appendAsFollower(MemoryRecords.readableRecords(bytes), clock.wallClockMs());
     if (outcome instanceof AppendOutcome.Rejected(var _, String message, var _)) {
@@ -164,6 +165,10 @@ public final class LogMove {
               + ", although the offset is in range");
     }
     return size;
+  }
+
+  private static long gapsUpTo(PartitionLog log) {
+    return log.view().compaction().compactedOffset();
   }
 
   /**
@@ -201,7 +206,7 @@ public final class LogMove {
     }
     to.advanceLogStartOffset(from.logStartOffset());
     to.adoptProducers(owned);
-    to.updateCompaction(from.compaction());
+    to.updateCompaction(from.compaction().withGapsUpTo(gapsUpTo(to)));
     to.close();
     rename(future, target);
     PartitionLog reopened;

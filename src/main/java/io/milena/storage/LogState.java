@@ -1,12 +1,11 @@
 package io.milena.storage;
 
 import io.milena.common.files.AtomicFileWriter;
-import io.milena.log.LogLoader;
-import io.milena.log.PartitionMetadataFile;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.producer.ProducerReplay;
 import io.milena.storage.producer.ProducerSnapshots;
 import io.milena.storage.producer.ProducerStates;
+import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LeaderEpochHistory;
@@ -17,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The in-memory state of a log, which {@link LogAppender}, {@link LogFlusher}, {@link
@@ -37,6 +37,13 @@ final class LogState {
 
   long logStartOffset;
   long logEndOffset;
+
+  /**
+   * The log end offset when the producer state was last loaded from a snapshot. That state does not
+   * record which transactions below this offset have a marker that is not committed yet.
+   */
+  long reloadedOffset;
+
   LeaderEpochHistory epochs;
 
   /** Changed only by {@link #saveCompaction}. */
@@ -63,7 +70,15 @@ final class LogState {
 
   volatile PublishedView view;
 
-  private LeaderEpochHistory savedEpochs;
+  final ManifestWriter manifest;
+
+  /** The start of a loss that is neither repaired nor accepted, or {@link LogManifest#NO_LOSS}. */
+  long firstLostOffset;
+
+  /** The end of the last gap within a segment that compaction does not explain, or 0. */
+  long innerGapEnd;
+
+  private @Nullable LeaderEpochHistory savedEpochs;
 
   LogState(Path directory, TopicPartition partition, LogConfig config, LogLoader loaded) {
     this.directory = directory;
@@ -74,9 +89,13 @@ final class LogState {
     this.segments = new SegmentList(loaded.segments.values().toArray(Segment[]::new));
     this.logStartOffset = loaded.logStartOffset;
     this.logEndOffset = loaded.logEndOffset;
+    this.reloadedOffset = loaded.logEndOffset;
     this.epochs = loaded.epochs;
     this.savedEpochs = loaded.savedEpochs;
     this.compaction = loaded.compaction;
+    this.firstLostOffset = loaded.report.firstMissingOffset.orElse(LogManifest.NO_LOSS);
+    this.innerGapEnd = loaded.report.innerGapEnd;
+    this.manifest = new ManifestWriter(this, loaded.manifest);
     this.view = newView();
   }
 
@@ -109,14 +128,33 @@ final class LogState {
         active.heapOffsetIndex(),
         active.heapTimeIndex(),
         epochs,
-        compaction);
+        compaction,
+        firstLostOffset);
   }
 
   /** Durably stores a compaction state, unless it is the current one. Does not publish. */
   void saveCompaction(CompactionState state) throws IOException {
-    if (!state.equals(compaction)) {
+    if (state.equals(compaction)) {
+      return;
+    }
+    // After a crash between the two writes, the copy must not explain more gaps than the manifest.
+    if (state.compactedOffset() < compaction.compactedOffset()) {
       CompactionStateFile.write(directory, state);
-      compaction = state;
+      manifest.store(state);
+    } else {
+      manifest.store(state);
+      CompactionStateFile.write(directory, state);
+    }
+    compaction = state;
+  }
+
+  /** Durably forgets the loss, after its records have been truncated or the loss was accepted. */
+  void clearLoss() throws IOException {
+    if (firstLostOffset != LogManifest.NO_LOSS) {
+      segments.active().flush();
+      firstLostOffset = LogManifest.NO_LOSS;
+      publish();
+      manifest.store();
     }
   }
 
@@ -151,7 +189,7 @@ final class LogState {
   }
 
   private void writeEpochs() throws IOException {
-    if (!epochs.equals(savedEpochs)) {
+    if (savedEpochs == null || !epochs.entries().equals(savedEpochs.entries())) {
       CheckpointFile.writeEpochs(directory.resolve(LogLoader.EPOCHS_FILE), epochs);
       savedEpochs = epochs;
       directoryChanges++;
@@ -179,19 +217,23 @@ final class LogState {
     if (producers.truncateTo(logEndOffset)) {
       return;
     }
+    reloadedOffset = logEndOffset;
     // Skip expiration: expired producers are either absent from the snapshots or will expire again.
     snapshots.reload(producers, logStartOffset, logEndOffset, 0, Long.MAX_VALUE);
-    ProducerReplay.replay(List.of(segments.array()), producers);
+    ProducerReplay.replay(List.of(segments.array()), producers, false);
   }
 
   /**
-   * Records that the log has been validated up to its end, so that later startups need not scan it
-   * again once it is flushed. If the disk is full, the next startup repeats the scan.
+   * Summarizes the log after a scan, so that later startups need not scan it again once it is
+   * flushed. If the disk is full, the next startup repeats the scan.
    */
   void markValidated() throws IOException {
+    manifest.onNewSummary();
     try {
-      segments.active().writeIndexes(false);
-      writeEpochs();
+      if (segments.active().sizeBytes() > 0) {
+        segments.active().summarize();
+        segments.active().writeIndexes(false);
+      }
       takeSnapshot(false);
     } catch (IOException e) {
       if (!LogFailedException.isShortage(e)) {

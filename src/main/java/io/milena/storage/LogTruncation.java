@@ -1,9 +1,10 @@
 package io.milena.storage;
 
-import io.milena.log.FirstSegmentMarker;
 import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentReader;
 import java.io.IOException;
@@ -16,6 +17,18 @@ final class LogTruncation {
 
   /** See {@link PartitionLog#truncateTo}. */
   static long truncateTo(LogState log, long offset) {
+    try {
+      long end = removeFrom(log, offset);
+      if (offset <= log.firstLostOffset) {
+        log.clearLoss();
+      }
+      return end;
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "truncating to offset " + offset, e);
+    }
+  }
+
+  private static long removeFrom(LogState log, long offset) throws IOException {
     if (offset >= log.logEndOffset) {
       return log.logEndOffset;
     }
@@ -32,8 +45,13 @@ final class LogTruncation {
         truncateFully(log, log.logStartOffset);
         return log.logEndOffset;
       }
+      log.manifest.beforeTruncating(
+          last, first == null ? segments.get(last).sizeBytes() : first.positionBytes());
       log.truncations++;
-      log.removeSegments(last + 1, segments.count(), 0);
+      // The newest segments go first, so that a crash leaves no gap.
+      for (int index = segments.count() - 1; index > last; index--) {
+        log.removeSegments(index, index + 1, 0);
+      }
       Segment active = segments.active();
       long end = offset;
       int position = active.sizeBytes();
@@ -49,14 +67,16 @@ final class LogTruncation {
       log.publish();
       log.trySaveEpochs();
       return end;
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "truncating to offset " + offset, e);
+    } catch (CorruptSegmentException e) {
+      LogFiles.requireRescan(log.directory, e.baseOffset()); // Otherwise every attempt fails.
+      throw e;
     }
   }
 
   /** See {@link PartitionLog#truncateFullyAndStartAt}. */
   static void truncateFully(LogState log, long offset) {
     try {
+      log.manifest.beforeDeletingAll();
       log.truncations++;
       // The newest files go first, so that a crash leaves a valid prefix of the log. A remaining
       // suffix would look like a complete log whose start had been deleted.
@@ -66,8 +86,6 @@ final class LogTruncation {
       for (Segment segment : List.of(log.segments.array()).reversed()) {
         log.expire(segment, 0);
       }
-      // Until here the marker shows that the old segments are incomplete, if they are.
-      FirstSegmentMarker.delete(log.directory);
       log.segments.restart(
           Segment.create(log.directory, offset, log.segments.active().createdMs()));
       log.directoryChanges++;
@@ -77,7 +95,13 @@ final class LogTruncation {
       log.epochs = LeaderEpochHistory.EMPTY;
       log.producers.reset(offset);
       try {
+        log.innerGapEnd = 0;
         log.saveCompaction(CompactionState.NONE);
+        log.clearLoss();
+        if (offset > 0) {
+          log.manifest.store(); // Otherwise a power failure makes the first segments seem lost.
+        }
+        log.manifest.onNewSummary();
       } finally {
         log.publish();
       }

@@ -2,8 +2,6 @@ package io.milena.storage;
 
 import io.milena.common.Clock;
 import io.milena.common.files.AtomicFileWriter;
-import io.milena.log.FirstSegmentMarker;
-import io.milena.log.LogLoader;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchHeader;
@@ -12,15 +10,18 @@ import io.milena.storage.batch.LogConfig;
 import io.milena.storage.compaction.CompactionSource;
 import io.milena.storage.producer.ActiveProducer;
 import io.milena.storage.producer.ProducerStates;
+import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.BatchScanner;
+import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentReader;
+import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -97,12 +98,12 @@ public final class PartitionLog implements ReplicatedLog {
       if (!Files.isDirectory(directory)) {
         Files.createDirectories(directory);
       }
-      if (topicId.isPresent()) {
-        LogIdentity.ensureTopicId(directory, partition, topicId.get(), state);
+      boolean isOwn =
+          topicId.isEmpty() || LogIdentity.ensureTopicId(directory, partition, topicId.get());
+      LogLoader loader = new LogLoader(directory, config, state, clock.wallClockMs());
+      if (!isOwn && state.recoveryPoint() > state.logStartOffset()) {
+        loader.report.onLoss(state.logStartOffset(), "its records were quarantined");
       }
-      LogLoader loader =
-          new LogLoader(
-              directory, config, state, clock.wallClockMs(), config.producerExpirationMs());
       loader.load();
       LogState log = new LogState(directory, partition, config, loader);
       log.recoveryPoint =
@@ -116,15 +117,73 @@ public final class PartitionLog implements ReplicatedLog {
         // After a crash of the process, such a batch may still be in the page cache only.
         log.requireSync(log.recoveryPoint, log.logEndOffset);
       }
-      if (loader.report.scannedBytes > 0) {
-        log.markValidated();
-      }
+      PartitionLog opened = new PartitionLog(log);
+      opened.storeRecovery(loader);
       return new Opened(
-          new PartitionLog(log),
+          opened,
           loader.report.build(
               partition, loader.segments.size(), clock.monotonicNanos() - startNanos));
     } catch (IOException e) {
       throw LogFailedException.of(directory, "opening it", e);
+    }
+  }
+
+  /** Writes what recovery has found or rebuilt. A log must also open on a full disk. */
+  private void storeRecovery(LogLoader loader) throws IOException {
+    if (loader.scanFrom != Long.MAX_VALUE) {
+      log.markValidated();
+    }
+    LogManifest before = loader.manifest;
+    long lostBefore = before == null ? LogManifest.NO_LOSS : before.firstLostOffset();
+    boolean hasScannedOldSegments =
+        loader.scanFrom < log.segments.get(log.view.floor(log.recoveryPoint)).baseOffset();
+    try {
+      // Otherwise the next flush updates the manifest, so that a restart needs no sync.
+      if (log.firstLostOffset != lostBefore
+          || (before != null && loader.report.deletedSegments > 0)
+          || !loader.report.corruptRanges.isEmpty()
+          || hasScannedOldSegments) {
+        for (Segment segment : log.segments.array()) {
+          if (segment.hasUnflushedSummary()) {
+            segment.flush();
+          }
+        }
+        log.manifest.store(log.compaction);
+      }
+      if (loader.hasOutdatedCompactionFile) {
+        CompactionStateFile.write(log.directory, log.compaction);
+      }
+    } catch (IOException e) {
+      if (!LogFailedException.isShortage(e)) {
+        throw e;
+      }
+    }
+    if (loader.needsRecentEpochs()) {
+      log.manifest.beforeAppending(log.epochs);
+    }
+    log.trySaveEpochs();
+  }
+
+  /**
+   * Durably accepts the losses that were reported when the log was opened, so that they are not
+   * reported again. Reads still fail at corrupt batches, and at gaps between segments outside the
+   * compacted part. A gap within a segment is skipped from now on, as if compaction had left it.
+   *
+   * @throws LogFailedException if the manifest cannot be written
+   */
+  public void acceptLoss() {
+    try {
+      log.saveCompaction(log.compaction.withGapsUpTo(log.innerGapEnd));
+      log.clearLoss();
+      log.publish();
+      for (String name : LogFiles.names(log.directory)) {
+        if (name.endsWith(LogFiles.RESCAN)) {
+          Files.delete(log.directory.resolve(name));
+          AtomicFileWriter.syncDirectory(log.directory);
+        }
+      }
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "accepting the loss of records", e);
     }
   }
 
@@ -272,9 +331,10 @@ public final class PartitionLog implements ReplicatedLog {
    * Appends batches from the leader unmodified. An incomplete last batch is ignored.
    *
    * @param records batches in offset order, with offsets and epochs assigned. They must start at
-   *     the log end offset, or after it if compaction has left a gap on the leader.
-   * @return a rejection with CORRUPT_MESSAGE for a corrupt batch, or with OFFSET_OUT_OF_RANGE for a
-   *     batch that starts below the log end offset; the preceding batches have been appended
+   *     the log end offset, or after a gap that the log's {@link CompactionState} explains.
+   * @return a rejection with CORRUPT_MESSAGE for a corrupt batch or another gap, or with
+   *     OFFSET_OUT_OF_RANGE for a batch that starts below the log end offset; the preceding batches
+   *     have been appended
    * @throws LogFailedException if the write fails; the log is unchanged
    */
   @Override
@@ -326,10 +386,17 @@ public final class PartitionLog implements ReplicatedLog {
     private final LogState log;
     private final List<Segment> flushed;
     private final List<Path> snapshots;
+    private final ManifestWriter.@Nullable Update manifest;
     private final int savedEpoch;
     private volatile long offset;
 
-    PendingFlush(LogState log, List<Segment> flushed, List<Path> snapshots, long offset) {
+    PendingFlush(
+        LogState log,
+        List<Segment> flushed,
+        List<Path> snapshots,
+        long offset,
+        ManifestWriter.@Nullable Update manifest) {
+      this.manifest = manifest;
       this.log = log;
       this.flushed = flushed;
       this.snapshots = snapshots;
@@ -338,7 +405,7 @@ public final class PartitionLog implements ReplicatedLog {
       this.offset = offset;
       this.truncationsBefore = log.truncations;
       this.directoryChanges = log.directoryChanges;
-      this.forceDirectory = log.directoryChangesForced != log.directoryChanges;
+      this.forceDirectory = manifest != null || log.directoryChangesForced != log.directoryChanges;
     }
 
     public boolean isEmpty() {
@@ -362,6 +429,9 @@ public final class PartitionLog implements ReplicatedLog {
         }
         if (forceDirectory) {
           log.forceDirectory();
+        }
+        if (manifest != null) {
+          manifest.write();
         }
       } catch (IOException e) {
         throw LogFailedException.of(log.directory, "flushing", e);
@@ -389,7 +459,11 @@ public final class PartitionLog implements ReplicatedLog {
    * @param upToOffset the exclusive upper bound, which is capped at the log end offset
    */
   public PendingFlush prepareFlush(long upToOffset) {
-    return LogFlusher.prepare(log, upToOffset);
+    try {
+      return LogFlusher.prepare(log, upToOffset);
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "preparing a flush", e);
+    }
   }
 
   /** Advances the recovery point after a prepared flush has run. */
@@ -436,7 +510,7 @@ public final class PartitionLog implements ReplicatedLog {
         return 0;
       }
       long newStart = log.segments.get(count).baseOffset();
-      FirstSegmentMarker.advance(log.directory, newStart);
+      log.manifest.beforeDeleting(count);
       log.removeSegments(0, count, nowMs);
       if (newStart > log.logStartOffset) {
         log.moveLogStart(newStart);
@@ -480,7 +554,8 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Removes all records at and after an offset.
+   * Removes all records at and after an offset, and forgets a reported loss that begins there or
+   * later.
    *
    * @param offset the new log end offset. If it is inside a batch, the whole batch is removed, but
    *     the log end offset never drops below the log start offset.
@@ -489,6 +564,17 @@ public final class PartitionLog implements ReplicatedLog {
   @Override
   public long truncateTo(long offset) {
     return LogTruncation.truncateTo(log, offset);
+  }
+
+  /**
+   * Durably saves the records at and after an offset in a quarantined directory beside the log, for
+   * the operator. The log is unchanged, and the caller must truncate it next.
+   *
+   * @throws LogFailedException if the records cannot be saved
+   */
+  @Override
+  public void quarantineFrom(long offset) {
+    LogQuarantine.save(log, offset);
   }
 
   /** Deletes all records and restarts the empty log at an offset. */
@@ -531,6 +617,14 @@ public final class PartitionLog implements ReplicatedLog {
     return !moving && !log.compaction.isPartial(log.logEndOffset);
   }
 
+  /**
+   * Returns whether the last stable offset accounts for all markers that a truncation could still
+   * remove. Compaction must not rely on the outcome of such a transaction.
+   */
+  boolean knowsUnreplicatedMarkers(long highWatermark) {
+    return highWatermark >= Math.min(log.reloadedOffset, log.logEndOffset);
+  }
+
   /** Returns the segments for compaction planning, with the active segment last. */
   List<CompactionSource> compactionSources() {
     return SegmentReplacement.sources(log);
@@ -551,9 +645,10 @@ public final class PartitionLog implements ReplicatedLog {
    * @param endOffset the exclusive end of the range that the new segment covers
    * @return false if the log no longer has exactly these segments, in which case it is unchanged
    */
-  boolean replaceSegments(Path directory, List<Long> baseOffsets, long endOffset, long nowMs) {
+  boolean replaceSegments(
+      Path directory, List<Long> baseOffsets, long endOffset, SegmentSummary summary, long nowMs) {
     return log.directory.equals(directory)
-        && SegmentReplacement.replace(log, baseOffsets, endOffset, nowMs);
+        && SegmentReplacement.replace(log, baseOffsets, endOffset, summary, nowMs);
   }
 
   /**
@@ -623,6 +718,7 @@ public final class PartitionLog implements ReplicatedLog {
    */
   OldFiles switchTo(PartitionLog other, long highWatermark) {
     LogState old = log;
+    old.manifest.cancelUpdates();
     other.updateConfig(old.config);
     other.log.producers = old.producers;
     other.onHighWatermark(highWatermark);
@@ -672,7 +768,17 @@ public final class PartitionLog implements ReplicatedLog {
       if (appender != null) {
         appender.discardPartialWrite();
       }
+      Segment active = log.segments.active();
+      if (active.sizeBytes() > 0) {
+        active.beforeClosing();
+      }
+      log.manifest.skipInFlushes();
       flush(log.logEndOffset);
+      for (Segment segment : log.segments.array()) {
+        if (segment.hasUnflushedSummary()) {
+          segment.flush();
+        }
+      }
       log.saveEpochs();
       log.takeSnapshot(true);
       log.snapshots.retain(log.segments.baseOffsets());
@@ -680,9 +786,14 @@ public final class PartitionLog implements ReplicatedLog {
       for (Segment segment : log.segments.array()) {
         segment.close();
       }
-      if (log.logEndOffset > 0) { // An empty log has no data to lose.
+      if (log.logEndOffset > 0 || log.manifest.exists()) { // An empty log has no data to lose.
         log.forceDirectory();
+        ManifestWriter.Update manifest = log.manifest.afterFlush();
+        if (manifest != null) {
+          manifest.write();
+        }
       }
+      log.manifest.deleteRecentEpochs();
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "closing it", e);
     }
@@ -690,6 +801,7 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Stops writing to the files and leaves them unchanged, so that the log can be reopened. */
   public void abandon() {
+    log.manifest.cancelUpdates();
     for (Segment segment : log.segments.array()) {
       segment.retire();
     }
@@ -697,6 +809,7 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Closes the files without flushing. The log must not have been read or written. */
   public void discard() {
+    log.manifest.cancelUpdates();
     try {
       log.segments.closeQuietly();
     } catch (IOException e) {
@@ -714,6 +827,7 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   private static void rename(LogState log) {
+    log.manifest.cancelUpdates();
     String name = LogFiles.deletedName(log.partition);
     Path target = log.directory.resolveSibling(name);
     try {
@@ -738,6 +852,7 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   private static void delete(LogState log) {
+    log.manifest.cancelUpdates();
     try {
       log.segments.closeQuietly();
       LogFiles.deleteRecursively(log.directory);
@@ -756,8 +871,11 @@ public final class PartitionLog implements ReplicatedLog {
       PublishedView current = log.view;
       for (int i = 0; i < current.segments().length; i++) {
         SegmentReader reader = current.reader(i);
-        BatchScanner scanner =
-            BatchScanner.verifying(reader.segment().channel(), 0, reader.sizeBytes());
+        BatchVerifier scanner =
+            new BatchVerifier(
+                BatchScanner.verifying(reader.segment().channel(), 0, reader.sizeBytes()),
+                reader.expected(),
+                reader.segment().baseOffset());
         BatchHeader batch;
         do {
           batch = scanner.next();

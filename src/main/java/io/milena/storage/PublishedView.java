@@ -1,11 +1,12 @@
 package io.milena.storage;
 
+import io.milena.storage.compaction.CompactionThrottle;
+import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LeaderEpochHistory;
-import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.PositionHints;
 import io.milena.storage.segment.Segment;
@@ -13,12 +14,12 @@ import io.milena.storage.segment.SegmentFile;
 import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentReader;
 import io.milena.storage.segment.SegmentRegion;
+import io.milena.storage.segment.SegmentSummary;
 import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,7 @@ final class PublishedView implements LogView {
   private final SegmentIndex activeTimes;
   private final LeaderEpochHistory epochs;
   private final CompactionState compaction;
+  private final long firstLostOffset;
 
   PublishedView(
       Segment[] segments,
@@ -49,7 +51,9 @@ final class PublishedView implements LogView {
       SegmentIndex activeOffsets,
       SegmentIndex activeTimes,
       LeaderEpochHistory epochs,
-      CompactionState compaction) {
+      CompactionState compaction,
+      long firstLostOffset) {
+    this.firstLostOffset = firstLostOffset;
     this.segments = segments;
     this.sealedBytes = sealedBytes;
     this.logStartOffset = logStartOffset;
@@ -89,7 +93,12 @@ final class PublishedView implements LogView {
   public FileRegion read(
       long startOffset, int maxBytes, long upperBoundOffset, boolean wholeFirstBatch)
       throws IOException {
-    return read(startOffset, maxBytes, upperBoundOffset, wholeFirstBatch, null);
+    return read(startOffset, maxBytes, upperBoundOffset, wholeFirstBatch, null, false);
+  }
+
+  @Override
+  public FileRegion readForCatchUp(long startOffset, int maxBytes) throws IOException {
+    return read(startOffset, maxBytes, Long.MAX_VALUE, true, null, true);
   }
 
   @Override
@@ -100,7 +109,7 @@ final class PublishedView implements LogView {
       boolean wholeFirstBatch,
       CheckBudget budget)
       throws IOException {
-    return read(startOffset, maxBytes, upperBoundOffset, wholeFirstBatch, budget);
+    return read(startOffset, maxBytes, upperBoundOffset, wholeFirstBatch, budget, false);
   }
 
   private FileRegion read(
@@ -108,7 +117,8 @@ final class PublishedView implements LogView {
       int maxBytes,
       long upperBoundOffset,
       boolean wholeFirstBatch,
-      @Nullable CheckBudget budget)
+      @Nullable CheckBudget budget,
+      boolean verifiesAll)
       throws IOException {
     if (startOffset < logStartOffset || startOffset > logEndOffset) {
       throw new OffsetOutOfRangeException(
@@ -130,12 +140,13 @@ final class PublishedView implements LogView {
       SegmentReader reader = reader(i);
       SegmentReader.Located first = reader.find(startOffset);
       if (first == null) {
-        checkGap(i, reader, startOffset, budget != null);
+        checkGap(i, budget != null);
         continue;
       }
       int limit = bound >= endOffset(i) ? reader.sizeBytes() : reader.positionOf(bound);
       int available = limit - first.positionBytes();
       if (available <= 0) {
+        reader.requireValid(first, first.positionBytes() + 1); // Its offsets may be the reason.
         break;
       }
       int wanted = wholeFirstBatch ? Math.max(maxBytes, first.header().sizeBytes()) : maxBytes;
@@ -144,11 +155,14 @@ final class PublishedView implements LogView {
         // The next read will most likely continue from here.
         reader.segment().hints().add(Math.min(bound, endOffset(i)), limit);
       }
-      if (i < segments.length - 1) {
+      // A reader that keeps up with the log gets one batch, and is spared this system call.
+      if (i < segments.length - 1 || size > first.header().sizeBytes()) {
         size = reader.presentBytes(first, size);
       }
-      if (budget != null && i < segments.length - 1 && size >= first.header().sizeBytes()) {
-        size = reader.verifiedBytes(first, size, budget);
+      if (budget == null) {
+        size = reader.replicaBytes(first, size, verifiesAll);
+      } else if (size >= first.header().sizeBytes()) {
+        size = reader.clientBytes(first, size, i < segments.length - 1, budget);
       }
       return size <= 0
           ? SegmentRegion.empty(startOffset)
@@ -165,17 +179,45 @@ final class PublishedView implements LogView {
    *     Followers and coordinators continue in that case, because they cannot seek past the gap.
    * @throws CorruptSegmentException if the records are lost, and were not removed by compaction
    */
-  private void checkGap(int i, SegmentReader reader, long startOffset, boolean isForClient)
-      throws IOException {
-    if (reader.hasLostTail(startOffset, endOffset(i))) {
-      throw new CorruptSegmentException(
-          segments[i], "the file ends before the last batch in its index");
-    }
-    boolean isLost = i < segments.length - 1 && endOffset(i) > compaction.compactedOffset();
+  private void checkGap(int i, boolean isForClient) throws IOException {
+    boolean isLost = i < segments.length - 1 && !mayEndWithGap(i);
     if (isLost && (isForClient || !segments[i].precedesPermanentGap())) {
       throw new CorruptSegmentException(
           segments[i], "the offsets after it up to " + (endOffset(i) - 1) + " are missing");
     }
+  }
+
+  /** Returns whether compaction, and no loss, explains a gap at the end of a segment. */
+  boolean mayEndWithGap(int i) {
+    return endOffset(i) <= Math.min(compaction.compactedOffset(), firstLostOffset);
+  }
+
+  /** Fails if records are lost between a segment and the next one, within a range of offsets. */
+  void requireNoGapAfter(int i, long from, long bound) throws IOException {
+    SegmentSummary summary = segments[i].summary();
+    if (summary != null && Math.max(summary.nextOffset(), from) < Math.min(endOffset(i), bound)) {
+      checkGap(i, true);
+    }
+  }
+
+  /**
+   * Verifies the inherited batches of the sealed segments that start below an offset.
+   *
+   * @return false if the throttle has stopped the verification
+   * @throws CorruptSegmentException if a batch is corrupt
+   */
+  boolean verifyInherited(long endOffset, CompactionThrottle pace) throws IOException {
+    for (int i = 0; i < segments.length - 1 && segments[i].baseOffset() < endOffset; i++) {
+      SegmentReader reader = reader(i);
+      SegmentReader.Located first = reader.find(segments[i].baseOffset());
+      if (first != null) {
+        reader.requireValid(first, reader.sizeBytes());
+      }
+      if (segments[i].isInherited() && !pace.proceed(reader.sizeBytes())) {
+        return false;
+      }
+    }
+    return true;
   }
 
   @Override
@@ -226,13 +268,13 @@ final class PublishedView implements LogView {
       if (segments[i].baseOffset() >= bound) {
         break;
       }
-      if (i < segments.length - 1 && newestIndexed(reader) < timestampMs) {
-        continue;
+      if (i == segments.length - 1 || newestIndexed(reader) >= timestampMs) {
+        TimestampedOffset found = reader.firstAtOrAfter(timestampMs, logStartOffset, bound);
+        if (found != null) {
+          return Optional.of(found);
+        }
       }
-      TimestampedOffset found = reader.firstAtOrAfter(timestampMs, logStartOffset, bound);
-      if (found != null) {
-        return Optional.of(found);
-      }
+      requireNoGapAfter(i, logStartOffset, bound);
     }
     return Optional.empty();
   }
@@ -268,6 +310,7 @@ final class PublishedView implements LogView {
     SegmentReader.Located best = null;
     SegmentReader holder = null;
     for (int i = floor(from); i < segments.length && segments[i].baseOffset() < bound; i++) {
+      requireNoGapAfter(i, from, bound);
       SegmentReader reader = reader(i);
       if (best != null
           && i < segments.length - 1
@@ -286,6 +329,7 @@ final class PublishedView implements LogView {
 
   private Optional<TimestampedOffset> newestRecord(
       SegmentReader reader, SegmentReader.Located batch) throws IOException {
+    reader.requireValid(batch, batch.positionBytes() + 1);
     Record newest = null;
     for (Record record : reader.records(batch.positionBytes(), batch.header().sizeBytes())) {
       if (record.offset() >= logStartOffset
@@ -302,12 +346,7 @@ final class PublishedView implements LogView {
 
   @Override
   public List<SegmentFile> segmentFiles(long upperBoundOffset) throws IOException {
-    long bound = Math.min(upperBoundOffset, logEndOffset);
-    List<SegmentFile> files = new ArrayList<>();
-    for (int i = floor(logStartOffset); i < segments.length; i++) {
-      segmentFile(i, bound).ifPresent(files::add);
-    }
-    return files;
+    return new SegmentFiles(this).list(Math.min(upperBoundOffset, logEndOffset));
   }
 
   @Override
@@ -315,71 +354,14 @@ final class PublishedView implements LogView {
       throws IOException {
     int i = floor(baseOffset);
     return segments[i].baseOffset() == baseOffset && endOffset(i) > logStartOffset
-        ? segmentFile(i, Math.min(upperBoundOffset, logEndOffset))
+        ? new SegmentFiles(this).file(i, Math.min(upperBoundOffset, logEndOffset))
         : Optional.empty();
-  }
-
-  private Optional<SegmentFile> segmentFile(int i, long bound) throws IOException {
-    Segment segment = segments[i];
-    long from = Math.max(segment.baseOffset(), logStartOffset);
-    if (bound <= from) {
-      return Optional.empty();
-    }
-    SegmentReader reader = reader(i);
-    SegmentReader.Located first = reader.find(from);
-    int limit = bound >= endOffset(i) ? reader.sizeBytes() : reader.positionOf(bound);
-    if (first == null || first.positionBytes() >= limit) {
-      return Optional.empty(); // Compaction or DeleteRecords left nothing to read.
-    }
-    // Skip records that DeleteRecords has removed but that are still in the file.
-    int start = segment.baseOffset() >= logStartOffset ? 0 : first.positionBytes();
-    return Optional.of(part(i, first, start, limit, Math.min(bound, endOffset(i))));
-  }
-
-  private SegmentFile part(int i, SegmentReader.Located first, int start, int limit, long endOffset)
-      throws IOException {
-    Segment segment = segments[i];
-    long firstTimestamp = first.header().maxTimestamp();
-    SegmentReader.Located newest =
-        reader(i).maxTimestampBatch(first.header().baseOffset(), endOffset);
-    return new SegmentFile(
-        segment.baseOffset(),
-        endOffset,
-        new SegmentRegion(segment.channel(), start, limit - start, first.header().baseOffset()),
-        firstTimestamp,
-        newest == null ? firstTimestamp : newest.header().maxTimestamp(),
-        "%x-%x-%x-%x".formatted(segment.fileId(), start, limit, epochAt(endOffset - 1) + 1),
-        i < segments.length - 1,
-        i < segments.length - 1 && start == 0 && limit == segment.sizeBytes()
-            ? LogFiles.changedMs(segment.file(), segment.fileId())
-            : OptionalLong.empty());
   }
 
   @Override
   public List<SegmentFile> batches(long startOffset, long endOffset) throws IOException {
-    long from = Math.max(startOffset, logStartOffset);
-    long bound = Math.min(endOffset, logEndOffset);
-    List<SegmentFile> parts = new ArrayList<>();
-    if (from >= bound) {
-      return parts;
-    }
-    for (int i = floor(from); i < segments.length && segments[i].baseOffset() < bound; i++) {
-      SegmentReader reader = reader(i);
-      SegmentReader.Located first = reader.find(from);
-      if (first == null || first.header().baseOffset() >= bound) {
-        continue;
-      }
-      SegmentReader.Located after = bound >= endOffset(i) ? null : reader.find(bound);
-      int limit = reader.sizeBytes();
-      long end = endOffset(i);
-      if (after != null) {
-        boolean shared = after.header().baseOffset() < bound;
-        limit = after.positionBytes() + (shared ? after.header().sizeBytes() : 0);
-        end = shared ? after.header().nextOffset() : after.header().baseOffset();
-      }
-      parts.add(part(i, first, first.positionBytes(), limit, end));
-    }
-    return parts;
+    return new SegmentFiles(this)
+        .batches(Math.max(startOffset, logStartOffset), Math.min(endOffset, logEndOffset));
   }
 
   @Override
@@ -439,10 +421,12 @@ final class PublishedView implements LogView {
 
   SegmentReader reader(int i) throws IOException {
     Segment segment = segments[i];
+    BatchVerifier.Expected expected =
+        new BatchVerifier.Expected(epochs, compaction.compactedOffset(), endOffset(i));
     return i == segments.length - 1
-        ? new SegmentReader(segment, activeSizeBytes, activeOffsets, activeTimes)
+        ? new SegmentReader(segment, activeSizeBytes, activeOffsets, activeTimes, expected)
         : new SegmentReader(
-            segment, segment.sizeBytes(), segment.offsetIndex(), segment.timeIndex());
+            segment, segment.sizeBytes(), segment.offsetIndex(), segment.timeIndex(), expected);
   }
 
   private int sizeBytes(int i) {
@@ -450,7 +434,7 @@ final class PublishedView implements LogView {
   }
 
   /** Returns the exclusive end offset of a segment. */
-  private long endOffset(int i) {
+  long endOffset(int i) {
     return i == segments.length - 1 ? logEndOffset : segments[i + 1].baseOffset();
   }
 

@@ -26,8 +26,8 @@ public interface ReplicatedLog {
 
   /**
    * Returns the offset from which records must not be acknowledged yet, because a batch that
-   * {@linkplain io.milena.storage.batch.BatchHeader#requiresSync requires a sync} has not been flushed.
-   * Without such a batch, this is the log end offset.
+   * {@linkplain io.milena.storage.batch.BatchHeader#requiresSync requires a sync} has not been
+   * flushed. Without such a batch, this is the log end offset.
    */
   default long firstOffsetAwaitingSync() {
     return logEndOffset();
@@ -41,6 +41,9 @@ public interface ReplicatedLog {
 
   /** See {@link PartitionLog#appendAsFollower}. */
   AppendOutcome appendAsFollower(MemoryRecords records, long nowMs);
+
+  /** See {@link PartitionLog#quarantineFrom}. */
+  void quarantineFrom(long offset);
 
   /** See {@link PartitionLog#truncateTo}. */
   long truncateTo(long offset);

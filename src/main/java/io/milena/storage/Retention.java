@@ -36,7 +36,7 @@ public final class Retention {
         break;
       }
       excess -= size;
-      if (i >= byStart && excess < 0 && !isExpired(view, i, config.retentionMs(), nowMs)) {
+      if (i >= byStart && excess < 0 && !isExpired(segments[i], config.retentionMs(), nowMs)) {
         break;
       }
       count = Math.max(count, i + 1);
@@ -44,16 +44,8 @@ public final class Retention {
     return count;
   }
 
-  /**
-   * The largest timestamp may come from the time index, which has no checksum. If the batch does
-   * not confirm it, the file must be old enough too.
-   */
-  private static boolean isExpired(PublishedView view, int index, long retentionMs, long nowMs)
+  private static boolean isExpired(Segment segment, long retentionMs, long nowMs)
       throws IOException {
-    Segment segment = view.segments()[index];
-    return retentionMs >= 0
-        && nowMs - segment.largestTimestamp() > retentionMs
-        && (nowMs - segment.modifiedMs() > retentionMs
-            || view.reader(index).isLastTimeEntryValid());
+    return retentionMs >= 0 && nowMs - segment.largestTimestamp() > retentionMs;
   }
 }

@@ -4,6 +4,7 @@ import io.milena.storage.compaction.CompactionSource;
 import io.milena.storage.compaction.SegmentSwap;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,8 @@ final class SegmentReplacement {
   }
 
   /** See {@link PartitionLog#replaceSegments}. */
-  static boolean replace(LogState log, List<Long> baseOffsets, long endOffset, long nowMs) {
+  static boolean replace(
+      LogState log, List<Long> baseOffsets, long endOffset, SegmentSummary summary, long nowMs) {
     List<Long> present = log.segments.baseOffsets();
     int from = present.indexOf(baseOffsets.getFirst());
     int to = from + baseOffsets.size();
@@ -46,12 +48,14 @@ final class SegmentReplacement {
     try {
       long base = baseOffsets.getFirst();
       SegmentSwap.commit(log.directory, base);
+      log.manifest.beforeReplacing(from, to, summary);
       for (int i = from; i < to; i++) {
         log.expire(log.segments.get(i), nowMs);
       }
       SegmentSwap.finish(log.directory, base);
       Segment compacted = Segment.existing(log.directory, base);
       compacted.openTransactions();
+      compacted.adopt(summary);
       log.segments.replace(from, to, compacted);
       log.snapshots.retain(log.segments.baseOffsets());
       log.publish();

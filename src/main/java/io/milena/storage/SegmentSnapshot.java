@@ -75,16 +75,12 @@ public final class SegmentSnapshot {
 
   /**
    * Returns whether records are missing between the last batch of a segment and the next segment.
-   * Compaction explains a gap only if it has reached the end of the gap, and if the segment's
-   * indexes list no batch in it.
+   * Compaction explains a gap only if it has reached the end of the gap, and no loss was reported.
    *
    * @param nextOffset the offset after the segment's last batch
    */
-  public boolean isMissingRecordsAfter(int index, long nextOffset) throws IOException {
-    long endOffset = endOffset(index);
-    return nextOffset < endOffset
-        && (endOffset > view.compaction().compactedOffset()
-            || reader(index).hasLostTail(nextOffset, endOffset));
+  public boolean isMissingRecordsAfter(int index, long nextOffset) {
+    return nextOffset < endOffset(index) && !view.mayEndWithGap(index);
   }
 
   /**

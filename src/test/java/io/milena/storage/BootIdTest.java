@@ -53,6 +53,7 @@ class BootIdTest {
 
   @Test
   void bootIdOfThisMachineIsStable() {
-    assertThat(BootId.current()).isEqualTo(BootId.current());
+    assertThat(BootId.current(java.nio.file.FileSystems.getDefault()))
+        .isEqualTo(BootId.current(java.nio.file.FileSystems.getDefault()));
   }
 }

@@ -79,8 +79,8 @@ public final class CompactionLog {
         abortedOffsets.addAll(offsets == null ? List.of() : offsets);
         if (index == null) {
           index =
-              TransactionIndex.open(
-                  LogFiles.file(directory, baseOffset, LogFiles.TRANSACTION_INDEX), baseOffset);
+              TransactionIndex.create(
+                  LogFiles.file(directory, baseOffset, LogFiles.TRANSACTION_INDEX));
         }
         index.append(
             new TransactionIndex.Entry(

@@ -40,24 +40,23 @@ class LogDirectoryTest {
 
   @Test
   void checkpointsUseKafkasTextFormat() throws Exception {
-    directory.writeHighWatermarks(Map.of(ORDERS, 4711L));
+    var committed = new LogDirectory.HighWatermarks(Map.of(ORDERS, 4711L), Map.of(ORDERS, 3));
+    directory.writeHighWatermarks(committed);
     assertThat(Files.readAllLines(path.resolve("replication-offset-checkpoint")))
-        .hasSize(4)
-        .startsWith("0", "2", "my-orders 12 4711")
+        .hasSize(5)
+        .startsWith("0", "3", "my-orders 12 4711", "#epoch:my-orders 12 3")
         .last(STRING)
         .matches("#crc32c 0 \\d+");
-    assertThat(directory.highWatermarks()).isEqualTo(Map.of(ORDERS, 4711L));
+    assertThat(directory.highWatermarks()).isEqualTo(committed);
     assertThat(directory.recoveryPoints()).isEmpty();
   }
 
   @Test
-  void rejectsCheckpointWithOneWrongDigit() throws Exception {
+  void ignoresCheckpointWithOneWrongDigit() throws Exception {
     directory.writeLogStartOffsets(Map.of(ORDERS, 142L));
     Path file = path.resolve("log-start-offset-checkpoint");
     Files.writeString(file, Files.readString(file).replace(" 142\n", " 942\n"));
-    assertThatThrownBy(directory::logStartOffsets)
-        .isInstanceOf(LogFailedException.class)
-        .hasMessageContaining("does not match its checksum");
+    assertThat(directory.logStartOffsets()).isEmpty();
   }
 
   @Test
@@ -67,11 +66,9 @@ class LogDirectoryTest {
   }
 
   @Test
-  void reportsCorruptCheckpoint() throws Exception {
+  void ignoresTruncatedCheckpoint() throws Exception {
     Files.writeString(path.resolve("recovery-point-offset-checkpoint"), "0\n2\na 0 1\n");
-    assertThatThrownBy(directory::recoveryPoints)
-        .isInstanceOf(LogFailedException.class)
-        .hasMessageContaining("recovery-point-offset-checkpoint");
+    assertThat(directory.recoveryPoints()).isEmpty();
   }
 
   @Test

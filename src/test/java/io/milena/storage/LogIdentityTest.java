@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.common.Clock;
-import io.milena.log.PartitionMetadataFile;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
@@ -73,6 +73,7 @@ class LogIdentityTest {
     log.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
     log.close();
     Files.delete(directory().resolve(PartitionMetadataFile.NAME));
+    Files.delete(directory().resolve(LogManifest.NAME));
     try (LogDirectory logs = LogDirectory.open(root)) {
       assertThat(logs.hasLostTopicId(PARTITION)).isTrue();
       assertThat(open(Uuid.randomUuid(), OpenState.UNKNOWN).logEndOffset()).isZero();
@@ -81,18 +82,24 @@ class LogIdentityTest {
   }
 
   @Test
-  void leavesFlushedRecordsUntouchedUntilTopicIdIsProvided() throws Exception {
+  void restoresTheTopicIdFromTheManifestAndTheReverse() throws Exception {
     PartitionLog log = open(ID, OpenState.UNKNOWN);
     log.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
     log.close();
+    OpenState flushed = new OpenState(1, 0, true);
+
     tear();
-    OpenState flushed = new OpenState(log.logEndOffset(), 0, true);
-    assertThatThrownBy(() -> open(ID, flushed))
-        .isInstanceOf(LogFailedException.class)
-        .hasMessageContaining("topic_id: " + ID);
-    Files.writeString(
-        directory().resolve(PartitionMetadataFile.NAME), "version: 0\ntopic_id: " + ID);
-    assertThat(open(ID, flushed).logEndOffset()).isEqualTo(log.logEndOffset());
+    assertThat(PartitionMetadataFile.read(directory())).contains(ID);
+    PartitionMetadataFile.write(directory(), Uuid.randomUuid());
+    assertThat(PartitionMetadataFile.isTorn(directory())).as("neither ID is preferred").isTrue();
+    open(ID, flushed).close();
+    assertThat(PartitionMetadataFile.readFile(directory())).contains(ID);
+
+    Files.delete(directory().resolve(LogManifest.NAME));
+    log = open(ID, flushed);
+    log.close();
+    assertThat(log.logEndOffset()).isOne();
+    assertThat(PartitionMetadataFile.readManifest(directory())).contains(ID);
   }
 
   @Test
@@ -130,6 +137,7 @@ class LogIdentityTest {
 
   private void tear() throws IOException {
     Files.write(directory().resolve(PartitionMetadataFile.NAME), new byte[40]);
+    Files.deleteIfExists(directory().resolve(LogManifest.RECENT_EPOCHS));
   }
 
   private List<String> directories() throws IOException {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.Seeds;
 import io.milena.common.Clock;
-import io.milena.log.LogLoader;
+import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchHeader;
@@ -32,7 +32,6 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that recovery restores every complete batch, nothing else, and the producer state. */
 class PartitionLogRecoveryTest {
@@ -42,7 +41,8 @@ class PartitionLogRecoveryTest {
       LogConfig.of(Map.of("segment.bytes", "3000", "index.interval.bytes", "200"));
   private static final long NOW_MS = Clock.system().wallClockMs();
 
-  @TempDir Path root;
+  /** The tests recover thousands of logs, and each recovery flushes several files. */
+  private final Path root = new MemoryDisk().root();
 
   private Path original;
   private PartitionLog log;
@@ -111,9 +111,10 @@ class PartitionLogRecoveryTest {
     open(copy, 0, false).log().close();
 
     assertThat(overlapping).doesNotExist();
-    String[] quarantined = root.toFile().list((_, name) -> name.endsWith("-stray"));
+    List<Path> quarantined =
+        files(root).stream().filter(file -> file.toString().endsWith("-stray")).toList();
     assertThat(quarantined).hasSize(1);
-    assertThat(root.resolve(quarantined[0]).resolve(overlapping.getFileName()))
+    assertThat(quarantined.getFirst().resolve(overlapping.getFileName()))
         .hasSameBinaryContentAs(segmentFiles(original).getLast());
   }
 

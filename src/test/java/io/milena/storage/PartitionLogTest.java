@@ -23,7 +23,7 @@ import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.SegmentFile;
-import io.milena.storage.segment.TransactionIndex;
+import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -346,9 +346,9 @@ class PartitionLogTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"7, 20, false", "7, 20, true", "0, 20, false", "0, 20, true", "0, 0, false"})
-  void rebuildsCorruptOrEmptyTransactionIndexOfFlushedSegment(
-      int indexBytes, int laterBatches, boolean isInterrupted) throws Exception {
+  @CsvSource({"7, 20", "34, 20", "0, 20", "0, 0"})
+  void rebuildsCorruptOrEmptyTransactionIndexOfFlushedSegment(int indexBytes, int laterBatches)
+      throws Exception {
     appendAbortedTransaction();
     for (int i = 0; i < laterBatches; i++) {
       append(0);
@@ -358,33 +358,12 @@ class PartitionLogTest {
     log.close();
     Path index = LogFiles.file(directory, 0, LogFiles.TRANSACTION_INDEX);
     Files.write(index, new byte[indexBytes]);
-    if (isInterrupted) {
-      TransactionIndex.open(index, 0).close(); // A startup truncated the index and then crashed.
-    }
 
     PartitionLog again = openAfterCleanShutdown(directory, end).log();
     assertThat(again.view().abortedTransactions(0, end))
         .containsExactly(new LogView.AbortedTransaction(9, 0));
     assertThat(again.logEndOffset()).isEqualTo(end);
     assertThat(LogFiles.file(directory, 0, LogFiles.RESCAN)).doesNotExist();
-  }
-
-  @Test
-  void emptyTransactionIndexIsRescannedOnlyOnce() throws Exception {
-    append(0);
-    long end = log.logEndOffset();
-    Path directory = log.directory();
-    log.close();
-    Files.createFile(LogFiles.file(directory, 0, LogFiles.TRANSACTION_INDEX));
-
-    PartitionLog.Opened first = openAfterCleanShutdown(directory, end);
-    first.log().discard();
-    PartitionLog.Opened second = openAfterCleanShutdown(directory, end);
-    second.log().discard();
-
-    assertThat(first.report().summary()).contains("transaction index");
-    assertThat(second.report().rebuiltIndexes()).isZero();
-    assertThat(second.report().scannedBytes()).isZero();
   }
 
   @Test
@@ -436,8 +415,9 @@ class PartitionLogTest {
       writer.finish(NOW_MS);
     }
     log.updateCompaction(CompactionState.of(end, 0, 0));
-    assertThat(log.replaceSegments(log.directory(), replaced, end + 1, NOW_MS)).isFalse();
-    assertThat(log.replaceSegments(log.directory(), replaced, end, NOW_MS)).isTrue();
+    SegmentSummary summary = SegmentSummary.ofCleaned(log.directory(), replaced.getFirst());
+    assertThat(log.replaceSegments(log.directory(), replaced, end + 1, summary, NOW_MS)).isFalse();
+    assertThat(log.replaceSegments(log.directory(), replaced, end, summary, NOW_MS)).isTrue();
     assertThat(LogFixtures.readAll(log.view(), 0, 60, 300)).hasSize(1 + (60 - (int) end) / 3);
     assertThat(LogFixtures.readAll(old, 0, 60, 300)).hasSize(20);
     PartitionLog again = open("leader", Map.of("segment.bytes", "1000"));

@@ -52,10 +52,6 @@ public record BatchHeader(
     return lastOffset() + 1;
   }
 
-  boolean compressed() {
-    return (attributes & BatchLayout.COMPRESSION_MASK) != 0;
-  }
-
   boolean transactional() {
     return (attributes & BatchLayout.TRANSACTIONAL_FLAG) != 0;
   }

@@ -21,7 +21,8 @@ import org.apache.kafka.common.record.TimestampType;
  * @param retentionBytes {@code retention.bytes}; -1 for unlimited
  * @param compact whether {@code cleanup.policy} contains compact
  * @param delete whether {@code cleanup.policy} contains delete
- * @param flushMessages {@code flush.messages}: records between two flushes
+ * @param flushMessages {@code flush.messages}: the number of unflushed records at which an append
+ *     is acknowledged only after a flush
  * @param flushMs {@code flush.ms}: time a record may stay unflushed
  * @param maxMessageBytes {@code max.message.bytes}: size of the largest batch accepted
  * @param maxDecompressedBytes {@code max.decompressed.message.bytes}: size of the largest record
@@ -39,7 +40,8 @@ import org.apache.kafka.common.record.TimestampType;
  * @param minCleanableDirtyRatio {@code min.cleanable.dirty.ratio}
  * @param fileDeleteDelayMs {@code file.delete.delay.ms}: how long a deleted segment stays readable
  * @param preallocate {@code preallocate}; accepted, but has no effect
- * @param durability when an append may be acknowledged
+ * @param durability when an append may be acknowledged; {@code flush.messages=1} implies {@code
+ *     FSYNC}
  * @param producerExpirationMs {@code producer.id.expiration.ms}, a node setting: how long the state
  *     of an idle producer is retained
  */
@@ -87,6 +89,9 @@ public record LogConfig(
     FSYNC
   }
 
+  /** Kafka's setting for tests, which overrides {@code segment.bytes} without its lower limit. */
+  private static final String INTERNAL_SEGMENT_BYTES_CONFIG = "internal.segment.bytes";
+
   /** Kafka's defaults. */
   public static final LogConfig DEFAULTS = of(Map.of());
 
@@ -99,8 +104,15 @@ public record LogConfig(
    */
   public static LogConfig of(Map<String, String> values) {
     String policy = values.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "delete");
+    long flushMessages =
+        longValue(values, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, Long.MAX_VALUE, 1);
+    Durability durability = durability(values.getOrDefault(DURABILITY_CONFIG, "replicated"));
+    String segmentBytesName =
+        values.get(INTERNAL_SEGMENT_BYTES_CONFIG) == null
+            ? TopicConfig.SEGMENT_BYTES_CONFIG
+            : INTERNAL_SEGMENT_BYTES_CONFIG;
     return new LogConfig(
-        intValue(values, TopicConfig.SEGMENT_BYTES_CONFIG, 1 << 30, 14),
+        intValue(values, segmentBytesName, 1 << 30, 14),
         longValue(values, TopicConfig.SEGMENT_MS_CONFIG, days(7), 1),
         longValue(values, TopicConfig.SEGMENT_JITTER_MS_CONFIG, 0, 0),
         intValue(values, TopicConfig.SEGMENT_INDEX_BYTES_CONFIG, 10 * 1024 * 1024, 4),
@@ -109,7 +121,7 @@ public record LogConfig(
         longValue(values, TopicConfig.RETENTION_BYTES_CONFIG, -1, Long.MIN_VALUE),
         contains(policy, TopicConfig.CLEANUP_POLICY_COMPACT),
         contains(policy, TopicConfig.CLEANUP_POLICY_DELETE),
-        longValue(values, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, Long.MAX_VALUE, 1),
+        flushMessages,
         longValue(values, TopicConfig.FLUSH_MS_CONFIG, Long.MAX_VALUE, 0),
         intValue(values, TopicConfig.MAX_MESSAGE_BYTES_CONFIG, 1024 * 1024 + 12, 0),
         intValue(values, TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG, Integer.MAX_VALUE, 1),
@@ -127,7 +139,7 @@ public record LogConfig(
         ratio(values),
         longValue(values, TopicConfig.FILE_DELETE_DELAY_MS_CONFIG, 60_000, 0),
         Boolean.parseBoolean(values.getOrDefault(TopicConfig.PREALLOCATE_CONFIG, "false")),
-        durability(values.getOrDefault(DURABILITY_CONFIG, "replicated")),
+        flushMessages == 1 ? Durability.FSYNC : durability,
         longValue(values, PRODUCER_EXPIRATION_CONFIG, days(1), 1));
   }
 

@@ -1,28 +1,38 @@
 package io.milena.storage.check;
 
-import io.milena.common.files.AtomicFileWriter;
-import io.milena.log.LogLoader;
-import io.milena.log.PartitionMetadataFile;
-import io.milena.log.check.SegmentCheck;
 import io.milena.storage.CheckpointFile;
 import io.milena.storage.CompactionStateFile;
 import io.milena.storage.LogDirectory;
+import io.milena.storage.LogLoader;
+import io.milena.storage.PartitionMetadataFile;
 import io.milena.storage.check.LogCondition.Finding;
 import io.milena.storage.check.LogCondition.Kind;
 import io.milena.storage.producer.ProducerSnapshots;
 import io.milena.storage.producer.ProducerSnapshots.CorruptSnapshotException;
+import io.milena.storage.recovery.EpochScan;
+import io.milena.storage.recovery.LogManifest;
+import io.milena.storage.recovery.ManifestCheck;
+import io.milena.storage.recovery.RecoveryReport;
+import io.milena.storage.segment.BatchVerifier;
+import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedSet;
+import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.TreeSet;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies all files of a log that is not open, and reports problems without modifying anything. It
@@ -37,7 +47,12 @@ public final class LogCheck {
 
   private boolean cleanShutdown;
   private long recoveryPoint;
-  private boolean compacted;
+  private long logStartOffset;
+  private long compactedOffset;
+  private @Nullable LogManifest manifest;
+
+  /** The first offset that is corrupt, or {@code Long.MAX_VALUE}. */
+  private long corruptOffset = Long.MAX_VALUE;
 
   private LogCheck(Path directory) {
     this.directory = directory;
@@ -81,32 +96,36 @@ public final class LogCheck {
 
   private LogCondition run() throws IOException {
     readCheckpoints();
-    SortedSet<Long> baseOffsets = list();
-    LeaderEpochHistory epochs = LeaderEpochHistory.EMPTY;
+    readManifest();
+    NavigableSet<Long> baseOffsets = list();
+    ManifestCheck listed = new ManifestCheck(manifest);
+    LeaderEpochHistory savedEpochs = readEpochs();
+    EpochScan epochScan = new EpochScan(manifest, null, savedEpochs, 0);
     long endOffset = baseOffsets.isEmpty() ? 0 : baseOffsets.first();
-    long knownEndOffset = Math.max(endOffset, recoveryPoint);
-    boolean isCorrupt = false;
+    long flushedEnd = Math.max(recoveryPoint, manifest == null ? 0 : manifest.endOffset());
+    long knownEndOffset = Math.max(endOffset, flushedEnd);
     for (long baseOffset : baseOffsets) {
-      SegmentCheck segment = new SegmentCheck(directory, baseOffset);
-      segment.run();
-      segments.add(segment);
-      if (!isCorrupt) {
+      if (corruptOffset == Long.MAX_VALUE) {
         checkGap(endOffset, baseOffset);
-        for (LeaderEpochHistory.Entry entry : segment.epochs.entries()) {
-          epochs = epochs.with(entry.epoch(), entry.startOffset());
-        }
-        endOffset = Math.max(endOffset, segment.endOffset);
       }
+      SegmentCheck segment =
+          checkSegment(baseOffset, baseOffsets.higher(baseOffset), listed, epochScan);
+      endOffset = Math.max(endOffset, segment.endOffset);
       knownEndOffset = Math.max(knownEndOffset, segment.knownEndOffset);
-      findings.addAll(segment.findings());
-      if (segment.fault != null) {
-        isCorrupt |= onFault(segment, baseOffset == baseOffsets.last());
-      }
     }
-    if (!isCorrupt && endOffset < recoveryPoint) {
-      lost(endOffset, recoveryPoint, "they were flushed, but the log ends before them");
+    epochScan
+        .firstSuspect()
+        .ifPresent(offset ->
+            corrupt(offset, "", "the batch at offset " + offset + " has a wrong leader epoch"));
+    if (corruptOffset == Long.MAX_VALUE && endOffset < flushedEnd) {
+      lost(endOffset, flushedEnd, "they were flushed, but the log ends before them");
     }
-    checkEpochs(epochs);
+    checkLosses(baseOffsets, listed);
+    endOffset = Math.min(endOffset, corruptOffset);
+    LeaderEpochHistory epochs = epochScan.history().truncatedToEnd(endOffset);
+    if (savedEpochs != null) {
+      checkEpochs(savedEpochs, epochs);
+    }
     checkSnapshots();
     checkTopicId();
     return new LogCondition(
@@ -122,9 +141,78 @@ public final class LogCheck {
         findings);
   }
 
+  private SegmentCheck checkSegment(
+      long baseOffset, @Nullable Long nextBase, ManifestCheck listed, EpochScan epochs)
+      throws IOException {
+    SegmentCheck segment = new SegmentCheck(baseOffset);
+    segments.add(segment);
+    String name = LogFiles.prefix(baseOffset) + LogFiles.LOG;
+    long end = nextBase == null ? baseOffset + Integer.MAX_VALUE + 1L : nextBase;
+    SegmentSummary summary = listed.summary(baseOffset);
+    try (FileChannel channel = FileChannel.open(directory.resolve(name), StandardOpenOption.READ)) {
+      segment.run(
+          channel,
+          new BatchVerifier.Expected(LeaderEpochHistory.EMPTY, compactedOffset, end),
+          epochs);
+      if (segment.fault != null) {
+        boolean isListed = summary != null && segment.validBytes < summary.sizeBytes();
+        onFault(segment, name, nextBase == null && !isListed);
+      }
+      // Outside the compacted part, a missing end is reported as a gap.
+      if (summary != null
+          && (baseOffset < compactedOffset
+              || (segment.fault == null && segment.sizeBytes >= summary.sizeBytes()))
+          && !(listed.allowsSize(baseOffset, segment.sizeBytes) && summary.matches(channel))) {
+        corrupt(baseOffset, name, "it does not have the batches that the manifest lists");
+      }
+    }
+    if (summary != null) {
+      for (Path index : summary.wrongIndexes(directory, listed.mayHaveGrown(baseOffset))) {
+        String file = String.valueOf(index.getFileName());
+        findings.add(
+            Files.exists(index)
+                ? new Finding(Kind.SIDE_FILE, file, "the index does not match its checksum")
+                : new Finding(Kind.NOTE, file, "missing: the next startup rebuilds it"));
+      }
+    }
+    return segment;
+  }
+
+  /** Reads the manifest, and the compaction state from it or else from its own file. */
+  private void readManifest() throws IOException {
+    Path file = directory.resolve(LogManifest.NAME);
+    manifest = LogManifest.read(file);
+    if (manifest == null && Files.exists(file)) {
+      note(LogManifest.NAME, "corrupt: the next startup verifies the whole log and rebuilds it");
+    }
+    CompactionState copy = CompactionStateFile.read(directory);
+    CompactionState state = manifest == null ? copy : manifest.compaction();
+    if (state == null) {
+      findings.add(new Finding(Kind.LOST, CompactionStateFile.NAME, "it cannot be parsed"));
+    } else {
+      compactedOffset = Math.max(compactedOffset, state.compactedOffset());
+      if (!state.equals(copy)) {
+        note(CompactionStateFile.NAME, "it differs from the manifest, from which it is rebuilt");
+      }
+    }
+  }
+
+  /** Reports the losses that only the manifest shows. */
+  private void checkLosses(NavigableSet<Long> baseOffsets, ManifestCheck listed) {
+    RecoveryReport.Builder report = new RecoveryReport.Builder();
+    listed.reportLosses(baseOffsets, logStartOffset, report);
+    if (!report.faults.isEmpty() && findings.stream().noneMatch(each -> each.kind() == Kind.LOST)) {
+      long offset = report.firstMissingOffset.orElseThrow();
+      findings.add(
+          new Finding(
+              Kind.LOST,
+              "",
+              "records are lost from offset " + offset + " on: " + report.faults.getLast()));
+    }
+  }
+
   /** Reads this log's entries from the checkpoints in the parent directory, if they exist. */
   private void readCheckpoints() throws IOException {
-    compacted = Files.exists(directory.resolve(CompactionStateFile.NAME));
     Path above = directory.getParent();
     Path name = directory.getFileName();
     TopicPartition partition = name == null ? null : LogFiles.partitionOf(name.toString());
@@ -135,13 +223,16 @@ public final class LogCheck {
     recoveryPoint =
         CheckpointFile.readOffsets(above.resolve(LogDirectory.RECOVERY_POINTS))
             .getOrDefault(partition, 0L);
+    logStartOffset =
+        CheckpointFile.readOffsets(above.resolve(LogDirectory.LOG_START_OFFSETS))
+            .getOrDefault(partition, 0L);
     // Kafka and earlier builds list their compacted logs in this file instead.
-    compacted |=
+    compactedOffset =
         CheckpointFile.readOffsets(above.resolve("cleaner-offset-checkpoint"))
-            .containsKey(partition);
+            .getOrDefault(partition, 0L);
   }
 
-  private SortedSet<Long> list() throws IOException {
+  private NavigableSet<Long> list() throws IOException {
     TreeSet<Long> baseOffsets = new TreeSet<>();
     List<String> others = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
@@ -158,16 +249,11 @@ public final class LogCheck {
     others.sort(null);
     for (String name : others) {
       long offset = LogFiles.offsetOf(name);
-      boolean index =
-          name.endsWith(LogFiles.OFFSET_INDEX)
-              || name.endsWith(LogFiles.TIME_INDEX)
-              || name.endsWith(LogFiles.TRANSACTION_INDEX);
-      if (offset >= 0 && index && !baseOffsets.contains(offset)) {
+      if (offset >= 0 && LogFiles.isIndex(name) && !baseOffsets.contains(offset)) {
         note(name, "an index without its log file, which is missing or was deleted");
-      } else if (name.endsWith(LogFiles.DELETED)
+      } else if (LogLoader.isLeftover(name)
           || name.endsWith(LogFiles.CLEANED)
-          || name.endsWith(LogFiles.SWAP)
-          || name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)) {
+          || name.endsWith(LogFiles.SWAP)) {
         note(name, "leftover file: the next startup completes or removes it");
       }
     }
@@ -175,8 +261,8 @@ public final class LogCheck {
   }
 
   private void checkGap(long endOffset, long nextBase) {
-    if (segments.size() > 1 && nextBase > endOffset) {
-      if (compacted) {
+    if (!segments.isEmpty() && nextBase > endOffset) {
+      if (nextBase <= compactedOffset) {
         note(
             "",
             "no segment has offsets "
@@ -185,48 +271,51 @@ public final class LogCheck {
                 + (nextBase - 1)
                 + ": removed by compaction");
       } else {
-        lost(endOffset, nextBase, "no segment contains them; compaction can also cause such gaps");
+        lost(endOffset, nextBase, "no segment contains them");
       }
     }
   }
 
   /**
-   * Reports an invalid batch. Returns true for corruption, and false for an unflushed torn write.
+   * Reports an invalid batch.
+   *
+   * @param mayBeTorn whether it is in the last segment, after the part that the manifest lists
    */
-  private boolean onFault(SegmentCheck segment, boolean last) {
-    String name = LogFiles.prefix(segment.baseOffset()) + LogFiles.LOG;
+  private void onFault(SegmentCheck segment, String name, boolean mayBeTorn) {
     long behind = segment.sizeBytes - segment.validBytes;
-    if (last && !cleanShutdown && !segment.hasLaterBatches && segment.endOffset >= recoveryPoint) {
+    if (mayBeTorn
+        && !cleanShutdown
+        && !segment.hasLaterBatches
+        && segment.endOffset >= recoveryPoint) {
       note(
           name,
-          segment.fault
-              + "; this data was never flushed: the next startup automatically truncates these "
-              + behind
-              + " bytes");
-      return false;
+          "%s; this data was never flushed: the next startup automatically truncates these %d bytes"
+              .formatted(segment.fault, behind));
+    } else {
+      corrupt(
+          segment.endOffset,
+          name,
+          "%s; the valid records end at offset %d, followed by %d more bytes"
+              .formatted(segment.fault, segment.endOffset, behind));
     }
-    findings.add(
-        new Finding(
-            Kind.CORRUPT,
-            name,
-            segment.fault
-                + "; the valid records end at offset "
-                + segment.endOffset
-                + ", followed by "
-                + behind
-                + " more bytes"));
-    return true;
   }
 
-  private void checkEpochs(LeaderEpochHistory fromBatches) {
-    LeaderEpochHistory saved;
+  private void corrupt(long offset, String file, String description) {
+    corruptOffset = Math.min(corruptOffset, offset);
+    findings.add(new Finding(Kind.CORRUPT, file, description));
+  }
+
+  private @Nullable LeaderEpochHistory readEpochs() {
     try {
-      saved = CheckpointFile.readEpochs(directory.resolve(LogLoader.EPOCHS_FILE));
+      return CheckpointFile.readEpochs(directory.resolve(LogLoader.EPOCHS_FILE));
     } catch (IOException e) {
       findings.add(
           new Finding(Kind.SIDE_FILE, LogLoader.EPOCHS_FILE, String.valueOf(e.getMessage())));
-      return;
+      return null;
     }
+  }
+
+  private void checkEpochs(LeaderEpochHistory saved, LeaderEpochHistory fromBatches) {
     for (LeaderEpochHistory.Entry entry : fromBatches.entries()) {
       // The file may lack epochs that started after the last flush, and retention moves start
       // offsets.
@@ -260,17 +349,21 @@ public final class LogCheck {
     }
   }
 
-  private void checkTopicId() {
-    try {
-      if (PartitionMetadataFile.read(directory).isEmpty()) {
-        note(PartitionMetadataFile.NAME, "missing: the topic is identified by name only");
+  private void checkTopicId() throws IOException {
+    String name = PartitionMetadataFile.NAME;
+    boolean exists = Files.exists(directory.resolve(name));
+    if (manifest != null && !manifest.topicId().equals(Uuid.ZERO_UUID)) {
+      if (!PartitionMetadataFile.readFile(directory).equals(Optional.of(manifest.topicId()))) {
+        note(name, "it lacks the topic id of the manifest: the next startup restores it");
       }
-    } catch (IOException e) {
+    } else if (!exists) {
+      note(name, "missing: the topic is identified by name only");
+    } else if (PartitionMetadataFile.read(directory).isEmpty()) {
       findings.add(
           new Finding(
               Kind.LOST,
-              PartitionMetadataFile.NAME,
-              e.getMessage() + "; 'bin/milena topics describe' shows a topic's id"));
+              name,
+              "it has no topic id; 'bin/milena topics describe' shows a topic's id"));
     }
   }
 

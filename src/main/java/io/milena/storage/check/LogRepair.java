@@ -1,15 +1,16 @@
 package io.milena.storage.check;
 
 import io.milena.common.files.AtomicFileWriter;
-import io.milena.log.LogLoader;
-import io.milena.log.check.SegmentCheck;
 import io.milena.storage.CheckpointFile;
 import io.milena.storage.LogDirectory;
+import io.milena.storage.LogLoader;
+import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.check.LogCondition.Finding;
 import io.milena.storage.check.LogCondition.Kind;
+import io.milena.storage.recovery.LogManifest;
+import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
-import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -74,6 +75,9 @@ public final class LogRepair {
 
   private void truncate(LogCondition found) throws IOException {
     long end = found.endOffset();
+    // Without a manifest, the next startup rebuilds all indexes and reports no loss at the end.
+    Files.deleteIfExists(directory.resolve(LogManifest.NAME));
+    AtomicFileWriter.syncDirectory(directory);
     for (long baseOffset : baseOffsets().reversed()) {
       if (baseOffset >= end && baseOffset > found.startOffset()) {
         deleteSegment(baseOffset);
@@ -127,37 +131,29 @@ public final class LogRepair {
   }
 
   private void truncateSegment(long baseOffset, long end) throws IOException {
-    SegmentCheck segment = new SegmentCheck(directory, baseOffset);
-    segment.run();
-    if (segment.fault == null) {
-      return;
-    }
-    if (segment.endOffset > end) {
-      throw new IOException(
-          LogFiles.prefix(baseOffset) + LogFiles.LOG + " has changed since it was checked");
-    }
-    Path transactions = LogFiles.file(directory, baseOffset, LogFiles.TRANSACTION_INDEX);
-    if (Files.exists(transactions)) {
-      try (TransactionIndex index = TransactionIndex.open(transactions, baseOffset)) {
-        index.truncateTo(end);
+    Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
+    try (FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      long sizeBytes = channel.size();
+      BatchScanner scanner = BatchScanner.headers(channel, 0, sizeBytes);
+      long validBytes = 0;
+      for (long next = baseOffset; next < end; ) {
+        BatchHeader batch = scanner.next();
+        if (batch == null || batch.nextOffset() > end) {
+          break;
+        }
+        next = batch.nextOffset();
+        validBytes = scanner.validEnd();
+      }
+      if (validBytes < sizeBytes) {
+        channel.truncate(validBytes);
+        channel.force(true);
+        deleteIndexes(baseOffset);
+        done.add(
+            "truncated %s from %d to %d bytes"
+                .formatted(file.getFileName(), sizeBytes, validBytes));
       }
     }
-    Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.truncate(segment.validBytes);
-      channel.force(true);
-    }
-    // The indexes may point past the new end. The next startup rebuilds them.
-    Files.deleteIfExists(LogFiles.file(directory, baseOffset, LogFiles.OFFSET_INDEX));
-    Files.deleteIfExists(LogFiles.file(directory, baseOffset, LogFiles.TIME_INDEX));
-    done.add(
-        "truncated "
-            + file.getFileName()
-            + " from "
-            + segment.sizeBytes
-            + " to "
-            + segment.validBytes
-            + " bytes");
   }
 
   private void deleteIndexes(long baseOffset) throws IOException {

@@ -37,7 +37,7 @@ public final class CompactedSegmentWriter implements Closeable {
     this.channel =
         FileChannel.open(
             file(LogFiles.LOG), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-    this.transactions = TransactionIndex.open(file(LogFiles.TRANSACTION_INDEX), baseOffset);
+    this.transactions = TransactionIndex.create(file(LogFiles.TRANSACTION_INDEX));
   }
 
   private Path file(String kind) {

@@ -1,10 +1,10 @@
 package io.milena.storage.compaction;
 
 import io.milena.common.files.AtomicFileWriter;
-import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -13,6 +13,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Atomically replaces segments with their compacted version. After a crash at any step, {@link
@@ -108,9 +109,11 @@ public final class SegmentSwap {
    * Completes committed swaps and deletes all other files left by compaction. Must be called before
    * the log is opened.
    *
+   * @param endOffsets the end of the range that a new segment replaces according to the manifest,
+   *     by its base offset
    * @return the base offsets of the segments that this call swapped in
    */
-  public static List<Long> recover(Path directory) throws IOException {
+  public static List<Long> recover(Path directory, Map<Long, Long> endOffsets) throws IOException {
     List<Long> committed = new ArrayList<>();
     for (Path file : list(directory)) {
       String name = file.getFileName().toString();
@@ -126,9 +129,9 @@ public final class SegmentSwap {
     }
     committed.sort(null);
     for (long baseOffset : committed) {
-      long endOffset =
-          endOffset(LogFiles.file(directory, baseOffset, LogFiles.LOG + LogFiles.SWAP), baseOffset);
-      deleteReplaced(directory, baseOffset, endOffset);
+      Path swap = LogFiles.file(directory, baseOffset, LogFiles.LOG + LogFiles.SWAP);
+      Long end = endOffsets.get(baseOffset);
+      deleteReplaced(directory, baseOffset, end == null ? endOffset(swap, baseOffset) : end);
       finish(directory, baseOffset);
     }
     for (Path file : list(directory)) {
@@ -143,8 +146,8 @@ public final class SegmentSwap {
 
   /**
    * Deletes the old segments that the new one covers. A trailing old segment whose records were all
-   * compacted away is not detected and remains. Its records are superseded but valid, and the next
-   * compaction removes them again.
+   * compacted away remains if the log has no manifest. Its records are superseded but valid, and
+   * the next compaction removes them again.
    */
   private static void deleteReplaced(Path directory, long baseOffset, long endOffset)
       throws IOException {
@@ -162,26 +165,13 @@ public final class SegmentSwap {
     }
   }
 
-  /** Returns the offset after the last batch of a log file. */
+  /** Returns the offset after the last well-formed batch of a log file. */
   private static long endOffset(Path logFile, long baseOffset) throws IOException {
     long endOffset = baseOffset;
     try (FileChannel channel = FileChannel.open(logFile, StandardOpenOption.READ)) {
-      ByteBuffer header = ByteBuffer.allocate(BatchLayout.HEADER_BYTES);
-      long size = channel.size();
-      long position = 0;
-      while (position + BatchLayout.HEADER_BYTES <= size) {
-        header.clear();
-        while (header.hasRemaining()) {
-          if (channel.read(header, position + header.position()) < 0) {
-            throw new IOException(logFile + " ended unexpectedly");
-          }
-        }
-        int batchBytes = BatchLayout.sizeBytes(header, 0);
-        if (batchBytes < BatchLayout.HEADER_BYTES || position + batchBytes > size) {
-          throw new IOException(logFile + " is corrupt at byte " + position + ": incomplete batch");
-        }
-        endOffset = BatchLayout.lastOffset(header, 0) + 1;
-        position += batchBytes;
+      BatchScanner scanner = BatchScanner.verifying(channel, 0, channel.size());
+      for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
+        endOffset = batch.nextOffset();
       }
     }
     return endOffset;

@@ -5,7 +5,7 @@ import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.CompletedTransaction;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.Segment;
-import io.milena.storage.segment.SegmentReader;
+import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,28 +17,29 @@ public final class ProducerReplay {
 
   private ProducerReplay() {}
 
-  /** Replays the given segments from the state's end offset on, reading only the batch headers. */
-  public static void replay(Collection<Segment> segments, ProducerStates producers)
+  /**
+   * Replays the given segments from the state's end offset on.
+   *
+   * @param verify whether to verify the checksums, instead of reading only the batch headers
+   */
+  public static void replay(Collection<Segment> segments, ProducerStates producers, boolean verify)
       throws IOException {
-    Segment previous = null;
     for (Segment segment : segments) {
-      // A segment must be replayed if the next one starts after the state's end offset.
-      if (previous != null && segment.baseOffset() > producers.endOffset()) {
-        replay(previous, producers);
+      if (segment.sizeBytes() > 0 && segment.nextOffset() > producers.endOffset()) {
+        replay(segment, producers, verify);
       }
-      previous = segment;
-    }
-    if (previous != null && previous.sizeBytes() > 0) {
-      replay(previous, producers);
     }
   }
 
-  private static void replay(Segment segment, ProducerStates producers) throws IOException {
-    SegmentReader reader =
-        new SegmentReader(segment, segment.sizeBytes(), segment.offsetIndex(), segment.timeIndex());
+  private static void replay(Segment segment, ProducerStates producers, boolean verify)
+      throws IOException {
+    SegmentIndex offsets = segment.offsetIndex();
+    int entry = offsets.floorByOffset(producers.endOffset() - segment.baseOffset());
+    int from = entry < 0 ? 0 : offsets.position(entry);
     BatchScanner scanner =
-        BatchScanner.headers(
-            segment.channel(), reader.positionOf(producers.endOffset()), segment.sizeBytes());
+        verify
+            ? BatchScanner.verifying(segment.channel(), from, segment.sizeBytes())
+            : BatchScanner.headers(segment.channel(), from, segment.sizeBytes());
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.lastOffset() >= producers.endOffset()) {
         applyBatch(producers, null, scanner.producerBytes(), 0);

@@ -10,9 +10,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -54,6 +56,9 @@ public final class ProducerSnapshots {
 
   /** A shared empty set until the first snapshot, because most partitions have none. */
   private NavigableSet<Long> offsets = Collections.emptyNavigableSet();
+
+  /** The checksums of the snapshots that this process has written or that the manifest lists. */
+  private Map<Long, Integer> checksums = Map.of();
 
   private ProducerSnapshots(Path directory) {
     this.directory = directory;
@@ -112,6 +117,38 @@ public final class ProducerSnapshots {
       }
     }
     add(offset);
+    setChecksum(offset, bytes.getInt(CRC_POSITION));
+  }
+
+  private void setChecksum(long offset, int checksum) {
+    if (checksums.isEmpty()) {
+      checksums = new HashMap<>();
+    }
+    checksums.put(offset, checksum);
+  }
+
+  /**
+   * Deletes the snapshots that the manifest does not list, because they may describe records that
+   * were truncated. A snapshot at the start of the log is retained, because it cannot be rebuilt.
+   *
+   * @param listed the checksums in the manifest, by offset
+   */
+  public void retainListed(Map<Long, Integer> listed, long firstSegmentOffset) throws IOException {
+    for (long offset : offsets()) {
+      Integer checksum = listed.get(offset);
+      if (checksum != null) {
+        setChecksum(offset, checksum);
+      } else if (offset != firstSegmentOffset) {
+        delete(offset);
+      }
+    }
+  }
+
+  /** Returns the checksums of the snapshots up to an offset (inclusive), by offset. */
+  public Map<Long, Integer> checksumsUpTo(long endOffset) {
+    Map<Long, Integer> found = new HashMap<>(checksums);
+    found.keySet().removeIf(offset -> offset > endOffset);
+    return found;
   }
 
   private void add(long offset) {
@@ -126,7 +163,7 @@ public final class ProducerSnapshots {
    * or corrupt. The caller must then replay the log from {@link ProducerStates#endOffset()} to
    * {@code logEndOffset}.
    *
-   * @param logStartOffset the exclusive lower bound of usable snapshots
+   * @param logStartOffset the inclusive lower bound of usable snapshots
    * @param logEndOffset the inclusive upper bound of usable snapshots
    * @param expirationMs producers that have been idle for this long are not loaded
    */
@@ -134,14 +171,20 @@ public final class ProducerSnapshots {
       ProducerStates states, long logStartOffset, long logEndOffset, long nowMs, long expirationMs)
       throws IOException {
     for (long offset : offsets()) {
-      if (offset > logEndOffset || offset <= logStartOffset) {
+      if (offset > logEndOffset || offset < logStartOffset) {
         delete(offset);
       }
     }
     while (!offsets.isEmpty()) {
       long offset = offsets.last();
       try {
-        states.load(decode(Files.readAllBytes(file(offset))), offset, nowMs, expirationMs);
+        byte[] content = Files.readAllBytes(file(offset));
+        List<ProducerSnapshotEntry> entries = decode(content);
+        int checksum = ByteBuffer.wrap(content).getInt(CRC_POSITION);
+        if (checksums.getOrDefault(offset, checksum) != checksum) {
+          throw new CorruptSnapshotException("it does not match the manifest");
+        }
+        states.load(entries, offset, nowMs, expirationMs);
         return;
       } catch (CorruptSnapshotException e) {
         LOG.warn(
@@ -183,6 +226,9 @@ public final class ProducerSnapshots {
     Files.deleteIfExists(file(offset));
     if (!offsets.isEmpty()) {
       offsets.remove(offset);
+    }
+    if (!checksums.isEmpty()) {
+      checksums.remove(offset);
     }
   }
 

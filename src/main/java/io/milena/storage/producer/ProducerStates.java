@@ -54,6 +54,9 @@ public final class ProducerStates {
   private final Verifications verifications = new Verifications();
   private long endOffset;
 
+  /** Whether a producer that has written a marker has expired, so that the marker left no trace. */
+  private boolean hasForgottenMarkers;
+
   /** Creates an empty state for a log that starts at the given offset. */
   public ProducerStates(long startOffset) {
     this.endOffset = startOffset;
@@ -532,7 +535,12 @@ public final class ProducerStates {
    * @param expirationMs the value of {@code producer.id.expiration.ms}
    */
   public void removeExpired(long nowMs, long expirationMs) {
-    producers.removeIf(entry -> isExpired(entry, nowMs, expirationMs));
+    producers.removeIf(entry -> {
+      boolean isExpired = isExpired(entry, nowMs, expirationMs);
+      hasForgottenMarkers |=
+          isExpired && entry.coordinatorEpoch != MarkerReader.NO_COORDINATOR_EPOCH;
+      return isExpired;
+    });
   }
 
   private static boolean isExpired(ProducerStateEntry entry, long nowMs, long expirationMs) {
@@ -545,7 +553,7 @@ public final class ProducerStates {
    * @return false if the cached batches are not sufficient, in which case the state must be rebuilt
    */
   public boolean truncateTo(long newEndOffset) {
-    boolean[] isKnown = {open.isEmpty() && unreplicated.isEmpty()};
+    boolean[] isKnown = {open.isEmpty() && unreplicated.isEmpty() && !hasForgottenMarkers};
     producers.forEach(entry ->
         isKnown[0] =
             isKnown[0]
@@ -558,6 +566,7 @@ public final class ProducerStates {
   /** Clears the state for a log that starts at the given offset. */
   public void reset(long startOffset) {
     producers.clear();
+    hasForgottenMarkers = false;
     open = Collections.emptyNavigableMap();
     unreplicated = Collections.emptyNavigableMap();
     endOffset = startOffset;

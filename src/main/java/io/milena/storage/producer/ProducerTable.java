@@ -38,7 +38,7 @@ final class ProducerTable {
     if ((size + 1) * 4L > slots.length * 3L) {
       grow();
     }
-    if (place(slots, entry)) {
+    if (insert(slots, entry)) {
       size++;
     }
   }
@@ -74,7 +74,7 @@ final class ProducerTable {
     @Nullable ProducerStateEntry[] next = new @Nullable ProducerStateEntry[length];
     for (ProducerStateEntry entry : slots) {
       if (entry != null && !predicate.test(entry)) {
-        place(next, entry);
+        insert(next, entry);
       }
     }
     slots = next;
@@ -86,13 +86,13 @@ final class ProducerTable {
         new @Nullable ProducerStateEntry[Math.max(INITIAL_SLOTS, slots.length * 2)];
     for (ProducerStateEntry entry : slots) {
       if (entry != null) {
-        place(next, entry);
+        insert(next, entry);
       }
     }
     slots = next;
   }
 
-  private static boolean place(@Nullable ProducerStateEntry[] slots, ProducerStateEntry entry) {
+  private static boolean insert(@Nullable ProducerStateEntry[] slots, ProducerStateEntry entry) {
     int mask = slots.length - 1;
     int i = home(entry.producerId, mask);
     while (true) {

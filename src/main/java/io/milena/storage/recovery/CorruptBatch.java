@@ -4,6 +4,7 @@ import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.producer.ProducerStates;
+import io.milena.storage.segment.BatchVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -60,24 +61,24 @@ public final class CorruptBatch {
   /**
    * Repairs the header fields that the checksum does not cover.
    *
-   * @param nextOffset the base offset of the following batch, or -1 if there is none
+   * @param nextOffset the base offset of the following batch, or -1 if it is unknown
+   * @param mayEndLog whether a batch without a successor can be assumed to follow no gap
    * @return whether the batch is valid after the repair
    */
-  boolean restore(long nextOffset) {
+  boolean restore(long nextOffset, BatchVerifier.Expected expected, boolean mayEndLog) {
     int lastDelta = BatchLayout.lastOffsetDelta(header, 0);
     long base = BatchLayout.baseOffset(header, 0);
     boolean fits =
-        base >= firstOffset
-            && base - firstOffset <= Integer.MAX_VALUE
-            && (nextOffset < 0 || base + lastDelta < nextOffset);
-    if (!fits && (nextOffset < 0 || firstOffset + lastDelta + 1 == nextOffset)) {
+        expected.allows(base, firstOffset) && (nextOffset < 0 || base + lastDelta < nextOffset);
+    if (!fits && (nextOffset < 0 ? mayEndLog : firstOffset + lastDelta + 1 == nextOffset)) {
       header.putLong(BatchLayout.BASE_OFFSET, firstOffset);
       fits = true;
     }
     return fits && lastDelta >= 0 && hasValidChecksum();
   }
 
-  private boolean hasValidChecksum() {
+  /** Returns whether the records are intact, which rules out a torn write. */
+  boolean hasValidChecksum() {
     if (endPosition - position < BatchLayout.HEADER_BYTES) {
       return false;
     }
@@ -99,7 +100,9 @@ public final class CorruptBatch {
         BatchLayout.baseOffset(header, 0) == firstOffset
             && lastDelta >= 0
             && BatchLayout.recordCount(header, 0) == lastDelta + 1;
-    return agrees ? firstOffset + lastDelta + 1 : firstOffset;
+    return agrees || (lastDelta >= 0 && hasValidChecksum())
+        ? firstOffset + lastDelta + 1
+        : firstOffset;
   }
 
   /**
@@ -107,7 +110,7 @@ public final class CorruptBatch {
    * wrong.
    *
    * @param nextOffset the exclusive end of the batch's offsets
-   * @param epochBefore the leader epoch of the preceding records, or -1
+   * @param epochBefore the leader epoch that the batch most likely has, or -1
    * @param maxTimestampMs the largest timestamp of the preceding records
    * @param producers the producer state before the batch; the header's producer fields are only
    *     retained if they continue that producer's sequence

@@ -6,8 +6,16 @@ package io.milena.storage.recovery;
  * @param recoveryPoint the offset below which all records are known to be flushed
  * @param logStartOffset the first offset that may be read
  * @param cleanShutdown whether the log was closed cleanly and needs no recovery
+ * @param mayHaveLostUnflushed false if the machine has kept running since the log was last written.
+ *     Recovery can then also verify the leader epochs of the batches that were not flushed.
  */
-public record OpenState(long recoveryPoint, long logStartOffset, boolean cleanShutdown) {
+public record OpenState(
+    long recoveryPoint, long logStartOffset, boolean cleanShutdown, boolean mayHaveLostUnflushed) {
   /** The state for a new directory or one without checkpoints. */
   public static final OpenState UNKNOWN = new OpenState(0, 0, false);
+
+  /** Creates a state that assumes a machine crash unless the log was closed cleanly. */
+  public OpenState(long recoveryPoint, long logStartOffset, boolean cleanShutdown) {
+    this(recoveryPoint, logStartOffset, cleanShutdown, !cleanShutdown);
+  }
 }

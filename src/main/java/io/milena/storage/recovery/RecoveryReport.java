@@ -20,8 +20,11 @@ import org.apache.kafka.common.TopicPartition;
  * @param faults one sentence for each problem that was found and resolved
  * @param corruptRanges the ranges whose records were written but are lost; the log continues after
  *     them
- * @param firstMissingOffset the start of a gap before the end of the log, if its first segments are
- *     lost or if the end of a segment was never flushed
+ * @param firstMissingOffset the first offset from which records are missing or cannot be trusted,
+ *     apart from the corrupt ranges. It is below the log start offset if the first segments are
+ *     lost, and can be at or after the log end offset if the last ones are. Like the corrupt
+ *     ranges, it is reported each time the log is opened, until the log is truncated at or below it
+ *     or the loss is accepted.
  */
 public record RecoveryReport(
     TopicPartition partition,
@@ -73,7 +76,8 @@ public record RecoveryReport(
     return scannedSegments == 0
         && truncatedBytes == 0
         && deletedSegments == 0
-        && rebuiltIndexes == 0;
+        && rebuiltIndexes == 0
+        && faults.isEmpty();
   }
 
   /** Returns a one-line summary for the node's log. */
@@ -110,6 +114,17 @@ public record RecoveryReport(
     public final List<String> faults = new ArrayList<>();
     public final List<CorruptRange> corruptRanges = new ArrayList<>();
     public OptionalLong firstMissingOffset = OptionalLong.empty();
+
+    /** The end of the last gap within a segment that compaction does not explain, or 0. */
+    public long innerGapEnd;
+
+    /** Records that the log has lost records, or has wrong ones, from an offset on. */
+    public void onLoss(long firstOffset, String fault) {
+      if (firstOffset < firstMissingOffset.orElse(Long.MAX_VALUE)) {
+        firstMissingOffset = OptionalLong.of(firstOffset);
+        faults.add(fault);
+      }
+    }
 
     public RecoveryReport build(TopicPartition partition, int segments, long durationNanos) {
       return new RecoveryReport(

@@ -8,9 +8,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the offset index and the time index of a sealed segment, which have no checksums, with
- * the segment's batches. It checks only what lookups rely on, because the choice of entries depends
- * on {@code index.interval.bytes} at the time of writing.
+ * Compares the offset index and the time index of a sealed segment with the segment's batches. It
+ * checks only what lookups rely on, because the choice of entries depends on {@code
+ * index.interval.bytes} at the time of writing.
  */
 final class IndexCheck {
 
@@ -51,7 +51,7 @@ final class IndexCheck {
   /** Returns the problem with the indexes, or null. All batches must have been checked. */
   @Nullable String fault() throws IOException {
     if (segment.hasCorruptIndexFile()) {
-      return "an index file is missing or out of order";
+      return "an index file is missing or has a wrong checksum";
     }
     if (matchedOffsets < offsets.count()) {
       return "entry " + matchedOffsets + " of the offset index matches no batch";

@@ -65,14 +65,25 @@ public final class LogScrub {
   public RepairOutcome repairAt(long offset) throws IOException, InterruptedException {
     SegmentSnapshot log = snapshot(owner);
     RepairOutcome outcome = RepairOutcome.VALID;
+    if (offset < log.view().logStartOffset() && !isOffline) {
+      return outcome; // The records have been deleted since they were found to be corrupt.
+    }
     for (int index = log.indexOf(offset); ; index++) {
       try (SegmentVerifier verifier = SegmentVerifier.cached(log, index)) {
-        verifier.seek(offset);
+        // Readers reject a whole segment whose header checksum is wrong.
+        boolean isLocal = log.reader(index).hasOriginalHeaders();
+        long lastOffset = isLocal ? offset : Long.MAX_VALUE;
+        if (isLocal) {
+          verifier.seek(offset);
+        }
         SegmentRepair repair = new SegmentRepair(log, index, owner, sources, listener, isOffline);
         BatchHeader batch;
         do {
-          batch = repair.nextBatch(verifier, 0, offset);
-        } while (batch != null && batch.lastOffset() < offset);
+          batch = repair.nextBatch(verifier, 0, lastOffset);
+        } while (batch != null && batch.lastOffset() < lastOffset);
+        if (!isLocal && repair.outcome() == RepairOutcome.UNREPAIRABLE) {
+          repair.requireRescan(); // Recovery limits the loss to the corrupt batches.
+        }
         outcome = repair.outcome() == RepairOutcome.VALID ? outcome : repair.outcome();
         // Compaction may have removed the offset, in which case readers continue in the next file.
         if (batch != null || outcome != RepairOutcome.VALID || log.isActive(index)) {

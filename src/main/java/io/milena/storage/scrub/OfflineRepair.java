@@ -122,11 +122,6 @@ public final class OfflineRepair {
     return snapshot;
   }
 
-  /** Returns whether segment files are missing, and no replica has been verified as a source. */
-  public boolean lacksSource() {
-    return recopyOffset.isPresent() && failure == null;
-  }
-
   /**
    * Returns the offset at which the log must be truncated, or {@code Long.MAX_VALUE} if there is
    * none. The leader has verified its copy of everything from that offset on.

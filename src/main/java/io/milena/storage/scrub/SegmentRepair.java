@@ -8,6 +8,7 @@ import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.scrub.RepairSources.Source;
 import io.milena.storage.segment.ForceFailedException;
+import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.RepairOutcome;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  *       leaves a part of the range corrupt, which is found and repaired again.
  *   <li>Otherwise, if another replica verifies everything that this one would copy from it, the log
  *       is failed. The replica then goes offline, truncates its log and catches up.
+ *   <li>Otherwise, if only a base offset or leader epoch is wrong and the segment's summary proves
+ *       its value, it is restored ({@link RestoredHeader}).
  *   <li>Otherwise the log is left as it is.
  * </ol>
  */
@@ -106,6 +109,12 @@ final class SegmentRepair {
       }
       if (corruption.nextOffset() > firstOffset) {
         RepairOutcome attempted = repair(corruption);
+        if (attempted.isUnresolved()) {
+          RestoredHeader header = RestoredHeader.find(log.reader(index), corruption);
+          if (header != null && header.position() != overwritten) {
+            attempted = overwrite(header.position(), header.bytes());
+          }
+        }
         if (attempted.isUnresolved() && segment.overwrites() != seenOverwrites) {
           seenOverwrites = segment.overwrites();
           verifier.reread();
@@ -121,6 +130,10 @@ final class SegmentRepair {
         }
         listener.accept(corruption, outcome);
         if (outcome == RepairOutcome.REPAIRED) {
+          if (overwritten != corruption.position()) {
+            isComplete = false; // The verifier has relied on the header that was wrong.
+            return null;
+          }
           verifier.reread();
           continue;
         }
@@ -151,12 +164,17 @@ final class SegmentRepair {
     if (!isCurrent()) {
       return;
     }
-    LogFiles.requireRescan(requireNonNull(segment.file().getParent()), segment.baseOffset());
+    requireRescan();
     Corruption corruption =
         inIndex(
             "the transaction index of %s (%s), which is rebuilt when the log is next opened"
                 .formatted(segment.file(), fault));
     listener.accept(corruption, repair(corruption));
+  }
+
+  /** Makes recovery scan the segment when the log is next opened. */
+  void requireRescan() throws IOException {
+    LogFiles.requireRescan(requireNonNull(segment.file().getParent()), segment.baseOffset());
   }
 
   /**
@@ -226,11 +244,12 @@ final class SegmentRepair {
             ? 0
             : Math.min(corruption.sizeBytes(), offer.bytes().remaining());
     ByteBuffer stored = SegmentVerifier.storedBytes(segment, corruption.position(), bytes);
+    LeaderEpochHistory epochs = log.reader(index).expected().epochs();
     int replaceable =
         isOffline
             ? RepairRules.replaceableBytesAfterRecovery(
-                corruption, stored, offer, log.view()::epochAt, segment.sizeBytes())
-            : RepairRules.replaceableBytes(corruption, stored, offer, log.view()::epochAt);
+                corruption, stored, offer, epochs::batchEpochAt, segment.sizeBytes())
+            : RepairRules.replaceableBytes(corruption, stored, offer, epochs::batchEpochAt);
     return offer.bytes().slice().limit(replaceable);
   }
 

@@ -4,7 +4,7 @@ import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.segment.BatchScanner;
-import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentReader;
@@ -15,8 +15,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies the batches of a segment in order. The checksum does not cover a batch's base offset and
- * leader epoch, so these are compared with the preceding batch and with the log's epoch history.
+ * Runs a {@link BatchVerifier} over a segment, determines the extent of each corruption, and
+ * continues after it.
  */
 final class SegmentVerifier implements Closeable {
 
@@ -24,7 +24,7 @@ final class SegmentVerifier implements Closeable {
 
   private final SegmentSnapshot log;
   private final int index;
-  private final LogView view;
+  private final SegmentReader reader;
   private final Segment segment;
   private final SegmentIndex offsets;
   private final int sizeBytes;
@@ -32,7 +32,7 @@ final class SegmentVerifier implements Closeable {
   private final @Nullable UncachedFile uncached;
   private final ByteBuffer buffer;
 
-  private @Nullable BatchScanner scanner;
+  private @Nullable BatchVerifier verifier;
   private @Nullable Corruption corruption;
   private int position;
 
@@ -48,7 +48,7 @@ final class SegmentVerifier implements Closeable {
       SegmentSnapshot log, int index, SegmentReader reader, @Nullable UncachedFile uncached) {
     this.log = log;
     this.index = index;
-    this.view = log.view();
+    this.reader = reader;
     this.segment = reader.segment();
     this.offsets = reader.offsets();
     this.sizeBytes = reader.sizeBytes();
@@ -94,14 +94,18 @@ final class SegmentVerifier implements Closeable {
     if (position >= sizeBytes) {
       if (log.isMissingRecordsAfter(index, nextOffset)) {
         corruption = corruption("offsets up to " + (endOffset - 1) + " are missing", false);
+      } else if (resumedAt < 0 && !reader.hasOriginalHeaders()) {
+        String fault = segment.file() + ": its batch headers do not match their checksum";
+        corruption =
+            new Corruption(
+                position, position, segment.baseOffset(), endOffset, false, false, fault);
       }
       return null;
     }
-    BatchScanner batches = scanner();
+    BatchVerifier batches = verifier();
     BatchHeader batch = batches.next();
-    String fault = batch == null ? batches.fault() : headerFault(batch);
-    if (batch == null || fault != null) {
-      corruption = corruption(String.valueOf(fault), hasValidChecksum(position));
+    if (batch == null) {
+      corruption = corruption(String.valueOf(batches.fault()), hasValidChecksum(position));
       return null;
     }
     isOffsetConfirmed = position != resumedAt;
@@ -122,7 +126,7 @@ final class SegmentVerifier implements Closeable {
 
   /** Discards buffered bytes, so that {@link #next} sees the result of a repair. */
   void reread() {
-    scanner = null;
+    verifier = null;
     corruption = null;
   }
 
@@ -135,39 +139,21 @@ final class SegmentVerifier implements Closeable {
     reread();
   }
 
-  private BatchScanner scanner() {
-    BatchScanner present = scanner;
+  private BatchVerifier verifier() {
+    BatchVerifier present = verifier;
     if (present == null) {
-      present =
+      BatchScanner scanner =
           uncached != null
               ? uncached.scanner(position, sizeBytes)
               : BatchScanner.verifying(segment.channel(), position, sizeBytes, buffer);
-      scanner = present;
+      present = new BatchVerifier(scanner, reader.expected(), nextOffset);
+      verifier = present;
     }
     return present;
   }
 
   private boolean mayBeCompacted() {
-    return nextOffset < view.compaction().compactedOffset();
-  }
-
-  private @Nullable String headerFault(BatchHeader batch) {
-    if (!isPlausible(batch.baseOffset()) || batch.nextOffset() > endOffset) {
-      return "the batch at byte %d has base offset %d, but %d was expected"
-          .formatted(position, batch.baseOffset(), nextOffset);
-    }
-    int epoch = view.epochAt(batch.lastOffset());
-    return epoch < 0 || epoch == batch.leaderEpoch()
-        ? null
-        : "the batch at byte %d has leader epoch %d, but %d was expected"
-            .formatted(position, batch.leaderEpoch(), epoch);
-  }
-
-  private boolean isPlausible(long baseOffset) {
-    return baseOffset == nextOffset
-        || (baseOffset > nextOffset
-            && baseOffset <= view.compaction().compactedOffset()
-            && baseOffset < endOffset);
+    return nextOffset < reader.expected().compactedOffset();
   }
 
   /**
@@ -182,7 +168,7 @@ final class SegmentVerifier implements Closeable {
     if (sizeBytes - position >= BatchLayout.HEADER_BYTES) {
       ByteBuffer header = storedBytes(segment, position, BatchLayout.HEADER_BYTES);
       long storedOffset = BatchLayout.baseOffset(header, 0);
-      firstOffset = isPlausible(storedOffset) ? storedOffset : nextOffset;
+      firstOffset = reader.expected().allows(storedOffset, nextOffset) ? storedOffset : nextOffset;
       end = nextValidPosition(BatchLayout.sizeBytes(header, 0));
     }
     BatchHeader following = validBatch(end);

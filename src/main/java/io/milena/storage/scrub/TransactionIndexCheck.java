@@ -15,8 +15,8 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the transaction index of a segment, which has no checksum, with the segment's batches.
- * The first offset of a transaction that began in an earlier segment cannot be verified.
+ * Compares the transaction index of a segment with the segment's batches. The first offset of a
+ * transaction that began in an earlier segment cannot be verified.
  */
 final class TransactionIndexCheck {
 

@@ -24,6 +24,10 @@ public final class BatchScanner {
   /** Small enough for the data to stay in the CPU cache between the copy and the checksum. */
   private static final int VERIFY_BUFFER_BYTES = 512 * 1024;
 
+  private static final int SHARED_BUFFER_BYTES = 128 * 1024;
+  private static final ThreadLocal<ByteBuffer> SHARED_BUFFER =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(SHARED_BUFFER_BYTES));
+
   private final FileChannel channel;
   private final long end;
   private final boolean verify;
@@ -57,6 +61,17 @@ public final class BatchScanner {
   public static BatchScanner headers(FileChannel channel, long from, long end) {
     int bytes = Math.clamp(end - from, BatchLayout.HEADER_BYTES, LOOKUP_BUFFER_BYTES);
     return new BatchScanner(channel, from, end, false, ByteBuffer.allocate(bytes));
+  }
+
+  /** Like {@link #headers}, but with larger reads, for a caller that scans the whole range. */
+  static BatchScanner allHeaders(FileChannel channel, long from, long end) {
+    int bytes = Math.clamp(end - from, BatchLayout.HEADER_BYTES, SHARED_BUFFER_BYTES);
+    return new BatchScanner(channel, from, end, false, ByteBuffer.allocate(bytes));
+  }
+
+  /** Returns a verifying scanner that may be used until this thread calls this method again. */
+  static BatchScanner sharingBuffer(FileChannel channel, long from, long end) {
+    return verifying(channel, from, end, SHARED_BUFFER.get());
   }
 
   /** Returns a scanner that reads every byte and verifies the checksums. */

@@ -69,4 +69,15 @@ public record CompactionState(
     return new CompactionState(
         offset, compactedOffset, purgedOffset, purgeCount, sourceEpoch, sourcePurgeCount);
   }
+
+  /** Returns a state that also explains the gaps that end at or below an offset. */
+  public CompactionState withGapsUpTo(long offset) {
+    return new CompactionState(
+        cleanOffset,
+        Math.max(compactedOffset, offset),
+        purgedOffset,
+        purgeCount,
+        sourceEpoch,
+        sourcePurgeCount);
+  }
 }

@@ -11,7 +11,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Map;
@@ -33,8 +32,8 @@ public final class LogFiles {
   public static final String TRANSACTION_INDEX = ".txnindex";
 
   /**
-   * An empty file that records that transaction indexes are incomplete from its offset on, until
-   * recovery has scanned the segments from there. It outlives a crash during that scan.
+   * An empty file that makes recovery scan the segments from its offset on. It remains as long as
+   * that scan finds corrupt ranges whose loss has not been accepted.
    */
   public static final String RESCAN = ".rescan";
 
@@ -132,6 +131,13 @@ public final class LogFiles {
     return directory.resolve(prefix(baseOffset) + suffix);
   }
 
+  /** Returns whether a file name is that of an offset, time or transaction index. */
+  public static boolean isIndex(String fileName) {
+    return fileName.endsWith(OFFSET_INDEX)
+        || fileName.endsWith(TIME_INDEX)
+        || fileName.endsWith(TRANSACTION_INDEX);
+  }
+
   /** Formats a base offset as the 20-digit prefix of a file name. */
   public static String prefix(long baseOffset) {
     String digits = Long.toString(baseOffset);
@@ -215,12 +221,6 @@ public final class LogFiles {
 
   /** Returns the names of all entries of a directory as a mutable set. */
   public static Set<String> names(Path directory) throws IOException {
-    // File.list() needs half as many system calls as a directory stream, which is only used to
-    // report errors. Use a temporary Path, because toFile() makes a Path cache its string form.
-    String[] found = directory.resolveSibling(directory.getFileName()).toFile().list();
-    if (found != null) {
-      return new HashSet<>(Arrays.asList(found));
-    }
     Set<String> names = new HashSet<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {

@@ -27,15 +27,29 @@ public interface LogView {
    *     clients discard.
    * @param upperBoundOffset the exclusive upper bound; no batch at or after it is returned
    * @param wholeFirstBatch whether to return the first batch even if it exceeds {@code maxBytes}
-   * @throws CorruptSegmentException if the offset is in a lost segment that may still be repaired
+   * @throws CorruptSegmentException if the offset is in a lost segment that may still be repaired,
+   *     or if the first batch has wrong offsets or a wrong leader epoch. The caller must verify the
+   *     checksums, which do not cover these fields.
    */
   FileRegion read(long startOffset, int maxBytes, long upperBoundOffset, boolean wholeFirstBatch)
       throws IOException;
 
   /**
-   * Like {@link #read}, but verifies the checksums in sealed segments and ends the region before a
-   * corrupt batch. Clients are served this way because old data may have been corrupted on disk,
-   * and many clients either ignore checksums or never refetch a batch whose checksum was wrong.
+   * Like {@link #read} with a whole first batch, but verifies every batch, even if this process has
+   * written or verified it before. A follower that catches up is served this way, because it cannot
+   * detect a wrong leader epoch, and would store it.
+   *
+   * @throws CorruptSegmentException if the first batch has wrong offsets or a wrong leader epoch
+   */
+  default FileRegion readForCatchUp(long startOffset, int maxBytes) throws IOException {
+    return read(startOffset, maxBytes, Long.MAX_VALUE, true);
+  }
+
+  /**
+   * Like {@link #read}, but verifies the checksums of sealed segments and of everything that was
+   * written before the log was opened, and ends the region before a corrupt batch. Clients are
+   * served this way because old data may have been corrupted on disk, and many clients either
+   * ignore checksums or never refetch a batch whose checksum was wrong.
    *
    * @param budget the verification budget of the request
    * @throws CorruptSegmentException if the first batch is corrupt, or the offset is in a lost
@@ -105,6 +119,7 @@ public interface LogView {
    *
    * @param startOffset between {@link #logStartOffset()} and {@link #logEndOffset()}
    * @param endOffset the exclusive end, which must not exceed what a consumer may read
+   * @throws CorruptSegmentException if batches are missing, or cannot be located
    */
   default List<SegmentFile> batches(long startOffset, long endOffset) throws IOException {
     return List.of();
@@ -113,6 +128,18 @@ public interface LogView {
   /** Returns which records this view may lack because of compaction. */
   default CompactionState compaction() {
     return CompactionState.NONE;
+  }
+
+  /**
+   * Returns the compaction state to send with records to another replica. Followers reject gaps
+   * that compaction does not explain, so it also covers a gap before the records that no replica
+   * can fill.
+   *
+   * @param offset the offset from which {@link #read} has returned the records
+   */
+  default CompactionState compactionFor(long offset, FileRegion records) {
+    long gapEnd = records.firstBatchBaseOffset();
+    return gapEnd > offset ? compaction().withGapsUpTo(gapEnd) : compaction();
   }
 
   /** Returns the total size of all segment files. */

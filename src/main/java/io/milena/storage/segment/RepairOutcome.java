@@ -1,5 +1,8 @@
 package io.milena.storage.segment;
 
+import java.util.Collection;
+import java.util.function.Predicate;
+
 /** The result of verifying a part of a log and repairing it if necessary. */
 public enum RepairOutcome {
   /** No corruption was found. */
@@ -12,6 +15,18 @@ public enum RepairOutcome {
   POSTPONED,
   /** No other replica can provide the records at present. The log is unchanged. */
   UNREPAIRABLE;
+
+  /**
+   * Returns the outcome for a reader that skips what cannot be repaired. A replica that is down or
+   * starting may have the records even if it has left the ISR, so the repair is then only
+   * postponed.
+   *
+   * @param unavailable the nodes of the replicas that did not respond during the attempt
+   * @param mayReturn tests whether a node is still registered
+   */
+  public RepairOutcome awaiting(Collection<Integer> unavailable, Predicate<Integer> mayReturn) {
+    return this == UNREPAIRABLE && unavailable.stream().anyMatch(mayReturn) ? POSTPONED : this;
+  }
 
   /** Returns whether the log may still be in service with the corruption. */
   public boolean isUnresolved() {

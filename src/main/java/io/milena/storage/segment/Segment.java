@@ -1,8 +1,9 @@
 package io.milena.storage.segment;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.common.files.OpenFiles;
 import io.milena.common.files.ReopenableFileChannel;
-import io.milena.log.segment.VerifiedRanges;
 import io.milena.storage.batch.BatchHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -12,6 +13,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +31,9 @@ public final class Segment {
 
   private static final Logger LOG = LoggerFactory.getLogger(Segment.class);
 
-  private static final String[] INDEXES = {LogFiles.OFFSET_INDEX, LogFiles.TIME_INDEX};
+  private static final String[] INDEXES = {
+    LogFiles.OFFSET_INDEX, LogFiles.TIME_INDEX, LogFiles.TRANSACTION_INDEX
+  };
 
   private volatile Path directory;
   private final long baseOffset;
@@ -57,7 +61,17 @@ public final class Segment {
   /** The suffix that is appended to the file names. */
   private volatile String suffix = "";
 
+  /** Describes the segment when it was sealed, closed or opened. Null if it was truncated since. */
+  private volatile @Nullable SegmentSummary summary;
+
+  private volatile @Nullable SegmentSummary flushedSummary;
+
+  /** Null if this process has written or scanned all bytes of the segment. */
+  private volatile @Nullable Inherited inherited;
+
   // Confined to the owner thread:
+  private long nextOffset;
+  private long headerChecksum;
   private int bytesSinceIndexEntry;
   private long maxTimestamp = Long.MIN_VALUE;
   private long offsetOfMaxTimestamp;
@@ -73,6 +87,16 @@ public final class Segment {
 
   private record Indexes(int written, SegmentIndex offsets, SegmentIndex times) {}
 
+  /**
+   * The start of the file that was written before the log was opened, and must be verified before
+   * it is used.
+   *
+   * @param areHeadersValid whether recovery has checked the offsets and sizes of all batches
+   * @param indexIntervalBytes the interval with which corrupt indexes are rebuilt
+   */
+  record Inherited(
+      int sizeBytes, long headerChecksum, boolean areHeadersValid, int indexIntervalBytes) {}
+
   private Segment(Path directory, long baseOffset, long fileId, int sizeBytes, long createdMs) {
     this.directory = directory;
     this.fileId = fileId;
@@ -80,6 +104,7 @@ public final class Segment {
     this.sizeBytes = sizeBytes;
     this.createdMs = createdMs;
     this.offsetOfMaxTimestamp = baseOffset;
+    this.nextOffset = baseOffset;
   }
 
   /** Creates an empty segment and its log file. Index files are created once they have an entry. */
@@ -115,6 +140,124 @@ public final class Segment {
         new Segment(directory, baseOffset, found.id(), (int) size, found.modifiedMs());
     segment.sealed = true;
     return segment;
+  }
+
+  /**
+   * Accepts the manifest's summary of a sealed segment. Its batches and its offset and time indexes
+   * are verified when they are first used.
+   *
+   * @return false if the transaction index does not match, so that the segment must be scanned
+   */
+  public boolean inherit(SegmentSummary stored, int indexIntervalBytes) {
+    adopt(stored);
+    inherited = new Inherited(sizeBytes, headerChecksum, false, indexIntervalBytes);
+    return abortedSummary().equals(stored.aborted());
+  }
+
+  /** Accepts the summary of files that are on disk. */
+  public void adopt(SegmentSummary stored) {
+    summary = stored;
+    flushedSummary = stored;
+    sizeBytes = stored.sizeBytes();
+    nextOffset = stored.nextOffset();
+    headerChecksum = stored.headerChecksum();
+    maxTimestamp = stored.maxTimestampMs();
+  }
+
+  /**
+   * Makes an inherited segment writable at the end of its summary. Later index entries are dropped,
+   * and the batches from the last remaining entry on are verified.
+   *
+   * @return false if an index or a batch does not match, so that the segment must be scanned
+   */
+  public boolean resume(BatchVerifier.Expected expected) throws IOException {
+    SegmentSummary stored = requireNonNull(summary);
+    TransactionIndex aborted = transactions;
+    if (aborted != null) {
+      aborted.retain(stored.aborted().count());
+    }
+    SegmentIndex allOffsets = readIndex(SegmentIndex.Kind.OFFSET, LogFiles.OFFSET_INDEX);
+    SegmentIndex allTimes = readIndex(SegmentIndex.Kind.TIME, LogFiles.TIME_INDEX);
+    SegmentIndex offsets = allOffsets.prefix(stored.offsets());
+    SegmentIndex times = allTimes.prefix(stored.times());
+    if (offsets == null || times == null || !abortedSummary().equals(stored.aborted())) {
+      return false;
+    }
+    unseal(offsets, times);
+    indexesDirty = offsets.count() < allOffsets.count() || times.count() < allTimes.count();
+    // A scan would report an accepted loss again. Readers verify the batches in either case.
+    boolean hasKnownCorruption = stored.headerChecksum() == SegmentSummary.UNKNOWN;
+    return (hasKnownCorruption
+            || new SegmentReader(this, sizeBytes, offsets, times, expected).hasValidEnd())
+        && restoreCounters() == stored.nextOffset();
+  }
+
+  /**
+   * Records that recovery has scanned the segment from a position on.
+   *
+   * @param isValid false if the scan has found corruption, which readers must then look for
+   */
+  public void onScanned(int from, boolean isValid, int indexIntervalBytes) {
+    if (!isValid) {
+      inherited = new Inherited(sizeBytes, SegmentSummary.UNKNOWN, from == 0, indexIntervalBytes);
+    } else if (from == 0) {
+      inherited = null;
+    }
+  }
+
+  /** Stops maintaining the header checksum, because a header is corrupt or a placeholder. */
+  public void forgetHeaderChecksum() {
+    headerChecksum = SegmentSummary.UNKNOWN;
+  }
+
+  /** Returns whether the batches that have been indexed so far are those of a summary. */
+  public boolean hasBatchesOf(SegmentSummary stored) {
+    return sizeBytes == stored.sizeBytes()
+        && (stored.headerChecksum() == SegmentSummary.UNKNOWN
+            || (headerChecksum == stored.headerChecksum() && nextOffset == stored.nextOffset()));
+  }
+
+  /** Returns whether the segment has bytes that must be verified before they are used. */
+  public boolean isInherited() {
+    return inherited != null;
+  }
+
+  @Nullable Inherited inherited() {
+    return inherited;
+  }
+
+  /** Returns the latest summary, or null if there is none. It may not cover the latest appends. */
+  public @Nullable SegmentSummary summary() {
+    return summary;
+  }
+
+  /** Returns the latest summary whose bytes are known to be on disk, or null if there is none. */
+  public @Nullable SegmentSummary flushedSummary() {
+    return flushedSummary;
+  }
+
+  /** Returns whether a flush would change {@link #flushedSummary}. */
+  public boolean hasUnflushedSummary() {
+    return !Objects.equals(summary, flushedSummary);
+  }
+
+  /** Makes the summary describe the current content. The indexes must be on the heap. */
+  public synchronized void summarize() throws IOException {
+    summary =
+        new SegmentSummary(
+            baseOffset,
+            nextOffset,
+            sizeBytes,
+            headerChecksum,
+            maxTimestamp < 0 ? Long.MIN_VALUE : maxTimestamp,
+            offsetIndex().summary(),
+            timeIndex().summary(),
+            abortedSummary());
+  }
+
+  private SegmentSummary.Entries abortedSummary() {
+    TransactionIndex aborted = transactions;
+    return aborted == null ? SegmentSummary.Entries.NONE : aborted.summary();
   }
 
   public long baseOffset() {
@@ -211,9 +354,17 @@ public final class Segment {
    */
   public synchronized void checkFileExists() throws IOException {
     Path file = path(LogFiles.LOG);
-    if (!isDisposed && !LogFiles.has(file, fileId)) {
+    if (!isDisposed && !isRemoved() && !LogFiles.has(file, fileId)) {
       throw new MissingLogFileException(file);
     }
+  }
+
+  /**
+   * Returns whether the segment is no longer part of its log, so that there is nothing to flush. A
+   * later segment with the same base offset can then replace its files when it is removed too.
+   */
+  private boolean isRemoved() {
+    return suffix.equals(LogFiles.DELETED);
   }
 
   public SegmentIndex offsetIndex() throws IOException {
@@ -236,19 +387,13 @@ public final class Segment {
     return index != null ? index : read().times();
   }
 
-  /** Returns whether both index files are valid. Other methods treat a corrupt index as empty. */
-  public boolean hasValidIndexes() throws IOException {
-    return SegmentIndex.read(SegmentIndex.Kind.OFFSET, path(LogFiles.OFFSET_INDEX)).fault() == null
-        && SegmentIndex.read(SegmentIndex.Kind.TIME, path(LogFiles.TIME_INDEX)).fault() == null;
-  }
-
-  /** Returns whether an index file that has been written is missing or invalid. */
+  /** Returns whether an index file that has been written is missing or has a wrong checksum. */
   public synchronized boolean hasCorruptIndexFile() throws IOException {
-    try {
-      return !indexesDirty && sizeBytes > 0 && !hasValidIndexes();
-    } catch (NoSuchFileException e) {
-      return true;
-    }
+    return !indexesDirty
+        && sizeBytes > 0
+        && (Files.notExists(path(LogFiles.OFFSET_INDEX))
+            || Files.notExists(path(LogFiles.TIME_INDEX))
+            || readValidIndexes(written) == null);
   }
 
   /**
@@ -259,12 +404,16 @@ public final class Segment {
   public Segment reindexed(int indexIntervalBytes) throws IOException {
     Segment copy = new Segment(directory, baseOffset, fileId, 0, createdMs);
     copy.resetIndexes();
-    BatchScanner scanner = BatchScanner.headers(channel(), 0, sizeBytes);
+    BatchScanner scanner = BatchScanner.sharingBuffer(channel(), 0, sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       copy.indexBatch(batch, indexIntervalBytes);
     }
     if (scanner.fault() != null) {
       throw new CorruptSegmentException(this, scanner.fault());
+    }
+    SegmentSummary stored = summary;
+    if (stored != null && !copy.hasBatchesOf(stored)) {
+      throw new CorruptSegmentException(this, "its batches do not match the manifest");
     }
     copy.seal();
     return copy;
@@ -274,11 +423,10 @@ public final class Segment {
     Indexes present = read;
     int now = written;
     if (present == null || present.written != now) {
-      present =
-          new Indexes(
-              now,
-              read(SegmentIndex.Kind.OFFSET, path(LogFiles.OFFSET_INDEX)),
-              read(SegmentIndex.Kind.TIME, path(LogFiles.TIME_INDEX)));
+      present = readValidIndexes(now);
+      if (present == null) {
+        present = withoutIndexFiles(now);
+      }
       read = present;
       // Cached indexes are released when the idle log file is closed, so make sure that it is open.
       channel().size();
@@ -286,26 +434,62 @@ public final class Segment {
     return present;
   }
 
-  private SegmentIndex read(SegmentIndex.Kind kind, Path file) throws IOException {
-    SegmentIndex index;
+  /** Returns null if the files do not match the summary. */
+  private @Nullable Indexes readValidIndexes(int now) throws IOException {
+    SegmentSummary stored = summary;
+    SegmentIndex offsets = readIndex(SegmentIndex.Kind.OFFSET, LogFiles.OFFSET_INDEX);
+    SegmentIndex times = readIndex(SegmentIndex.Kind.TIME, LogFiles.TIME_INDEX);
+    return stored != null
+            && offsets.summary().equals(stored.offsets())
+            && times.summary().equals(stored.times())
+        ? new Indexes(now, offsets, times)
+        : null;
+  }
+
+  /** Rebuilds the corrupt indexes of an inherited segment, or else returns empty ones. */
+  private Indexes withoutIndexFiles(int now) throws IOException {
+    Inherited old = inherited;
+    if (!isDisposed && summary != null && isFirstIndexFault()) {
+      try {
+        if (old != null) {
+          Segment reindexed = reindexed(old.indexIntervalBytes());
+          replaceIndexesUnlessChanged(reindexed, now);
+          LOG.warn("Rebuilt the indexes of {}, because they did not match their checksums", this);
+          return new Indexes(now, reindexed.offsetIndex(), reindexed.timeIndex());
+        }
+      } catch (IOException e) {
+        LOG.debug("Failed to rebuild the indexes of {}", this, e);
+      }
+      LOG.warn(
+          "An index of {} is corrupt. Reads continue without it, but are slower. The next scrub"
+              + " pass rebuilds it; to start one, run 'bin/milena scrub --start'",
+          this);
+    }
+    return new Indexes(
+        now,
+        SegmentIndex.empty(SegmentIndex.Kind.OFFSET),
+        SegmentIndex.empty(SegmentIndex.Kind.TIME));
+  }
+
+  private synchronized boolean isFirstIndexFault() {
+    boolean isFirst = !corruptionLogged;
+    corruptionLogged = true;
+    return isFirst;
+  }
+
+  private synchronized void replaceIndexesUnlessChanged(Segment reindexed, int now)
+      throws IOException {
+    if (sealed && !isDisposed && written == now && offsetIndex == null) {
+      replaceIndexes(reindexed);
+    }
+  }
+
+  private SegmentIndex readIndex(SegmentIndex.Kind kind, String extension) throws IOException {
     try {
-      index = SegmentIndex.read(kind, file);
+      return SegmentIndex.read(kind, path(extension));
     } catch (NoSuchFileException e) {
       return SegmentIndex.empty(kind);
     }
-    String fault = index.fault();
-    if (fault == null) {
-      return index;
-    }
-    if (!corruptionLogged) {
-      corruptionLogged = true;
-      LOG.warn(
-          "Index {} is corrupt ({}). Reads continue without it, but are slower. The next scrub pass"
-              + " rebuilds it; to start one, run 'bin/milena scrub --start'",
-          file,
-          fault);
-    }
-    return SegmentIndex.empty(kind);
   }
 
   /** Returns the index of the transactions aborted in this segment, or null if there is none. */
@@ -317,7 +501,7 @@ public final class Segment {
   public void openTransactions() throws IOException {
     Path file = path(LogFiles.TRANSACTION_INDEX);
     if (Files.exists(file)) {
-      transactions = TransactionIndex.open(file, baseOffset);
+      transactions = TransactionIndex.open(file);
     }
   }
 
@@ -339,7 +523,7 @@ public final class Segment {
   public void addAborted(TransactionIndex.Entry entry) throws IOException {
     TransactionIndex index = transactions;
     if (index == null) {
-      index = TransactionIndex.open(path(LogFiles.TRANSACTION_INDEX), baseOffset);
+      index = TransactionIndex.create(path(LogFiles.TRANSACTION_INDEX));
       transactions = index;
     }
     index.append(entry);
@@ -378,6 +562,9 @@ public final class Segment {
     timeIndex = reindexed.timeIndex;
     maxTimestamp = reindexed.maxTimestamp;
     offsetOfMaxTimestamp = reindexed.offsetOfMaxTimestamp;
+    boolean wasFlushed = !hasUnflushedSummary();
+    summarize();
+    flushedSummary = wasFlushed ? summary : flushedSummary;
     clearPositionCaches();
     deleteIndexFiles(); // Readers may have mapped the old files, so these must not be truncated.
     writeIndexes(true);
@@ -404,6 +591,10 @@ public final class Segment {
       bytesSinceIndexEntry = 0;
     }
     bytesSinceIndexEntry += batch.sizeBytes();
+    nextOffset = batch.nextOffset();
+    if (headerChecksum != SegmentSummary.UNKNOWN) {
+      headerChecksum += SegmentSummary.checksumOf(batch);
+    }
     int before = sizeBytes; // Volatile for readers; only the owner writes it.
     sizeBytes = before + batch.sizeBytes();
   }
@@ -427,6 +618,7 @@ public final class Segment {
   /** Ends appends and adds the final time index entry. The next flush writes the indexes. */
   public void seal() throws IOException {
     addTimeEntry();
+    summarize();
     sealed = true;
   }
 
@@ -452,23 +644,21 @@ public final class Segment {
   public void rewind() throws IOException {
     TransactionIndex aborted = transactions;
     if (aborted != null) {
-      aborted.truncateTo(baseOffset);
+      aborted.retain(0);
     }
-    resetSize();
-  }
-
-  /**
-   * Resets the size and the offset and time indexes, so that {@link #indexBatch} can rebuild them.
-   */
-  public void resetSize() {
     sizeBytes = 0;
+    nextOffset = baseOffset;
+    headerChecksum = 0;
+    summary = null;
+    flushedSummary = null;
+    inherited = null;
     clearPositionCaches();
     resetIndexes();
   }
 
   private void clearPositionCaches() {
     hints().clear();
-    verifiedRanges().clear();
+    verifiedRanges = null;
   }
 
   /** Truncates the file to the segment's current size. */
@@ -483,15 +673,6 @@ public final class Segment {
    * @param offset the base offset of that batch
    */
   public synchronized void truncate(int position, long offset) throws IOException {
-    rewindTo(position, offset);
-    channel().truncate(position);
-  }
-
-  /**
-   * Resets the size and indexes to the start of a batch for a rescan, without changing the log
-   * file.
-   */
-  public synchronized void rewindTo(int position, long offset) throws IOException {
     SegmentIndex offsets = offsetIndex();
     SegmentIndex times = timeIndex();
     int retainedOffsets = offsets.floorByOffset(offset - 1 - baseOffset) + 1;
@@ -503,6 +684,7 @@ public final class Segment {
     SegmentIndex newTimes = times.truncated(retainedTimes);
     clearPositionCaches();
     precedesPermanentGap = false;
+    shortenSummaries(position);
     sizeBytes = position;
     TransactionIndex aborted = transactions;
     if (aborted != null) {
@@ -510,7 +692,25 @@ public final class Segment {
     }
     unseal(newOffsets, newTimes);
     indexesDirty = true;
-    restoreCounters();
+    nextOffset = restoreCounters();
+    channel().truncate(position);
+  }
+
+  private void shortenSummaries(int position) throws IOException {
+    if (position == 0) {
+      headerChecksum = 0;
+    } else if (headerChecksum != SegmentSummary.UNKNOWN) {
+      long removed = SegmentSummary.checksumOf(channel(), position, sizeBytes);
+      headerChecksum = removed == SegmentSummary.UNKNOWN ? removed : headerChecksum - removed;
+    }
+    SegmentSummary flushed = flushedSummary;
+    summary = flushed != null && flushed.sizeBytes() <= position ? flushed : null;
+    flushedSummary = summary;
+    Inherited old = inherited;
+    if (old != null && old.sizeBytes() > position) {
+      inherited =
+          new Inherited(position, headerChecksum, old.areHeadersValid(), old.indexIntervalBytes());
+    }
   }
 
   /**
@@ -519,7 +719,7 @@ public final class Segment {
    *
    * @return the offset after the last batch, or the base offset if the segment is empty
    */
-  public long restoreCounters() throws IOException {
+  private long restoreCounters() throws IOException {
     SegmentIndex offsets = offsetIndex();
     SegmentIndex times = timeIndex();
     maxTimestamp = times.count() == 0 ? Long.MIN_VALUE : times.timestamp(times.count() - 1);
@@ -531,7 +731,7 @@ public final class Segment {
       return baseOffset;
     }
     int from = offsets.count() == 0 ? 0 : offsets.position(offsets.count() - 1);
-    long nextOffset = baseOffset;
+    long endOffset = baseOffset;
     BatchScanner scanner = BatchScanner.headers(channel(), from, sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.maxTimestamp() > maxTimestamp) {
@@ -539,12 +739,12 @@ public final class Segment {
         offsetOfMaxTimestamp = batch.lastOffset();
       }
       bytesSinceIndexEntry += batch.sizeBytes();
-      nextOffset = batch.nextOffset();
+      endOffset = batch.nextOffset();
     }
     if (scanner.fault() != null) {
       throw new CorruptSegmentException(this, scanner.fault());
     }
-    return nextOffset;
+    return endOffset;
   }
 
   /**
@@ -563,6 +763,11 @@ public final class Segment {
     return createdMs;
   }
 
+  /** Returns the offset after the last batch, or the base offset if the segment is empty. */
+  public long nextOffset() {
+    return nextOffset;
+  }
+
   /**
    * Returns the largest timestamp of the active segment, or {@code Long.MIN_VALUE} if it has none.
    */
@@ -572,10 +777,6 @@ public final class Segment {
 
   /** Returns the largest record timestamp, or the file's modification time if no record has one. */
   public long largestTimestamp() throws IOException {
-    if (maxTimestamp < 0 && sealed) {
-      SegmentIndex times = timeIndex();
-      maxTimestamp = times.count() == 0 ? maxTimestamp : times.timestamp(times.count() - 1);
-    }
     return maxTimestamp >= 0 ? maxTimestamp : modifiedMs();
   }
 
@@ -593,13 +794,16 @@ public final class Segment {
    * @throws MissingLogFileException if the synced file has been deleted or replaced
    */
   public void flush() throws IOException {
+    if (isRemoved()) {
+      return;
+    }
     boolean withIndexes = sealed;
+    SegmentSummary flushing = summary;
     FileChannel forced = channel();
     try {
       forced.force(false);
     } catch (IOException e) {
-      if (isDisposed) {
-        // Retention has deleted the segment, so there is nothing to flush.
+      if (isDisposed || isRemoved()) {
         return;
       }
       throw ForceFailedException.of(file(), e);
@@ -608,6 +812,11 @@ public final class Segment {
     flushTransactions();
     if (withIndexes) {
       writeIndexes(true);
+    }
+    synchronized (this) {
+      if (Objects.equals(flushing, summary)) {
+        flushedSummary = flushing;
+      }
     }
   }
 
@@ -660,14 +869,19 @@ public final class Segment {
     Files.deleteIfExists(path(LogFiles.TIME_INDEX));
   }
 
+  /** Adds the final time index entry and summarizes the active segment before it is closed. */
+  public void beforeClosing() throws IOException {
+    addTimeEntry();
+    summarize();
+  }
+
   /** Writes the indexes and closes the file. */
   public void close() throws IOException {
-    addTimeEntry();
     writeIndexes(true);
     closeQuietly();
     TransactionIndex aborted = transactions;
     if (aborted != null && aborted.isEmpty()) {
-      // A truncation has removed all entries. The next startup would suspect that they were lost.
+      // A truncation has removed all entries. Release 0.2.0 would suspect that they were lost.
       Files.deleteIfExists(path(LogFiles.TRANSACTION_INDEX));
     }
   }

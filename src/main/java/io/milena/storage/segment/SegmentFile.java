@@ -1,5 +1,6 @@
 package io.milena.storage.segment;
 
+import java.io.IOException;
 import java.util.OptionalLong;
 
 /**
@@ -7,8 +8,9 @@ import java.util.OptionalLong;
  *
  * @param baseOffset the base offset, which names the file
  * @param endOffset the exclusive end of the readable offsets
- * @param bytes the readable batches, which exclude records removed by DeleteRecords and records
- *     that consumers may not see yet
+ * @param sizeBytes the size of the readable batches, which exclude records removed by DeleteRecords
+ *     and records that consumers may not see yet
+ * @param content provides those batches
  * @param firstTimestampMs the largest timestamp of the first batch
  * @param newestTimestampMs the largest timestamp of all batches
  * @param tag a version tag that changes whenever the bytes change, through compaction, appends or
@@ -21,9 +23,30 @@ import java.util.OptionalLong;
 public record SegmentFile(
     long baseOffset,
     long endOffset,
-    FileRegion bytes,
+    int sizeBytes,
+    Content content,
     long firstTimestampMs,
     long newestTimestampMs,
     String tag,
     boolean sealed,
-    OptionalLong changedMs) {}
+    OptionalLong changedMs) {
+
+  /** Verifies bytes on demand, so that a caller pays only for those that it uses. */
+  @FunctionalInterface
+  public interface Content {
+
+    /**
+     * Returns a range of bytes, after verifying those of its batches that were written before the
+     * log was opened. This method blocks on disk I/O.
+     *
+     * @param offset the start of the range, in bytes from the first readable batch
+     * @throws CorruptSegmentException if one of these batches is corrupt
+     */
+    FileRegion verified(int offset, int length) throws IOException;
+  }
+
+  /** Returns all readable batches, after verifying them as {@link Content#verified} does. */
+  public FileRegion bytes() throws IOException {
+    return content.verified(0, sizeBytes);
+  }
+}

@@ -7,6 +7,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -168,7 +169,7 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
   }
 
   /** Returns the same entries in a writable heap buffer. */
-  public SegmentIndex onHeap() {
+  private SegmentIndex onHeap() {
     return buffer.isReadOnly() ? truncated(count) : this;
   }
 
@@ -176,22 +177,20 @@ public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
     return count * kind.entryBytes;
   }
 
-  /**
-   * Checks that the entries are in order. Returns a description of the first bad entry, or null.
-   */
-  public @Nullable String fault() {
-    for (int i = 0; i < count; i++) {
-      if (relativeOffset(i) < 0 || (i > 0 && relativeOffset(i) < relativeOffset(i - 1))) {
-        return "entry " + i + " has relative offset " + relativeOffset(i);
-      }
-      if (kind == Kind.OFFSET && position(i) <= (i == 0 ? -1 : position(i - 1))) {
-        return "entry " + i + " has position " + position(i);
-      }
-      if (kind == Kind.TIME && i > 0 && timestamp(i) < timestamp(i - 1)) {
-        return "entry " + i + " has timestamp " + timestamp(i);
-      }
+  /** Returns the number of entries and their checksum. */
+  public SegmentSummary.Entries summary() {
+    CRC32C crc = new CRC32C();
+    crc.update(buffer.duplicate().clear().limit(sizeBytes()));
+    return new SegmentSummary.Entries(count, (int) crc.getValue());
+  }
+
+  /** Returns the first entries on the heap if they match a summary, and else null. */
+  @Nullable SegmentIndex prefix(SegmentSummary.Entries expected) {
+    if (count < expected.count()) {
+      return null;
     }
-    return null;
+    SegmentIndex prefix = count == expected.count() ? onHeap() : truncated(expected.count());
+    return prefix.summary().equals(expected) ? prefix : null;
   }
 
   /** Replaces the contents of a file with the entries, and syncs it if {@code force} is true. */

@@ -13,9 +13,17 @@ import org.jspecify.annotations.Nullable;
  * Performs lookups in one segment as of a view. This lightweight value is created for each lookup.
  *
  * @param sizeBytes the size of the segment in the view
+ * @param expected what the batches are verified against
  */
 public record SegmentReader(
-    Segment segment, int sizeBytes, SegmentIndex offsets, SegmentIndex times) {
+    Segment segment,
+    int sizeBytes,
+    SegmentIndex offsets,
+    SegmentIndex times,
+    BatchVerifier.Expected expected) {
+
+  /** The most that {@link #replicaBytes} verifies at once, apart from a larger first batch. */
+  private static final int VERIFIED_BYTES_MAX = 8 << 20;
 
   /**
    * A batch and its position in the segment file.
@@ -25,107 +33,120 @@ public record SegmentReader(
   public record Located(int positionBytes, BatchHeader header) {}
 
   /**
-   * Returns the first batch that ends at or after an offset, or null if there is none.
+   * Returns the first batch that ends at or after an offset, or null if there is none. The offsets
+   * of the batches are verified on the way, but their checksums are not.
    *
    * @throws IOException if the file cannot be read or does not contain valid batches
    */
   public @Nullable Located find(long offset) throws IOException {
+    int uncheckedBytes = uncheckedBytes();
+    int inheritedBytes = inheritedBytes();
+
     PositionHints.Hint hint = segment.hints().floor(offset, sizeBytes);
     int from = hint == null ? 0 : hint.position();
-    int entry = offsets.floorByOffset(offset - segment.baseOffset());
-    if (entry >= 0 && offsets.position(entry) > from && isWhereIndexed(entry)) {
-      from = offsets.position(entry);
+    if (from < uncheckedBytes && !segment.verifiedRanges().contains(from, from + 1)) {
+      from = 0; // Nothing confirms the offset of the batch there.
     }
+    from = Math.max(from, indexedPosition(offsets.floorByOffset(offset - baseOffset()), from));
+    long nextOffset = from == 0 ? baseOffset() : -1;
     BatchScanner scanner = BatchScanner.headers(segment.channel(), from, sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
+      boolean isChecked =
+          scanner.position() < uncheckedBytes || scanner.position() >= inheritedBytes;
+      // Without its predecessor, a batch is at least known to leave no gap after the offset.
+      long after = nextOffset >= 0 ? nextOffset : Math.min(offset, batch.baseOffset());
+      if (isChecked && !expected.allows(batch.baseOffset(), after)) {
+        throw new CorruptSegmentException(
+            segment, after, "the batch after offset " + (after - 1) + " has a wrong base offset");
+      }
       if (batch.lastOffset() >= offset) {
         if (batch.baseOffset() >= offset) {
           segment.hints().add(offset, (int) scanner.position());
         }
         return new Located((int) scanner.position(), batch);
       }
+      nextOffset = batch.nextOffset();
     }
-    failOn(scanner);
+    if (scanner.fault() != null) {
+      throw new CorruptSegmentException(segment, offset, scanner.fault());
+    }
     return null;
   }
 
-  /** Verifies an index entry, so that a corrupt index slows reads down but never skips records. */
-  private boolean isWhereIndexed(int entry) throws IOException {
-    if (offsets.position(entry) >= sizeBytes) {
-      return false;
+  private long baseOffset() {
+    return segment.baseOffset();
+  }
+
+  private int inheritedBytes() {
+    Segment.Inherited inherited = segment.inherited();
+    return inherited == null ? 0 : Math.min(inherited.sizeBytes(), sizeBytes);
+  }
+
+  /** Returns the number of bytes at the start of the file whose batch offsets may be corrupt. */
+  private int uncheckedBytes() throws IOException {
+    Segment.Inherited inherited = segment.inherited();
+    if (inherited == null || inherited.areHeadersValid()) {
+      return 0;
     }
-    BatchHeader batch =
-        BatchScanner.headers(segment.channel(), offsets.position(entry), sizeBytes).next();
-    return batch != null
-        && batch.baseOffset() >= segment.baseOffset()
-        && batch.baseOffset() <= segment.baseOffset() + offsets.relativeOffset(entry);
+    if (!hasOriginalHeaders()) {
+      throw new CorruptSegmentException(segment, "its batch headers do not match their checksum");
+    }
+    return inherited.sizeBytes();
+  }
+
+  /**
+   * Returns false if the segment is in the compacted part of the log, and its batch headers do not
+   * match the manifest. The neighbors of a batch cannot confirm its base offset there. The first
+   * call for an inherited segment reads all of its headers.
+   */
+  public boolean hasOriginalHeaders() throws IOException {
+    Segment.Inherited inherited = segment.inherited();
+    if (inherited == null
+        || baseOffset() >= expected.compactedOffset()
+        || inherited.headerChecksum() == SegmentSummary.UNKNOWN
+        || segment
+            .verifiedRanges()
+            .hasChecksum(segment.channel(), inherited.sizeBytes(), inherited.headerChecksum())) {
+      return true;
+    }
+    // A concurrent truncation replaces the inherited range before it shortens the file.
+    return !inherited.equals(segment.inherited()) && hasOriginalHeaders();
+  }
+
+  /**
+   * Returns the position of the last batch, up to an index entry, that has the offsets that its
+   * entry gives it. Returns {@code from} if there is none after that position.
+   */
+  private int indexedPosition(int lastEntry, int from) throws IOException {
+    for (int entry = lastEntry; entry >= 0 && offsets.position(entry) > from; entry--) {
+      int position = offsets.position(entry);
+      BatchHeader batch = BatchScanner.headers(segment.channel(), position, sizeBytes).next();
+      if (batch != null && batch.lastOffset() == baseOffset() + offsets.relativeOffset(entry)) {
+        return position;
+      }
+    }
+    return from;
+  }
+
+  /** Returns whether the batches from the last index entry on are valid. */
+  boolean hasValidEnd() throws IOException {
+    int from = indexedPosition(offsets.count() - 1, 0);
+    BatchHeader first = BatchScanner.headers(segment.channel(), from, sizeBytes).next();
+    long offset = from == 0 || first == null ? baseOffset() : first.baseOffset();
+    return verify(from, offset, sizeBytes, sizeBytes).validEnd() == sizeBytes;
   }
 
   /**
    * Returns the offset after the last batch that can be read, or the base offset if there is none.
    */
   public long nextOffset() throws IOException {
-    int entry = offsets.count() - 1;
-    while (entry >= 0 && !isWhereIndexed(entry)) {
-      entry--;
-    }
-    long nextOffset = segment.baseOffset();
+    long nextOffset = baseOffset();
     BatchScanner scanner =
-        BatchScanner.headers(segment.channel(), entry < 0 ? 0 : offsets.position(entry), sizeBytes);
+        BatchScanner.headers(segment.channel(), indexedPosition(offsets.count() - 1, 0), sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       nextOffset = batch.nextOffset();
     }
     return nextOffset;
-  }
-
-  /**
-   * Returns whether an index lists a batch in a range of offsets after the last batch of the file.
-   * The file has then lost its end, because compaction rewrites the indexes with the file. Both
-   * fields of an entry must point beyond the file, so that a corrupt field is not taken for a loss.
-   *
-   * @param fromOffset the start of the range, which no batch in the file reaches
-   * @param endOffset the base offset of the next segment
-   */
-  public boolean hasLostTail(long fromOffset, long endOffset) throws IOException {
-    if (isLastEntryWithin(offsets, fromOffset, endOffset)
-        && offsets.position(offsets.count() - 1) >= sizeBytes) {
-      return true;
-    }
-    if (!isLastEntryWithin(times, fromOffset, endOffset)) {
-      return false;
-    }
-    BatchScanner scanner = BatchScanner.headers(segment.channel(), 0, sizeBytes);
-    for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
-      if (batch.maxTimestamp() >= times.timestamp(times.count() - 1)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private boolean isLastEntryWithin(SegmentIndex index, long fromOffset, long endOffset) {
-    if (index.count() == 0) {
-      return false;
-    }
-    long offset = segment.baseOffset() + index.relativeOffset(index.count() - 1);
-    return offset >= fromOffset && offset < endOffset;
-  }
-
-  /**
-   * Returns whether the last entry of the time index, if there is one, has the timestamp of the
-   * batch to which it points.
-   */
-  public boolean isLastTimeEntryValid() throws IOException {
-    int entry = times.count() - 1;
-    if (entry < 0) {
-      return true;
-    }
-    try {
-      Located batch = find(segment.baseOffset() + times.relativeOffset(entry));
-      return batch != null && batch.header().maxTimestamp() == times.timestamp(entry);
-    } catch (CorruptSegmentException e) {
-      return false;
-    }
   }
 
   /**
@@ -159,9 +180,10 @@ public record SegmentReader(
         BatchScanner.headers(segment.channel(), first.positionBytes(), sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.baseOffset() >= upperBoundOffset) {
-        return null;
+        break;
       }
       if (batch.maxTimestamp() >= timestampMs) {
+        requireValid(first, (int) scanner.validEnd());
         for (Record record : records((int) scanner.position(), batch.sizeBytes())) {
           if (record.timestamp() >= timestampMs
               && record.offset() >= startOffset
@@ -173,6 +195,7 @@ public record SegmentReader(
       }
     }
     failOn(scanner);
+    requireValid(first, (int) scanner.validEnd());
     return null;
   }
 
@@ -186,6 +209,9 @@ public record SegmentReader(
     long from = startOffset;
     if (entry >= 0 && segment.baseOffset() + times.relativeOffset(entry) >= startOffset) {
       best = find(segment.baseOffset() + times.relativeOffset(entry));
+      if (best != null) {
+        requireValid(best, best.positionBytes() + best.header().sizeBytes());
+      }
       if (best != null && best.header().recordCount() == 0) {
         // Compaction has emptied the indexed batch, so any earlier batch may be the newest.
         best = null;
@@ -201,7 +227,7 @@ public record SegmentReader(
         BatchScanner.headers(segment.channel(), first.positionBytes(), sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.lastOffset() >= upperBoundOffset) {
-        return best;
+        break;
       }
       if (batch.recordCount() > 0
           && (best == null || batch.maxTimestamp() > best.header().maxTimestamp())) {
@@ -209,6 +235,7 @@ public record SegmentReader(
       }
     }
     failOn(scanner);
+    requireValid(first, (int) scanner.validEnd());
     return best;
   }
 
@@ -223,26 +250,144 @@ public record SegmentReader(
     long present = segment.channel().size() - first.positionBytes();
     if (present < first.header().sizeBytes()) {
       throw new CorruptSegmentException(
-          segment, "the file ends within the batch at offset " + first.header().baseOffset());
+          segment,
+          first.header().baseOffset(),
+          "the file ends within the batch at offset " + first.header().baseOffset());
     }
     return (int) Math.min(bytes, present);
   }
 
   /**
-   * Verifies a range and returns the size of its valid prefix.
+   * Returns how much of a range may be sent to a client. A sealed segment is verified even if this
+   * process wrote it. The first batch is verified on every call, because the client may be fetching
+   * it again after finding it corrupt.
    *
-   * @param first the batch at which the range starts
+   * @param first the batch at which the range starts, as {@link #find} has returned it
    * @throws CorruptSegmentException if the first batch is corrupt
    */
-  public int verifiedBytes(Located first, int bytes, CheckBudget budget) throws IOException {
+  public int clientBytes(Located first, int bytes, boolean isSealed, CheckBudget budget)
+      throws IOException {
     int from = first.positionBytes();
-    int verified = segment.verifiedRanges().check(this, first, from + bytes, budget) - from;
-    if (verified == 0) {
-      throw new CorruptSegmentException(
-          segment,
-          "the checksum of the batch at offset " + first.header().baseOffset() + " is wrong");
+    int limit = isSealed ? sizeBytes : inheritedBytes();
+    if (from >= limit) {
+      return bytes;
     }
-    return verified;
+    int second = from + first.header().sizeBytes();
+    int to = Math.max(second, Math.min(from + bytes, limit));
+    boolean isRestKnown = to == second || segment.verifiedRanges().contains(second, to);
+    long enough = isRestKnown ? second : Math.clamp((long) from + budget.leftBytes(), second, to);
+    int end = verifiedEnd(first, enough, isRestKnown ? Math.min(second, limit) : limit);
+    if (end == from) {
+      throw corrupt(first);
+    }
+    if (!isRestKnown) {
+      budget.use(end - from);
+    }
+    return isRestKnown || end >= to ? bytes : end - from;
+  }
+
+  /**
+   * Returns how much of a range may be given to a reader that verifies checksums itself. If only
+   * the checksum of the first batch is wrong, that batch is returned alone, so that the reader can
+   * report it and continue after it.
+   *
+   * @param verifiesAll whether to verify more than the inherited batches that are not verified yet
+   * @throws CorruptSegmentException if the first batch has wrong offsets or a wrong leader epoch
+   */
+  public int replicaBytes(Located first, int bytes, boolean verifiesAll) throws IOException {
+    int from = first.positionBytes();
+    int limit = verifiesAll ? sizeBytes : inheritedBytes();
+    int to = Math.min(from + Math.max(bytes, 1), limit);
+    if (from >= limit || (!verifiesAll && segment.verifiedRanges().contains(from, to))) {
+      return bytes;
+    }
+    int end = verifiedEnd(first, Math.min(to, (long) from + VERIFIED_BYTES_MAX), limit);
+    if (end > from) {
+      return end >= to ? bytes : end - from;
+    }
+    BatchScanner header = BatchScanner.headers(segment.channel(), from, limit);
+    if (new BatchVerifier(header, expected, first.header().baseOffset()).next() == null) {
+      throw corrupt(first);
+    }
+    return Math.min(bytes, first.header().sizeBytes());
+  }
+
+  /**
+   * Verifies the inherited batches of a range, unless that has been done before.
+   *
+   * @param first the batch at which the range starts, as {@link #find} has returned it
+   * @throws CorruptSegmentException if one of them is corrupt
+   */
+  public void requireValid(Located first, int endPosition) throws IOException {
+    int limit = inheritedBytes();
+    int to = Math.min(endPosition, limit);
+    if (first.positionBytes() < to
+        && !segment.verifiedRanges().contains(first.positionBytes(), to)) {
+      BatchVerifier verifier =
+          verify(first.positionBytes(), first.header().baseOffset(), to, limit);
+      if (verifier.validEnd() < to) {
+        throw new CorruptSegmentException(
+            segment,
+            verifier.nextOffset(),
+            "the batch at byte " + verifier.validEnd() + " is corrupt");
+      }
+    }
+  }
+
+  /**
+   * Like {@link #requireValid}, for a range of bytes that need not be aligned to batches. The
+   * verification starts at the preceding index entry, or at the batch with {@code firstOffset}.
+   */
+  public void requireValidBytes(long firstOffset, int from, int to) throws IOException {
+    if (from >= inheritedBytes()) {
+      return;
+    }
+    long offset = firstOffset;
+    for (int low = 0, high = offsets.count(); low < high; ) {
+      int middle = (low + high) >>> 1;
+      if (offsets.position(middle) <= from) {
+        offset = Math.max(firstOffset, baseOffset() + offsets.relativeOffset(middle));
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    Located first = find(offset);
+    if (first == null || first.positionBytes() > from) {
+      throw new CorruptSegmentException(
+          segment, offset, "the batch at offset " + offset + " is missing");
+    }
+    requireValid(first, to);
+  }
+
+  private int verifiedEnd(Located first, long enough, int limit) throws IOException {
+    return verify(first.positionBytes(), first.header().baseOffset(), enough, limit).validEnd();
+  }
+
+  /** Verifies batches until one is invalid or ends at or after {@code enough}. */
+  private BatchVerifier verify(int from, long offset, long enough, int limit) throws IOException {
+    VerifiedRanges ranges = segment.verifiedRanges(); // A concurrent change replaces the instance.
+    BatchScanner scanner = BatchScanner.sharingBuffer(segment.channel(), from, limit);
+    BatchVerifier verifier = new BatchVerifier(scanner, expected, offset);
+    BatchHeader batch;
+    do {
+      batch = verifier.next();
+    } while (batch != null && verifier.validEnd() < enough);
+    if (!ranges.contains(from, verifier.validEnd())) {
+      ranges.add(from, verifier.validEnd());
+    }
+    return verifier;
+  }
+
+  private CorruptSegmentException corrupt(Located batch) {
+    long nextOffset = batch.header().nextOffset();
+    return new CorruptSegmentException(
+        segment,
+        batch.header().baseOffset(),
+        "the checksum or header of the batch at offset "
+            + batch.header().baseOffset()
+            + " is wrong",
+        nextOffset <= expected.endOffset() ? nextOffset : -1);
   }
 
   /** Reads the records of one batch from the file. */

@@ -1,7 +1,5 @@
 package io.milena.storage.segment;
 
-import static java.util.Objects.requireNonNull;
-
 import io.milena.common.files.OpenFiles;
 import io.milena.common.files.ReopenableFileChannel;
 import io.milena.storage.segment.LogView.AbortedTransaction;
@@ -47,7 +45,7 @@ public final class TransactionIndex implements Closeable {
   private @Nullable ReopenableFileChannel channel;
   private volatile int entryCount;
   private long lastEntryOffset = -1;
-  private boolean corrupt;
+  private long hash;
 
   /** The number of changes to the file, and how many of them are known to be on disk. */
   private final AtomicLong changes = new AtomicLong();
@@ -74,52 +72,44 @@ public final class TransactionIndex implements Closeable {
     }
   }
 
-  /**
-   * Opens an index, whose file need not exist. An incomplete or invalid tail is truncated, and a
-   * file without entries is deleted. In both cases {@link #wasCorrupt} returns true, and a {@link
-   * LogFiles#RESCAN} file makes recovery restore the missing entries.
-   *
-   * @param segmentBaseOffset the lowest valid offset of a marker
-   */
-  public static TransactionIndex open(Path file, long segmentBaseOffset) throws IOException {
+  /** Returns an empty index. Its file is created with the first entry, and must not exist yet. */
+  public static TransactionIndex create(Path file) {
+    return new TransactionIndex(file);
+  }
+
+  /** Opens an existing file without changing it. An incomplete last entry is ignored. */
+  public static TransactionIndex open(Path file) throws IOException {
     TransactionIndex index = new TransactionIndex(file);
-    if (Files.exists(file)) {
-      long sizeBytes = index.channel().size();
-      index.entryCount = (int) (sizeBytes / ENTRY_BYTES);
-      int sane = 0;
-      long lastOffset = segmentBaseOffset - 1;
-      for (Entry entry : index.entries()) {
-        if (entry.lastOffset() <= lastOffset || entry.firstOffset() > entry.lastOffset()) {
-          break;
-        }
-        lastOffset = entry.lastOffset();
-        sane++;
-      }
-      index.corrupt = sane == 0 || (long) sane * ENTRY_BYTES != sizeBytes;
-      if (index.corrupt) {
-        LogFiles.requireRescan(requireNonNull(file.getParent()), segmentBaseOffset);
-      }
-      if (sane == 0) {
-        // If the segment has no aborted transactions, an empty file would cause another rescan.
-        index.delete();
-      } else {
-        index.truncateEntries(sane);
-      }
-    }
+    index.setEntryCount((int) (Files.size(file) / ENTRY_BYTES));
     return index;
   }
 
   /** Reads all entries of an existing index file and closes it again. */
   public static List<Entry> read(Path file) throws IOException {
     try (TransactionIndex index = new TransactionIndex(file)) {
-      index.entryCount = (int) (index.channel().size() / ENTRY_BYTES);
+      index.entryCount = (int) (Files.size(file) / ENTRY_BYTES);
       return index.entries();
     }
   }
 
-  /** Returns whether {@link #open} found an invalid tail or an empty file. */
-  public boolean wasCorrupt() {
-    return corrupt;
+  /** Returns the number of entries and their checksum. */
+  SegmentSummary.Entries summary() {
+    return new SegmentSummary.Entries(entryCount, (int) hash);
+  }
+
+  static SegmentSummary.Entries summaryOf(List<Entry> entries) {
+    return new SegmentSummary.Entries(entries.size(), (int) hashOf(0, entries));
+  }
+
+  private static long hashOf(long before, List<Entry> entries) {
+    long result = before;
+    for (Entry entry : entries) {
+      result = SegmentSummary.mix(result, entry.producerId());
+      result = SegmentSummary.mix(result, entry.firstOffset());
+      result = SegmentSummary.mix(result, entry.lastOffset());
+      result = SegmentSummary.mix(result, entry.lastStableOffset());
+    }
+    return result;
   }
 
   /** Appends a transaction. Markers must be added in offset order. */
@@ -142,6 +132,7 @@ public final class TransactionIndex implements Closeable {
       position += target.write(bytes, position);
     }
     lastEntryOffset = entry.lastOffset();
+    hash = hashOf(hash, List.of(entry));
     int published = (int) (position / ENTRY_BYTES);
     entryCount = published;
     changes.incrementAndGet();
@@ -211,17 +202,24 @@ public final class TransactionIndex implements Closeable {
       }
       retained++;
     }
-    truncateEntries(retained);
-    changes.incrementAndGet();
+    retain(retained);
   }
 
-  private void truncateEntries(int entries) throws IOException {
-    entryCount = entries;
-    if (channel != null) {
-      channel.truncate((long) entries * ENTRY_BYTES);
+  /** Removes everything after the given number of entries, if the index has that many. */
+  void retain(int entries) throws IOException {
+    long sizeBytes = (long) entries * ENTRY_BYTES;
+    if (channel().size() > sizeBytes) {
+      setEntryCount(entries);
+      channel().truncate(sizeBytes);
+      changes.incrementAndGet();
     }
+  }
+
+  private void setEntryCount(int entries) throws IOException {
+    entryCount = entries;
     List<Entry> all = entries();
     lastEntryOffset = all.isEmpty() ? -1 : all.getLast().lastOffset();
+    hash = hashOf(0, all);
   }
 
   /** Syncs the file if it has changed since the last flush. */
@@ -251,6 +249,7 @@ public final class TransactionIndex implements Closeable {
     Files.deleteIfExists(file);
     entryCount = 0;
     lastEntryOffset = -1;
+    hash = 0;
   }
 
   private synchronized ReopenableFileChannel channel() {

@@ -3,19 +3,24 @@ package io.milena.storage.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
-import io.milena.log.LogLoader;
-import io.milena.log.PartitionMetadataFile;
+import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.CheckpointFile;
 import io.milena.storage.CompactionStateFile;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogFixtures;
+import io.milena.storage.LogLoader;
 import io.milena.storage.PartitionLog;
+import io.milena.storage.PartitionMetadataFile;
+import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.check.LogCondition.Finding;
 import io.milena.storage.check.LogCondition.Kind;
+import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.recovery.OpenState;
+import io.milena.storage.scrub.VerifiedBatches;
+import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
@@ -28,9 +33,12 @@ import java.util.Optional;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the detection and repair of every kind of log corruption. */
 class LogCheckTest {
@@ -174,6 +182,7 @@ class LogCheckTest {
   @Test
   void unflushedTornTailIsLeftToRecovery() throws Exception {
     Files.delete(root.resolve(LogDirectory.CLEAN_SHUTDOWN));
+    Files.delete(directory.resolve(LogManifest.NAME));
     checkpoint(baseOffsets().getLast());
     Path last = file(baseOffsets().getLast(), LogFiles.LOG);
     truncateFile(last, 10);
@@ -259,13 +268,53 @@ class LogCheckTest {
   }
 
   @Test
-  void aCompactedLogMayHaveGaps() throws Exception {
+  void onlyTheManifestShowsAMissingSegmentInTheCompactedPart() throws Exception {
+    PartitionLog log = reopen();
+    log.updateCompaction(CompactionState.of(END, 0, 0));
+    log.close();
     Files.delete(file(baseOffsets().get(1), LogFiles.LOG));
-    Path state = Files.createFile(directory.resolve(CompactionStateFile.NAME));
+    assertFound(LogCheck.check(directory), Kind.LOST, "", ".log is missing");
+
+    Files.delete(directory.resolve(LogManifest.NAME));
     assertThat(LogCheck.check(directory).isValid()).isTrue();
-    Files.delete(state);
+    Files.delete(directory.resolve(CompactionStateFile.NAME));
     CheckpointFile.writeOffsets(root.resolve("cleaner-offset-checkpoint"), Map.of(PARTITION, END));
     assertThat(LogCheck.check(directory).isValid()).isTrue();
+  }
+
+  /** The corrupt batches are the first, one at the start of an epoch, and the last. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void checkAgreesWithTheScrubberOnEveryBitOfAHeader(boolean isCompacted) throws Exception {
+    MemoryDisk disk = new MemoryDisk();
+    directory = disk.root().resolve("orders-0");
+    PartitionLog log = open(OpenState.UNKNOWN).log();
+    log.updateCompaction(CompactionState.of(isCompacted ? 100 : 0, 0, 0));
+    for (int i = 0; i < 4; i++) {
+      MemoryRecords batch = LogFixtures.batch(NOW_MS, RECORDS, 50);
+      batch.buffer().putLong(0, log.logEndOffset() + (isCompacted ? 10 : 0));
+      batch.buffer().putInt(BatchLayout.LEADER_EPOCH, i / 2);
+      log.appendAsFollower(batch, NOW_MS);
+    }
+    OpenState closed = new OpenState(log.logEndOffset(), 0, true);
+    log.close();
+    Path file = file(0, LogFiles.LOG);
+    byte[] valid = Files.readAllBytes(file);
+
+    for (int batch : new int[] {0, 2, 3}) {
+      for (int bit = 0; bit < 8 * BatchLayout.HEADER_BYTES; bit++) {
+        Files.write(file, valid);
+        PartitionLog opened = open(closed).log();
+        byte[] flipped = valid.clone();
+        flipped[batch * valid.length / 4 + bit / 8] ^= (byte) (1 << (bit % 8));
+        Files.write(file, flipped);
+        assertThat(LogCheck.check(directory).has(Kind.CORRUPT))
+            .as("bit %d of batch %d", bit, batch)
+            .isEqualTo(VerifiedBatches.read(new SegmentSnapshot(opened), 0, false).corrupt())
+            .isTrue();
+        opened.discard();
+      }
+    }
   }
 
   @Test
@@ -334,6 +383,8 @@ class LogCheckTest {
     assertThat(found.isValid()).isTrue();
     assertThat(found.findings()).hasSize(2);
     Files.writeString(directory.resolve(PartitionMetadataFile.NAME), "version: 0\n");
+    assertThat(LogCheck.check(directory).isValid()).as("the manifest has the ID").isTrue();
+    Files.delete(directory.resolve(LogManifest.NAME));
     assertFound(LogCheck.check(directory), Kind.LOST, PartitionMetadataFile.NAME, "no topic id");
   }
 }

@@ -245,7 +245,7 @@ class LogCompactorTest {
         } catch (Killed e) {
           kills++;
         }
-        SegmentSwap.recover(directory);
+        SegmentSwap.recover(directory, Map.of());
         checkMeaning(run, directory, log);
         LogCompactor.Outcome outcome =
             compact(directory, log, -1, 1 << 20, NOW, new Steps(Integer.MAX_VALUE));

@@ -62,7 +62,7 @@ class ProducerSnapshotsTest {
     assertThat(directory.resolve("00000000000000000003.snapshot")).exists();
     ProducerSnapshots reopened = ProducerSnapshots.open(directory);
     ProducerStates loaded = new ProducerStates(0);
-    reopened.reload(loaded, 1, 4, 0, EXPIRATION_MS);
+    reopened.reload(loaded, 2, 4, 0, EXPIRATION_MS);
     assertThat(loaded.endOffset()).isEqualTo(4);
     assertThat(loaded.snapshot().getLast().lastOffset()).isEqualTo(3);
     assertThat(reopened.offsets()).containsExactly(2L, 3L, 4L);

@@ -273,6 +273,16 @@ class ProducerStatesTest {
         .isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
   }
 
+  /** Truncating the marker reopens the transaction, which only a replay of the log can find. */
+  @Test
+  void truncationIsUnknownAfterTheProducerOfAMarkerHasExpired() {
+    append(transactional(PID, 0, 1));
+    append(Batches.marker(0, PID, 0, 5, ControlRecordType.ABORT));
+    states.onHighWatermark(2);
+    states.removeExpired(Long.MAX_VALUE, 1);
+    assertThat(states.truncateTo(1)).isFalse();
+  }
+
   private static AppendOrigin verified(long query) {
     return AppendOrigin.verified(query, false);
   }

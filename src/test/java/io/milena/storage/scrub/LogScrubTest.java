@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.log.LogLoader;
 import io.milena.storage.Batches;
 import io.milena.storage.LogFixtures;
+import io.milena.storage.LogLoader;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.SegmentSnapshot.Gap;
 import io.milena.storage.recovery.OpenState;
@@ -273,6 +273,7 @@ class LogScrubTest {
   void gapThatCompactionExplainsIsSkipped() throws Exception {
     loseMiddleSegment();
     local.log.updateCompaction(CompactionState.of(4, 0, 0));
+    local.log.acceptLoss();
     assertThat(readAsClient(local.log.view(), 2)).isEqualTo(4);
     assertThat(readAsFollower(local.log.view(), 2)).isEqualTo(4);
   }
@@ -358,10 +359,9 @@ class LogScrubTest {
     assertThat(local.failure.firstLostOffset()).isEqualTo(offset);
   }
 
-  /** Only the time index shows the loss of the last batch, and only if the timestamps increase. */
   @ParameterizedTest
   @ValueSource(ints = {0, 20, 59})
-  void compactedSegmentThatIsShorterThanItsIndexIsRecopied(int batchesLeft) throws Exception {
+  void compactedSegmentThatIsShorterThanInTheManifestIsRecopied(int batchesLeft) throws Exception {
     writeCompactedSegments(180, batchesLeft == 59 ? 1 : 0);
     truncate(indexFile(LogFiles.LOG), batchesLeft * BATCH_BYTES);
     local.reopen(new OpenState(180, 0, true));
@@ -373,8 +373,8 @@ class LogScrubTest {
   /** Removes the last ten batches of the first segment and rebuilds its indexes. */
   private void compactEndOfFirstSegment() throws IOException {
     truncate(indexFile(LogFiles.LOG), 50 * BATCH_BYTES);
-    Files.delete(indexFile(LogFiles.OFFSET_INDEX));
     local.reopen(new OpenState(180, 0, true));
+    local.log.acceptLoss();
   }
 
   @Test
@@ -497,6 +497,9 @@ class LogScrubTest {
     byte[] original = Files.readAllBytes(index);
     Files.write(index, corrupt);
     local.reopen(new OpenState(6, 0, true));
+    local.log.view().read(0, 1, 6, true);
+    assertThat(index).as("rebuilt when it is first used").hasBinaryContent(original);
+    Files.write(index, corrupt);
     assertThat(local.scrub(sources)).containsExactly(REPAIRED);
     assertThat(index).hasBinaryContent(original);
     assertThat(local.scrub(sources)).isEmpty();

@@ -302,8 +302,8 @@ class RepairSimulationTest {
     private void recopyAll(int number) throws Exception {
       OfflineRepair repair = OfflineRepair.ofMissingFiles(replicas.get(number).log, 0);
       RepairOutcome outcome = repair.attempt(sourcesOf(number), (_, _) -> {});
-      assertThat(repair.lacksSource()).isEqualTo(outcome.isUnresolved());
-      if (!repair.lacksSource()) {
+      assertThat(repair.truncationOffset() == Long.MAX_VALUE).isEqualTo(outcome.isUnresolved());
+      if (!outcome.isUnresolved()) {
         assertThat(isOriginal(sourceOfRecopy(number))).as("the source is valid").isTrue();
       }
     }

@@ -32,7 +32,7 @@ class SegmentIndexTest {
       offsets.writeTo(file, false);
       SegmentIndex mapped = SegmentIndex.read(SegmentIndex.Kind.OFFSET, file);
       assertThat(mapped.count()).isEqualTo(entries);
-      assertThat(mapped.fault()).isNull();
+      assertThat(mapped.summary()).isEqualTo(offsets.summary());
       for (int probe = -1; probe < last + 3; probe++) {
         int floor = -1;
         int below = -1;

@@ -20,7 +20,7 @@ class TransactionIndexTest {
   }
 
   private TransactionIndex filled() throws Exception {
-    TransactionIndex index = TransactionIndex.open(file(), 0);
+    TransactionIndex index = TransactionIndex.create(file());
     index.append(new TransactionIndex.Entry(1, 0, 10, 11));
     index.append(new TransactionIndex.Entry(2, 5, 20, 12));
     index.append(new TransactionIndex.Entry(3, 12, 30, 31));
@@ -36,7 +36,7 @@ class TransactionIndexTest {
 
   @Test
   void thereIsNoFileWithoutAbortedTransactions() throws Exception {
-    try (TransactionIndex index = TransactionIndex.open(file(), 0)) {
+    try (TransactionIndex index = TransactionIndex.create(file())) {
       assertThat(index.isEmpty()).isTrue();
       assertThat(find(index, 0, 100)).isEmpty();
       index.truncateTo(0);
@@ -74,25 +74,23 @@ class TransactionIndexTest {
       index.truncateTo(20);
       assertThat(index.entries()).containsExactly(new TransactionIndex.Entry(1, 0, 10, 11));
     }
-    try (TransactionIndex index = TransactionIndex.open(file(), 0)) {
+    try (TransactionIndex index = TransactionIndex.open(file())) {
       assertThat(index.entries()).hasSize(1);
-      assertThat(index.wasCorrupt()).isFalse();
     }
   }
 
   @Test
-  void tornTailIsTruncatedAndReported() throws Exception {
+  void everyFlippedBitOfAnEntryChangesTheSummary() throws Exception {
     filled().close();
+    SegmentSummary.Entries valid = TransactionIndex.summaryOf(TransactionIndex.read(file()));
     byte[] bytes = Files.readAllBytes(file());
-    Files.write(file(), java.util.Arrays.copyOf(bytes, bytes.length - 1));
-    try (TransactionIndex index = TransactionIndex.open(file(), 0)) {
-      assertThat(index.wasCorrupt()).isTrue();
-      assertThat(index.entries()).hasSize(2);
-    }
-    Files.write(file(), new byte[2 * 34]);
-    try (TransactionIndex index = TransactionIndex.open(file(), 5)) {
-      assertThat(index.wasCorrupt()).isTrue();
-      assertThat(index.isEmpty()).isTrue();
+    for (int bit = 8 * Short.BYTES; bit < 8 * 34; bit++) {
+      byte[] flipped = bytes.clone();
+      flipped[bit / 8] ^= (byte) (1 << (bit % 8));
+      Files.write(file(), flipped);
+      try (TransactionIndex index = TransactionIndex.open(file())) {
+        assertThat(index.summary()).isNotEqualTo(valid);
+      }
     }
   }
 

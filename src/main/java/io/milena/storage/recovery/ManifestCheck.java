@@ -1,0 +1,134 @@
+package io.milena.storage.recovery;
+
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.storage.compaction.SegmentSwap;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.SegmentSummary;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Compares the segment files of a log with its manifest. */
+public final class ManifestCheck {
+
+  private final NavigableMap<Long, SegmentSummary> listed = new TreeMap<>();
+  private final long firstLostOffset;
+
+  /**
+   * Creates a check.
+   *
+   * @param manifest the manifest, or null if the log has none
+   */
+  public ManifestCheck(@Nullable LogManifest manifest) {
+    firstLostOffset = manifest == null ? LogManifest.NO_LOSS : manifest.firstLostOffset();
+    for (SegmentSummary summary :
+        manifest == null ? List.<SegmentSummary>of() : manifest.segments()) {
+      listed.put(summary.baseOffset(), summary);
+    }
+  }
+
+  /** Returns the summary of a segment, or null if the manifest does not list it. */
+  public @Nullable SegmentSummary summary(long baseOffset) {
+    return listed.get(baseOffset);
+  }
+
+  /** Returns whether a listed segment may have grown since the manifest was written. */
+  public boolean mayHaveGrown(long baseOffset) {
+    return listed.higherKey(baseOffset) == null;
+  }
+
+  /** Returns whether the manifest lists two segments as neighbors. */
+  public boolean areNeighbors(long baseOffset, long nextBaseOffset) {
+    return listed.containsKey(baseOffset)
+        && Long.valueOf(nextBaseOffset).equals(listed.higherKey(baseOffset));
+  }
+
+  /** Returns whether the manifest lists a segment, and a size is possible for its file. */
+  public boolean allowsSize(long baseOffset, long sizeBytes) {
+    SegmentSummary summary = listed.get(baseOffset);
+    return summary != null
+        && (sizeBytes == summary.sizeBytes()
+            || (sizeBytes > summary.sizeBytes() && mayHaveGrown(baseOffset)));
+  }
+
+  /** Returns the base offset of the first listed segment, or 0 if there is none. */
+  public long startOffset() {
+    return listed.isEmpty() ? 0 : listed.firstKey();
+  }
+
+  /**
+   * Reports a recorded loss, the segments that are missing, and those that have reappeared between
+   * the listed ones.
+   *
+   * @param segments the base offsets of the segment files
+   * @param logStartOffset the checkpointed log start offset, below which nothing is lost
+   */
+  public void reportLosses(
+      NavigableSet<Long> segments, long logStartOffset, RecoveryReport.Builder report) {
+    report.onLoss(firstLostOffset, "an earlier loss has been neither repaired nor accepted");
+    for (SegmentSummary summary : listed.values()) {
+      long base = summary.baseOffset();
+      Long next = listed.higherKey(base);
+      Long other = segments.higher(base);
+      // The last listed segment may have grown up to the next file.
+      long end =
+          next != null ? next : Math.max(summary.nextOffset(), other == null ? base + 1 : other);
+      if (end <= logStartOffset) {
+        continue;
+      }
+      if (!segments.contains(base)) {
+        report.onLoss(Math.max(base, logStartOffset), name(base) + " is missing");
+      }
+      if (next != null && other != null && other < next) {
+        report.onLoss(Math.max(base, logStartOffset), name(other) + " is not part of the log");
+      }
+    }
+  }
+
+  /**
+   * Completes or rolls back an interrupted compaction, depending on whether the manifest lists the
+   * new segment or the old ones.
+   *
+   * @param names the names of the files in the log's directory
+   */
+  public void recoverSwaps(Path directory, Set<String> names) throws IOException {
+    Map<Long, Long> endOffsets = new HashMap<>();
+    for (SegmentSummary summary : listed.values()) {
+      long base = summary.baseOffset();
+      if (!names.contains(name(base) + LogFiles.SWAP)) {
+        continue;
+      }
+      Path swap = directory.resolve(name(base) + LogFiles.SWAP);
+      Long next = listed.higherKey(base);
+      if (names.contains(name(base)) && !describes(summary, swap)) {
+        Files.delete(swap);
+        AtomicFileWriter.syncDirectory(directory); // The swap must not lose only its indexes.
+      } else if (next != null) {
+        endOffsets.put(base, next);
+      }
+    }
+    SegmentSwap.recover(directory, endOffsets);
+  }
+
+  private static boolean describes(SegmentSummary summary, Path file) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      return channel.size() == summary.sizeBytes()
+          && summary.headerChecksum() != SegmentSummary.UNKNOWN
+          && summary.matches(channel);
+    }
+  }
+
+  private static String name(long baseOffset) {
+    return LogFiles.prefix(baseOffset) + LogFiles.LOG;
+  }
+}

@@ -1,0 +1,387 @@
+package io.milena.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.Seeds;
+import io.milena.common.files.memory.DiskDamage;
+import io.milena.common.files.memory.MemoryDisk;
+import io.milena.storage.check.LogCheck;
+import io.milena.storage.check.LogCondition;
+import io.milena.storage.recovery.LogManifest;
+import io.milena.storage.recovery.ManifestCheck;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.recovery.RecoveryReport;
+import io.milena.storage.segment.CheckBudget;
+import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RegionReader;
+import io.milena.storage.segment.SegmentFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Stops a log at a random point, damages one of its files, and opens it again. The log must return
+ * the right data, fail, or report a loss. Without damage, it must neither fail nor report a loss.
+ */
+class DamagedLogTest {
+
+  private static final int RESTARTS = 4;
+  private static final int DAMAGES_PER_RESTART = 6;
+
+  private enum Stop {
+    CLOSE,
+    KILL,
+    POWER_FAILURE
+  }
+
+  @Test
+  void logIsRightOrFailsOrReportsALoss() {
+    for (long seed : Seeds.range(60)) {
+      List<String> history = new ArrayList<>();
+      try {
+        run(new Random(seed), history);
+      } catch (Exception | AssertionError failure) {
+        throw new AssertionError("seed " + seed + " after " + history + ": " + failure, failure);
+      }
+    }
+  }
+
+  private static void run(Random random, List<String> history) throws Exception {
+    RandomLog subject = new RandomLog(random);
+    subject.disk.flushAll();
+    for (int restart = 0; restart < RESTARTS; restart++) {
+      Stop stop = Stop.values()[random.nextInt(Stop.values().length)];
+      history.add(stop.toString());
+      List<MutableRecordBatch> written = runAndStop(subject, stop, random);
+      MemoryDisk stopped = subject.disk.copy();
+      boolean hasManifest = Files.exists(subject.log.directory().resolve(LogManifest.NAME));
+      PartitionLog.Opened opened = subject.open(subject.disk);
+      if (hasLoss(opened.report())) {
+        // A power failure can keep records that follow lost ones, but only among unflushed records.
+        long lost = Math.max(firstLostOffset(opened.report()), opened.log().logStartOffset());
+        assertThat(stop).as("%s", opened.report()).isEqualTo(Stop.POWER_FAILURE);
+        assertThat(lost)
+            .as("%s", opened.report())
+            .isGreaterThanOrEqualTo(subject.state.recoveryPoint());
+        opened.log().truncateTo(lost);
+        subject.resume(opened.log());
+        continue;
+      }
+      LogView intact = opened.log().view();
+      List<MutableRecordBatch> batches = batches(intact);
+      assertThat(intact.logEndOffset()).isGreaterThanOrEqualTo(subject.state.recoveryPoint());
+      if (written != null && stop != Stop.POWER_FAILURE) {
+        assertThat(batches).endsWith(written.toArray(MutableRecordBatch[]::new));
+      }
+      assertDescribes(intact, batches, false);
+      for (int i = 0; i < DAMAGES_PER_RESTART; i++) {
+        MemoryDisk damaged = stopped.copy();
+        DiskDamage damage = DiskDamage.inflict(damaged, subject.backups, random);
+        // Only other replicas can show that a whole directory is missing or outdated.
+        // Without the manifest, an interrupted operation may be completed instead of rolled back.
+        if (damage != null
+            && damage.path().getNameCount() > 1
+            && (written != null || (hasManifest && !damage.path().endsWith(LogManifest.NAME)))) {
+          history.add(damage.toString());
+          assertSurvives(subject, damaged, damage, opened.log(), batches);
+          history.removeLast();
+        }
+      }
+      subject.resume(opened.log());
+    }
+    subject.log.discard();
+  }
+
+  /** Returns the batches of the log, or null if the stop has interrupted an operation. */
+  private static List<MutableRecordBatch> runAndStop(RandomLog subject, Stop stop, Random random)
+      throws Exception {
+    List<MutableRecordBatch> written = null;
+    if (stop != Stop.CLOSE && random.nextBoolean()) {
+      subject.disk.crashAfter(random.nextInt(300));
+    }
+    try {
+      for (int steps = random.nextInt(80); steps > 0; steps--) {
+        subject.step();
+      }
+      written = batches(subject.log.view());
+      if (stop == Stop.CLOSE) {
+        subject.log.close();
+        subject.state =
+            new OpenState(subject.log.logEndOffset(), subject.log.logStartOffset(), true);
+      }
+    } catch (MemoryDisk.ProcessKilled killed) {
+      written = null;
+    }
+    if (stop == Stop.POWER_FAILURE) {
+      subject.disk.losePower(random);
+    } else {
+      subject.disk.killProcess();
+    }
+    OpenState state = subject.state;
+    subject.state =
+        new OpenState(
+            state.recoveryPoint(),
+            state.logStartOffset(),
+            state.cleanShutdown(),
+            stop == Stop.POWER_FAILURE);
+    return written;
+  }
+
+  private static void assertSurvives(
+      RandomLog subject,
+      MemoryDisk disk,
+      DiskDamage damage,
+      PartitionLog intact,
+      List<MutableRecordBatch> batches)
+      throws Exception {
+    boolean isSegment = damage.path().toString().contains(LogFiles.LOG);
+    if (damage.path().endsWith(PartitionMetadataFile.NAME)
+        && (subject.state.mayHaveLostUnflushed() || batches.isEmpty())
+        && PartitionMetadataFile.readManifest(damage.path().getParent()).isEmpty()) {
+      return; // The log was never flushed, so there is no other copy of its topic ID.
+    }
+    boolean isAfterManifest = isSegment && isAfterManifest(damage);
+    LogCondition checked = LogCheck.check(damage.path().getParent());
+    PartitionLog.Opened opened = subject.open(disk);
+    PartitionLog log = opened.log();
+    if (hasLoss(opened.report())) {
+      assertThat(damage.path().toString())
+          .as("a file that can be rebuilt caused %s", opened.report())
+          .doesNotEndWith("index")
+          .doesNotEndWith(".snapshot")
+          .doesNotEndWith("checkpoint");
+      assertLossRemainsUntilAccepted(subject, disk, log);
+      return;
+    }
+    LogView view = log.view();
+    if (isSegment && view.logEndOffset() < subject.state.recoveryPoint()) {
+      log.discard(); // The caller finds this loss by comparing the log with its checkpoints.
+      return;
+    }
+    if (subject.state.mayHaveLostUnflushed() && isAfterManifest) {
+      log.discard(); // After a power failure, only the batches' own checksums protect this part.
+      return;
+    }
+    if (isSegment
+        && damage.kind() == DiskDamage.Kind.ROLL_BACK
+        && isAfterManifest
+        && view.logEndOffset() > view.logStartOffset()
+        && view.latestLeaderEpoch() > intact.view().epochAt(view.logEndOffset() - 1)) {
+      // The copy has batches of a newer epoch, which a power failure had removed. That is a valid
+      // earlier state of the log, and a replica reconciles it with its leader by their epochs.
+      log.discard();
+      return;
+    }
+    if (isSegment && view.logEndOffset() > intact.logEndOffset()) {
+      // A copy from before a truncation has the same effect as a crash before that truncation.
+      assertThat(damage.kind()).isEqualTo(DiskDamage.Kind.ROLL_BACK);
+      assertThat(batches(view).stream().limit(batches.size())).containsExactlyElementsOf(batches);
+      log.discard();
+      return;
+    }
+    // After a crash, nothing describes the unflushed end of the log, so it may be shorter.
+    boolean mayBeShorter = isSegment && !subject.state.cleanShutdown();
+    long end = mayBeShorter ? view.logEndOffset() : intact.logEndOffset();
+    assertThat(view.logEndOffset()).isEqualTo(end).isLessThanOrEqualTo(intact.logEndOffset());
+    if (!batches.isEmpty() && view.logStartOffset() != intact.logStartOffset()) {
+      // The manifest can be the only record of a DeleteRecords request.
+      assertThat(damage.path()).hasFileName(LogManifest.NAME);
+      long start = Math.max(view.logStartOffset(), intact.logStartOffset());
+      assertThat(download(view.batches(start, end)))
+          .isEqualTo(download(intact.view().batches(start, end)));
+    } else {
+      List<MutableRecordBatch> expected =
+          batches.stream().filter(batch -> batch.lastOffset() < end).toList();
+      boolean hasFailed = assertDescribes(view, expected, isSegment);
+      assertThat(hasFailed && checked.isValid()).as("log check found nothing").isFalse();
+    }
+    if (end == intact.logEndOffset()) {
+      assertThat(Math.max(view.compaction().compactedOffset(), view.logStartOffset()))
+          .isEqualTo(Math.max(intact.view().compaction().compactedOffset(), view.logStartOffset()));
+      assertThat(openTransactions(log, batches)).isEqualTo(openTransactions(intact, batches));
+    }
+    assertThat(PartitionMetadataFile.readFile(log.directory())).contains(RandomLog.TOPIC_ID);
+    log.discard();
+  }
+
+  private static boolean isAfterManifest(DiskDamage damage) throws IOException {
+    ManifestCheck listed =
+        new ManifestCheck(LogManifest.read(damage.path().resolveSibling(LogManifest.NAME)));
+    long baseOffset = LogFiles.offsetOf(damage.path().getFileName().toString());
+    return listed.mayHaveGrown(baseOffset);
+  }
+
+  /** Returns the producers of the given batches that have an open transaction. */
+  private static List<Long> openTransactions(PartitionLog log, List<MutableRecordBatch> batches) {
+    return log.activeProducers().stream()
+        .filter(producer -> producer.openTransactionFirstOffset() >= 0)
+        .map(producer -> producer.producerId())
+        .filter(id -> batches.stream().anyMatch(batch -> batch.producerId() == id))
+        .toList();
+  }
+
+  private static void assertLossRemainsUntilAccepted(
+      RandomLog subject, MemoryDisk disk, PartitionLog log) {
+    log.close();
+    OpenState closed = new OpenState(log.logEndOffset(), log.logStartOffset(), true);
+    PartitionLog.Opened again = subject.open(disk, closed);
+    assertThat(hasLoss(again.report())).as("the loss is reported again").isTrue();
+    again.log().acceptLoss();
+    again.log().close();
+    PartitionLog.Opened accepted = subject.open(disk, closed);
+    assertThat(accepted.report().firstMissingOffset()).as("%s", accepted.report()).isEmpty();
+    accepted.log().discard();
+  }
+
+  private static boolean hasLoss(RecoveryReport report) {
+    return firstLostOffset(report) != Long.MAX_VALUE;
+  }
+
+  private static long firstLostOffset(RecoveryReport report) {
+    return report.corruptRanges().stream()
+        .map(RecoveryReport.CorruptRange::firstOffset)
+        .reduce(report.firstMissingOffset().orElse(Long.MAX_VALUE), Math::min);
+  }
+
+  /**
+   * Compares every kind of lookup with a naive search of the expected batches.
+   *
+   * @return whether a lookup has failed
+   */
+  private static boolean assertDescribes(
+      LogView view, List<MutableRecordBatch> batches, boolean mayFail) throws Exception {
+    Lookups lookups = new Lookups(mayFail);
+    long end = view.logEndOffset();
+    // Backwards, so that no lookup relies on the verification of the preceding batches.
+    for (int i = batches.size() - 1; i >= 0; i--) {
+      MutableRecordBatch batch = batches.get(i);
+      List<MutableRecordBatch> rest = batches.subList(i, batches.size());
+      long offset = Math.max(batch.baseOffset(), view.logStartOffset());
+      for (Record record : batch) {
+        lookups.expect(
+            firstAtOrAfter(batches, view.logStartOffset(), record.timestamp()),
+            () -> view.offsetForTimestamp(record.timestamp(), end).map(found -> found.offset()));
+      }
+      lookups.expectStart(
+          rest, () -> decode(view.readVerified(offset, 400, end, true, new CheckBudget())));
+      lookups.expectStart(rest, () -> validBatches(view.read(offset, 400, end, true)));
+      lookups.expect(rest.subList(0, 1), () -> download(view.batches(offset, offset + 1)));
+      assertThat(view.epochAt(offset))
+          .as("epoch at %d", offset)
+          .isEqualTo(batch.partitionLeaderEpoch());
+    }
+    lookups.expect(batches, () -> download(view.batches(view.logStartOffset(), end)));
+    if (!batches.isEmpty()) {
+      assertThat(view.latestLeaderEpoch()).isEqualTo(batches.getLast().partitionLeaderEpoch());
+    }
+    assertAbortedTransactions(view, batches);
+    return lookups.hasFailed;
+  }
+
+  private static void assertAbortedTransactions(LogView view, List<MutableRecordBatch> batches)
+      throws IOException {
+    Map<Long, Boolean> isAborted = new HashMap<>();
+    for (MutableRecordBatch batch : batches.reversed()) {
+      if (batch.isControlBatch()) {
+        for (Record marker : batch) {
+          isAborted.put(
+              batch.producerId(), ControlRecordType.parse(marker.key()) == ControlRecordType.ABORT);
+        }
+      } else if (batch.isTransactional() && batch.iterator().hasNext()) {
+        assertThat(
+                view.abortedTransactions(batch.baseOffset(), batch.nextOffset()).stream()
+                    .anyMatch(aborted -> aborted.producerId() == batch.producerId()))
+            .as("the batch at offset %d is aborted", batch.baseOffset())
+            .isEqualTo(isAborted.getOrDefault(batch.producerId(), false));
+      }
+    }
+  }
+
+  private static final class Lookups {
+
+    private final boolean mayFail;
+    boolean hasFailed;
+
+    Lookups(boolean mayFail) {
+      this.mayFail = mayFail;
+    }
+
+    <T> void expect(T expected, Callable<T> lookup) throws Exception {
+      attempt(lookup).ifPresent(found -> assertThat(found).isEqualTo(expected));
+    }
+
+    <T> void expectStart(List<T> expected, Callable<List<T>> lookup) throws Exception {
+      attempt(lookup)
+          .ifPresent(found ->
+              assertThat(found)
+                  .isEqualTo(expected.subList(0, Math.clamp(found.size(), 1, expected.size()))));
+    }
+
+    private <T> Optional<T> attempt(Callable<T> lookup) throws Exception {
+      try {
+        return Optional.of(lookup.call());
+      } catch (CorruptSegmentException | WrongChecksum e) {
+        if (!mayFail) {
+          throw e;
+        }
+        hasFailed = true;
+        return Optional.empty();
+      }
+    }
+  }
+
+  private static final class WrongChecksum extends Exception {}
+
+  private static Optional<Long> firstAtOrAfter(
+      List<MutableRecordBatch> batches, long startOffset, long timestampMs) {
+    for (RecordBatch batch : batches) {
+      for (Record record : batch) {
+        if (record.offset() >= startOffset && record.timestamp() >= timestampMs) {
+          return Optional.of(record.offset());
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static List<MutableRecordBatch> batches(LogView view) throws IOException {
+    return download(view.batches(view.logStartOffset(), view.logEndOffset()));
+  }
+
+  private static List<MutableRecordBatch> download(List<SegmentFile> parts) throws IOException {
+    List<MutableRecordBatch> batches = new ArrayList<>();
+    for (SegmentFile part : parts) {
+      batches.addAll(decode(part.bytes()));
+    }
+    return batches;
+  }
+
+  /** Reads as a follower or a coordinator does, which verifies the checksums itself. */
+  private static List<MutableRecordBatch> validBatches(FileRegion region) throws Exception {
+    List<MutableRecordBatch> batches = decode(region);
+    if (batches.size() == 1 && !batches.getFirst().isValid()) {
+      throw new WrongChecksum();
+    }
+    return batches;
+  }
+
+  private static List<MutableRecordBatch> decode(FileRegion region) throws IOException {
+    List<MutableRecordBatch> batches = new ArrayList<>();
+    RegionReader.read(region).batches().forEach(batches::add);
+    return batches;
+  }
+}

@@ -1,0 +1,87 @@
+package io.milena.storage.scrub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.common.files.memory.MemoryDisk;
+import io.milena.storage.Batches;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.CheckBudget;
+import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.LogView;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests reads of an active segment that becomes corrupt after this process has written it. */
+class ActiveSegmentCorruptionTest {
+
+  private static final int BATCH_BYTES = Batches.batch().ofCount(2).sizeInBytes();
+
+  private final Path directory = new MemoryDisk().root().resolve("t-0");
+  private final Path file = LogFiles.file(directory, 0, LogFiles.LOG);
+  private final ScrubbedReplica replica = new ScrubbedReplica(directory, Map.of());
+
+  @BeforeEach
+  void append() throws IOException {
+    for (int i = 0; i < 8; i++) {
+      replica.append(Batches.batch().ofCount(2), 1);
+    }
+  }
+
+  @AfterEach
+  void discard() {
+    replica.log.discard();
+  }
+
+  private void flipInSecondBatch(int position, int bit) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[BATCH_BYTES + position] ^= (byte) bit;
+    ScrubbedReplica.overwrite(file, bytes);
+  }
+
+  @Test
+  void followerThatCatchesUpReceivesNoWrongLeaderEpoch() throws IOException {
+    LogView log = replica.log.view();
+    assertThat(log.readForCatchUp(0, 1 << 20).sizeInBytes()).isEqualTo(8 * BATCH_BYTES);
+
+    flipInSecondBatch(BatchLayout.MAGIC - 1, 8);
+
+    assertThat(log.readForCatchUp(0, 1 << 20).sizeInBytes()).isEqualTo(BATCH_BYTES);
+    assertThatThrownBy(() -> log.readForCatchUp(2, 1 << 20))
+        .isInstanceOf(CorruptSegmentException.class);
+  }
+
+  @Test
+  void noReadStartsWithAWrongBaseOffset() throws IOException {
+    LogView log = replica.log.view();
+    assertThat(log.read(2, 1, 16, true).sizeInBytes()).isEqualTo(BATCH_BYTES);
+
+    flipInSecondBatch(BatchLayout.LENGTH - 1, 4);
+
+    assertThat(log.readForCatchUp(0, 1 << 20).sizeInBytes()).isEqualTo(BATCH_BYTES);
+    assertThatThrownBy(() -> log.readVerified(2, 1 << 20, 16, true, new CheckBudget()))
+        .isInstanceOfSatisfying(
+            CorruptSegmentException.class, corrupt -> assertThat(corrupt.offset()).isEqualTo(2));
+  }
+
+  @Test
+  void readEndsWithATruncatedFile() throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.truncate(3L * BATCH_BYTES);
+    }
+    LogView log = replica.log.view();
+
+    assertThat(log.readVerified(0, 1 << 20, 16, true, new CheckBudget()).sizeInBytes())
+        .isEqualTo(3 * BATCH_BYTES);
+    assertThatThrownBy(() -> log.readVerified(6, 1 << 20, 16, true, new CheckBudget()))
+        .isInstanceOf(CorruptSegmentException.class);
+  }
+}
