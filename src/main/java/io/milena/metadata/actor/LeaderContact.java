@@ -38,7 +38,7 @@ public final class LeaderContact {
   }
 
   /**
-   * Records a message from the leader, or that this node is the leader.
+   * Records that this node follows the leader's log, or that it is the leader.
    *
    * @param timeout how long that leader has been without contact with a majority
    */

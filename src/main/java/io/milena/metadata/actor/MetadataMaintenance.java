@@ -7,6 +7,7 @@ import io.milena.metadata.membership.MembershipPlan;
 import io.milena.metadata.membership.NodeLiveness;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.MembershipChange;
+import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.metadata.raft.core.RaftCore;
 import java.util.ArrayList;
@@ -36,26 +37,33 @@ final class MetadataMaintenance {
   MetadataMaintenance(MetadataQuorumSettings settings) {
     this.settings = settings;
     this.liveness =
-        new NodeLiveness(settings.raft().nodeId(), settings.heartbeatTimeout().toNanos());
+        new NodeLiveness(
+            settings.raft().nodeId(),
+            settings.heartbeatTimeout().toNanos(),
+            settings.tickInterval().toNanos());
   }
 
   /**
    * Advances the liveness clock by a period in which this node was running and able to send
    * messages.
    */
-  void advanceClock(long nanos, MetadataImage image) {
+  void advanceClock(long nanos) {
     liveness.advanceClock(nanos);
-    settings.peerActivity().take().forEach(liveness::recordActivity);
+  }
+
+  /** See {@link NodeLiveness#observe}. */
+  void observe(MetadataImage image) {
     liveness.observe(image);
   }
 
-  void recordHeartbeat(int nodeId) {
-    liveness.recordHeartbeat(nodeId);
+  /** See {@link NodeLiveness#onMessage}. */
+  boolean onMessage(int from, Message message, RaftCore raft) {
+    return liveness.onMessage(from, message, raft);
   }
 
-  /** Returns the milliseconds since the last message from each node. */
-  Map<Integer, Long> msSinceHeartbeat() {
-    return liveness.msSinceHeartbeat();
+  /** Returns the milliseconds since each node last made progress. */
+  Map<Integer, Long> msSinceProgress() {
+    return liveness.msSinceProgress();
   }
 
   void recordExit(int nodeId, long nodeEpoch) {
@@ -78,6 +86,7 @@ final class MetadataMaintenance {
     }
     leaderId = now;
     epoch = raft.epoch();
+    settings.events().countElection();
     if (raft.isLeader()) {
       liveness.becomeLeader(lastOtherLeader);
     }
@@ -101,6 +110,9 @@ final class MetadataMaintenance {
               "Node {} {}: fencing it and moving its leaderships to other nodes",
               verdict.command().nodeId(),
               verdict.reason());
+      if (verdict.isNewTimeout()) {
+        settings.events().countSessionTimeout();
+      }
       commands.add(verdict.command());
     }
     return commands;

@@ -39,6 +39,11 @@ public final class MetadataPublisher {
     listeners.add(listener);
   }
 
+  /** Removes a listener, which is not called after this method returns. */
+  public synchronized void unsubscribe(MetadataListener listener) {
+    listeners.remove(listener);
+  }
+
   /**
    * Makes an image visible, then notifies the listeners. An image that is not newer is ignored,
    * because a restarted member replays entries that were already published.

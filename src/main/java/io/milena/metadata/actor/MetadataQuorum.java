@@ -2,6 +2,7 @@ package io.milena.metadata.actor;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.PreRestart;
 import akka.actor.typed.SupervisorStrategy;
 import akka.actor.typed.Terminated;
@@ -25,11 +26,11 @@ import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.Input;
 import io.milena.metadata.raft.LogPosition;
+import io.milena.metadata.raft.LostEntriesException;
 import io.milena.metadata.raft.MembershipChange;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.metadata.raft.core.RaftCore;
-import io.milena.raft.LostEntriesException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -55,14 +56,8 @@ import org.jspecify.annotations.Nullable;
 public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Command> {
 
   /**
-   * The name of the child actor that receives large messages for this actor. Remoting uses a
-   * separate connection for it (large-message-destinations in milena-akka.conf).
-   */
-  private static final String BULK = "bulk";
-
-  /**
-   * The maximum number of messages, other than metadata commands, that are stashed during journal
-   * recovery. Further messages are dropped.
+   * The maximum number of messages, other than local metadata commands, that are stashed during
+   * journal recovery. Further messages are dropped.
    */
   private static final int EARLY_MAX = 1_024;
 
@@ -85,7 +80,20 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   public record Submit(MetadataCommand<?> command, ActorRef<Outcome> replyTo) implements Command {}
 
   /** Delivers a Raft message from another member. */
-  public record Receive(int from, Message message) implements Remote {}
+  public record Receive(int from, long historyId, Message message) implements Remote {
+    /** Creates a message of a member without a history ID. */
+    public Receive(int from, Message message) {
+      this(new Input.Receive(from, message));
+    }
+
+    Receive(Input.Receive input) {
+      this(input.from(), input.historyId(), input.message());
+    }
+
+    Input.Receive toInput() {
+      return new Input.Receive(from, historyId, message);
+    }
+  }
 
   /**
    * Submits a command from another node.
@@ -93,10 +101,23 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    * @param from the originating member, which receives {@link ForwardResponse}
    * @param requestId the ID to return in the response
    * @param hops how many more times the command may be forwarded toward the leader
+   * @param origin the state of the originating member; null until the command is sent, and from
+   *     release 0.2.0
    */
   public record Forward(
-      ActorRef<Command> from, long requestId, MetadataCommand<?> command, int hops)
-      implements Remote {}
+      ActorRef<Command> from,
+      long requestId,
+      MetadataCommand<?> command,
+      int hops,
+      @Nullable Origin origin)
+      implements Remote {
+    public Forward(ActorRef<Command> from, long requestId, MetadataCommand<?> command, int hops) {
+      this(from, requestId, command, hops, null);
+    }
+  }
+
+  /** The state of a member that forwards a command; see {@link RaftCore#mayServe}. */
+  public record Origin(long historyId, LogPosition committed) {}
 
   /**
    * The response to a {@link Forward}.
@@ -125,14 +146,24 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    * Requests the leader's view of the quorum.
    *
    * @param hops how many more times the request may be forwarded
+   * @param poll a message to handle instead of the request; see {@link GuardedPeers}
    */
-  public record GetLeaderStatus(ActorRef<LeaderStatus> replyTo, int hops) implements Remote {}
+  @SuppressWarnings("ArrayRecordComponent") // The bytes are never modified or compared.
+  public record GetLeaderStatus(ActorRef<LeaderStatus> replyTo, int hops, byte @Nullable [] poll)
+      implements Remote {
+    public GetLeaderStatus(ActorRef<LeaderStatus> replyTo, int hops) {
+      this(replyTo, hops, null);
+    }
+  }
+
+  /** The response of a node of release 0.2.0 to a poll. */
+  record PolledStatus(LeaderStatus response) implements Command {}
 
   /**
    * The leader's view of the quorum, or that of a member that knows no leader.
    *
-   * @param silentMs the milliseconds since the last message from each node; nodes that have never
-   *     sent one are omitted
+   * @param silentMs the milliseconds since each node last made progress; nodes that the member has
+   *     never tracked are omitted
    */
   public record LeaderStatus(RaftStatus status, Map<Integer, Long> silentMs)
       implements ClusterMessage {
@@ -193,7 +224,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   private final StashBuffer<Command> early;
   private final MetadataQuorumSettings settings;
   private final long seed;
-  private final Peers peers;
+  private final GuardedPeers peers;
   private final Clock clock = Clock.system();
   private final MetadataLeadership leadership;
   private final Proposals proposals;
@@ -266,7 +297,9 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     this.early = early;
     this.settings = settings;
     this.seed = seed;
-    this.peers = peers;
+    this.peers =
+        new GuardedPeers(
+            peers, this::core, context.messageAdapter(LeaderStatus.class, PolledStatus::new));
     this.leadership =
         new MetadataLeadership(
             new DecisionContext(settings.nodeConfig(), Uuid::randomUuid, settings.loadBySet()));
@@ -275,27 +308,22 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     this.maintenance = new MetadataMaintenance(settings);
     this.contact = contact;
     this.commands =
-        new CommandQueue(peers, new Forwarding(context.getSelf(), seed, settings.submitTimeout()));
+        new CommandQueue(
+            this.peers, new Forwarding(context.getSelf(), seed, settings.submitTimeout()));
     this.ticker = new RaftTicker(settings.tickInterval().toNanos());
     int nodeId = settings.raft().nodeId();
-    this.journal = context.spawn(RaftJournal.create(context.getSelf(), settings), "journal");
+    this.journal =
+        context.spawn(
+            RaftJournal.create(context.getSelf(), settings),
+            "journal",
+            DispatcherSelector.blocking());
     this.writeQueue =
         new RaftWriteQueue(
             journal,
-            envelope -> peers.send(envelope.to(), new Receive(nodeId, envelope.message())));
+            envelope ->
+                this.peers.send(
+                    envelope.to(), new Receive(nodeId, core().historyId(), envelope.message())));
     context.watch(journal);
-    spawnBulkReceiver();
-  }
-
-  private void spawnBulkReceiver() {
-    ActorRef<Command> self = getContext().getSelf();
-    getContext()
-        .spawn(
-            Behaviors.<Command>receiveMessage(large -> {
-              self.tell(large);
-              return Behaviors.same();
-            }),
-            BULK);
   }
 
   @Override
@@ -359,7 +387,6 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     switch (command) {
       case Receive _ -> {}
       case Submit submit -> commands.add(request(submit));
-      case Forward forward -> commands.add(request(forward));
       default -> {
         if (!early.isFull()) {
           early.stash(command);
@@ -385,19 +412,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     core = recovered;
     outstanding.addLast(recovered.start());
     carryOut();
-    announceToPeers();
     return early.unstashAll(this);
-  }
-
-  /**
-   * Announces this incarnation to all known nodes. Akka remoting does not send to a node whose
-   * previous incarnation was removed until it receives a message from the new one. A learner
-   * requests no votes and might contact only one node, so the leader would otherwise be unable to
-   * respond to it.
-   */
-  private void announceToPeers() {
-    ActorRef<LeaderStatus> ignoreReply = getContext().getSystem().ignoreRef();
-    peers.contacts().forEach(node -> peers.send(node, new GetLeaderStatus(ignoreReply, 0)));
   }
 
   private void handle(Command command) {
@@ -408,10 +423,14 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
         routeCommands();
       }
       case Forward forward -> {
-        commands.add(request(forward));
-        routeCommands();
+        if (peers.accepts(forward)) {
+          commands.add(request(forward));
+          routeCommands();
+        }
       }
-      case Receive(int from, Message message) -> onReceived(from, message);
+      case Receive received -> onReceived(received);
+      case PolledStatus(LeaderStatus response) ->
+          onReceived(peers.asPollResponse(response.status()));
       case ForwardResponse response ->
           commands.onResponse(response, application.image().appliedIndex());
       case PeerExited(int nodeId, long nodeEpoch) -> onPeerExited(nodeId, nodeEpoch);
@@ -470,8 +489,10 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
         .takeSnapshot()
         .ifPresent(taken -> step(new Input.SnapshotTaken(taken.index(), taken.data())));
     noteLeader();
+    peers.reportCondition();
     adjustTicks();
     if (!effects.apply().isEmpty()) {
+      maintenance.observe(application.image());
       runMaintenance();
     }
     routeCommands();
@@ -479,8 +500,11 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
 
   private void onGetLeaderStatus(GetLeaderStatus request) {
     int leader = core().leaderId();
-    if (leader == core().nodeId() || leader == HardState.NO_NODE || request.hops() == 0) {
-      request.replyTo().tell(new LeaderStatus(core().status(), maintenance.msSinceHeartbeat()));
+    byte[] poll = request.poll();
+    if (poll != null) {
+      onReceived(GuardedPeers.decodePoll(poll));
+    } else if (leader == core().nodeId() || leader == HardState.NO_NODE || request.hops() == 0) {
+      request.replyTo().tell(new LeaderStatus(core().status(), maintenance.msSinceProgress()));
     } else {
       peers.send(leader, new GetLeaderStatus(request.replyTo(), request.hops() - 1));
     }
@@ -496,10 +520,15 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     }
   }
 
-  private void onReceived(int from, Message message) {
-    maintenance.recordHeartbeat(from);
-    step(new Input.Receive(from, message));
-    if (from == core().leaderId()) {
+  private void onReceived(Receive received) {
+    if (!peers.accepts(received)) {
+      return;
+    }
+    step(received.toInput());
+    boolean isFollowing = maintenance.onMessage(received.from(), received.message(), core());
+    // A member that fails while it applies the entries must not renew its contact.
+    carryOut();
+    if (isFollowing) {
       contact.renew(false, timeWithoutMajority());
     }
   }
@@ -528,7 +557,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     if (!writeQueue.isStalled()) {
       // While the disk is stalled this member sends nothing, so missing responses are not the other
       // nodes' fault.
-      maintenance.advanceClock(ranNanos, application.image());
+      maintenance.advanceClock(ranNanos);
     }
     commands.tick(core(), clock.monotonicNanos());
     runMaintenance();

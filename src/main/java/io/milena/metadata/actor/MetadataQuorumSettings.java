@@ -1,7 +1,6 @@
 package io.milena.metadata.actor;
 
-import io.milena.metadata.membership.PeerActivityTracker;
-import io.milena.metadata.raft.Membership;
+import io.milena.metadata.membership.MembershipEvents;
 import io.milena.metadata.raft.RaftConfig;
 import java.time.Duration;
 import java.util.Map;
@@ -11,19 +10,18 @@ import java.util.function.Supplier;
  * The settings of a metadata quorum member.
  *
  * @param raft the node ID and Raft's limits and timeouts
- * @param initialMembership the membership of a node without a journal: identical on all initial
- *     voters, or {@link Membership#EMPTY} on a node that joins later
+ * @param storage the verified files of the member
  * @param nodeConfig the node's static configuration, keyed by Kafka's names
  * @param seed the seed for election timeouts and request IDs, which must differ for each
  *     incarnation
  * @param tickInterval the duration of one Raft tick
  * @param submitTimeout how long a command may wait for a leader
- * @param heartbeatTimeout how long a node may miss heartbeats before the leader fences it; zero
+ * @param heartbeatTimeout how long a node may make no progress before the leader fences it; zero
  *     disables this
  * @param votersTarget the desired number of voters (see {@link
  *     io.milena.metadata.membership.MembershipPlan}); 0 if the membership changes only on request
  * @param snapshotBytes the size of applied entries after which a snapshot is taken
- * @param peerActivity tracks the activity of other nodes outside the quorum's messages
+ * @param events counts elections and expired sessions
  * @param loadBySet supplies the load of each replica set; see {@link
  *     io.milena.metadata.DecisionContext}
  * @param journalPluginId the Akka Persistence journal, or empty for the configured default
@@ -31,7 +29,7 @@ import java.util.function.Supplier;
  */
 public record MetadataQuorumSettings(
     RaftConfig raft,
-    Membership initialMembership,
+    RaftStorage storage,
     Map<String, String> nodeConfig,
     long seed,
     Duration tickInterval,
@@ -39,7 +37,7 @@ public record MetadataQuorumSettings(
     Duration heartbeatTimeout,
     int votersTarget,
     long snapshotBytes,
-    PeerActivityTracker peerActivity,
+    MembershipEvents events,
     Supplier<Map<Integer, Long>> loadBySet,
     String journalPluginId,
     String snapshotPluginId) {
@@ -53,12 +51,12 @@ public record MetadataQuorumSettings(
     nodeConfig = Map.copyOf(nodeConfig);
   }
 
-  /** Returns the settings for the only voter of a new quorum, with default limits and plugins. */
+  /** Returns the settings for the only voter of a quorum, with default limits and plugins. */
   public static MetadataQuorumSettings ofSoleVoter(
-      int nodeId, Map<String, String> nodeConfig, long seed) {
+      int nodeId, RaftStorage storage, Map<String, String> nodeConfig, long seed) {
     return new MetadataQuorumSettings(
         RaftConfig.defaults(nodeId),
-        Membership.ofVoters(nodeId),
+        storage,
         nodeConfig,
         seed,
         Duration.ofMillis(50),
@@ -66,7 +64,7 @@ public record MetadataQuorumSettings(
         Duration.ZERO,
         0,
         DEFAULT_SNAPSHOT_BYTES,
-        new PeerActivityTracker(),
+        new MembershipEvents(),
         Map::of,
         "",
         "");

@@ -2,9 +2,11 @@ package io.milena.metadata.actor;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.RecoveryCompleted;
+import akka.persistence.typed.RecoveryFailed;
 import akka.persistence.typed.SnapshotAdapter;
 import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.EventHandler;
@@ -15,7 +17,9 @@ import io.milena.metadata.actor.MetadataQuorum.Command;
 import io.milena.metadata.actor.MetadataQuorum.Recovered;
 import io.milena.metadata.actor.MetadataQuorum.Written;
 import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.Persist;
+import java.io.IOException;
 import java.util.List;
 
 /**
@@ -24,7 +28,8 @@ import java.util.List;
  * {@link MetadataQuorum}, to which it reports the recovered state and each completed write.
  *
  * <p>It is a separate actor because an {@code EventSourcedBehavior} handles no messages while it
- * persists, and the member must keep running. Only one {@link Write} may be in flight.
+ * persists, and the member must keep running. Only one {@link Write} may be in flight. It blocks
+ * while {@link RaftStorage} stores the marker, so it needs the blocking dispatcher.
  *
  * <p>Akka stops a persistent actor whose journal fails a write. The outcome of that write is
  * unknown, so the member must restart too.
@@ -46,25 +51,27 @@ final class RaftJournal extends EventSourcedBehavior<RaftJournal.Write, Persist,
     }
   }
 
+  private final ActorContext<Write> context;
   private final ActorRef<Write> self;
   private final ActorRef<Command> member;
   private final MetadataQuorumSettings settings;
 
   static Behavior<Write> create(ActorRef<Command> member, MetadataQuorumSettings settings) {
-    return Behaviors.setup(context -> new RaftJournal(context.getSelf(), member, settings));
+    return Behaviors.setup(context -> new RaftJournal(context, member, settings));
   }
 
   private RaftJournal(
-      ActorRef<Write> self, ActorRef<Command> member, MetadataQuorumSettings settings) {
+      ActorContext<Write> context, ActorRef<Command> member, MetadataQuorumSettings settings) {
     super(PersistenceId.ofUniqueId(PERSISTENCE_ID));
-    this.self = self;
+    this.context = context;
+    this.self = context.getSelf();
     this.member = member;
     this.settings = settings;
   }
 
   @Override
   public DurableState emptyState() {
-    return DurableState.initial(settings.initialMembership());
+    return DurableState.initial(Membership.EMPTY);
   }
 
   @Override
@@ -79,16 +86,29 @@ final class RaftJournal extends EventSourcedBehavior<RaftJournal.Write, Persist,
   public SignalHandler<DurableState> signalHandler() {
     return newSignalHandlerBuilder()
         .onSignal(
-            RecoveryCompleted.instance(), state -> member.tell(new Recovered(self, state.copy())))
+            RecoveryCompleted.instance(),
+            state -> member.tell(new Recovered(self, settings.storage().startingState(state))))
+        .onSignal(RecoveryFailed.class, (_, failed) -> onRecoveryFailed(failed.getFailure()))
         .build();
+  }
+
+  private void onRecoveryFailed(Throwable failure) {
+    if (failure instanceof DurableState.MismatchException mismatch) {
+      settings.storage().onMismatch(mismatch);
+    }
   }
 
   @Override
   public CommandHandler<Write, Persist, DurableState> commandHandler() {
     return (_, write) ->
         Effect()
-            .persist(write.persists())
-            .thenRun(_ -> member.tell(new Written(self, write.persists().getLast().sequence())));
+            .persist(write.persists().stream().filter(Persist::changesJournal).toList())
+            .thenRun(_ -> onStored(write.persists().getLast()));
+  }
+
+  private void onStored(Persist last) throws IOException {
+    settings.storage().mark(lastSequenceNumber(context), last.marker().orElseThrow());
+    member.tell(new Written(self, last.sequence()));
   }
 
   @Override

@@ -40,10 +40,7 @@ public final class RaftSerializer extends SerializerWithStringManifest {
   public byte[] toBinary(Object object) {
     BytesWriter out = new BytesWriter();
     switch (object) {
-      case Receive(int from, var message) -> {
-        out.number(from);
-        RaftCodec.write(out, message);
-      }
+      case Receive received -> RaftCodec.write(out, received.toInput());
       case Persist persist -> RaftCodec.write(out, persist);
       case StoredRaftState(var hardState, var snapshot, var entries) -> {
         RaftCodec.write(out, hardState);
@@ -59,7 +56,7 @@ public final class RaftSerializer extends SerializerWithStringManifest {
   public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
     BytesReader in = new BytesReader(bytes, "Raft " + manifest);
     return switch (manifest) {
-      case MESSAGE -> in.readFully(() -> new Receive(in.int32(), RaftCodec.readMessage(in)));
+      case MESSAGE -> in.readFully(() -> new Receive(RaftCodec.readReceive(in)));
       case PERSIST -> in.readFully(() -> RaftCodec.readPersist(in));
       case STATE ->
           in.readFully(() ->

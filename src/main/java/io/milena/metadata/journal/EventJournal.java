@@ -1,5 +1,6 @@
 package io.milena.metadata.journal;
 
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.ResourceShortage;
 import java.io.Closeable;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -87,6 +89,7 @@ final class EventJournal implements Closeable {
 
   private final Path directory;
   private final int segmentBytes;
+  private final int reserveBytes;
   private final Disk disk;
   private final FileChannel lockChannel;
   private final LinkedBlockingQueue<Request> queue = new LinkedBlockingQueue<>(QUEUED_REQUESTS_MAX);
@@ -111,7 +114,8 @@ final class EventJournal implements Closeable {
    */
   private boolean isReserveUnavailable;
 
-  private final Thread writer;
+  /** Whether a thread of its own serves the requests. Otherwise, the caller's thread does. */
+  private boolean hasWriter;
 
   /**
    * Opens a journal. Reads its segments and truncates a torn final write.
@@ -120,18 +124,36 @@ final class EventJournal implements Closeable {
    * @throws JournalCorruptedException if acknowledged data is corrupt
    */
   EventJournal(Path directory, int segmentBytes, Disk disk) throws IOException {
+    this(directory, segmentBytes, RESERVE_BYTES, disk, Map.of());
+    hasWriter = true;
+    Thread.ofPlatform().daemon().name("milena-journal-writer").start(this::writeLoop);
+  }
+
+  /**
+   * Opens a journal without a writer thread. Each request is complete when its method returns, and
+   * only one thread may use the journal.
+   *
+   * @param reserveBytes the space to preallocate
+   * @param acknowledged the sequence number that each actor is known to have stored. A journal that
+   *     ends earlier is corrupt, and is left unchanged.
+   */
+  EventJournal(
+      Path directory, int segmentBytes, int reserveBytes, Disk disk, Map<String, Long> acknowledged)
+      throws IOException {
     this.directory = Files.createDirectories(directory);
     this.segmentBytes = segmentBytes;
+    this.reserveBytes = reserveBytes;
     this.disk = disk;
     lockChannel = lock(directory);
     try {
-      active = load();
+      active = load(acknowledged);
     } catch (IOException | RuntimeException e) {
+      for (JournalSegment segment : sealed) {
+        segment.close();
+      }
       lockChannel.close();
       throw e;
     }
-    writer = Thread.ofPlatform().daemon().name("milena-journal-writer").unstarted(this::writeLoop);
-    writer.start();
   }
 
   /** Appends events atomically. The future completes when they are durable. */
@@ -201,6 +223,10 @@ final class EventJournal implements Closeable {
     }
     var reply = new CompletableFuture<@Nullable Void>();
     isClosed = true;
+    if (!hasWriter) {
+      closeFiles();
+      return;
+    }
     try {
       queue.put(new Stop(reply));
     } catch (InterruptedException _) {
@@ -218,6 +244,8 @@ final class EventJournal implements Closeable {
       request
           .reply()
           .completeExceptionally(new IllegalStateException("Journal " + directory + " is closed"));
+    } else if (!hasWriter) {
+      serve(List.of(request));
     } else if (!queue.offer(request)) {
       request
           .reply()
@@ -345,11 +373,11 @@ final class EventJournal implements Closeable {
    *     either
    */
   private boolean ensureReserve() throws IOException {
-    if (active.reservedBytes() >= RESERVE_BYTES / 2) {
+    if (active.reservedBytes() >= reserveBytes / 2) {
       return true;
     }
     try {
-      active.reserve(RESERVE_BYTES);
+      active.reserve(reserveBytes);
       isReserveUnavailable = false;
       return true;
     } catch (IOException e) {
@@ -435,7 +463,8 @@ final class EventJournal implements Closeable {
     }
   }
 
-  private List<StoredEvent> read(String persistenceId, long from, long to) throws IOException {
+  /** Returns the first events in a range of sequence numbers. Writer thread only. */
+  List<StoredEvent> read(String persistenceId, long from, long to) throws IOException {
     var found = new ArrayList<StoredEvent>();
     long first = Math.max(from, index.deletedTo(persistenceId) + 1);
     for (var location : index.locate(persistenceId, first, REPLAY_FRAMES)) {
@@ -509,12 +538,17 @@ final class EventJournal implements Closeable {
         cause);
   }
 
-  private JournalSegment load() throws IOException {
+  private JournalSegment load(Map<String, Long> acknowledged) throws IOException {
     List<Long> numbers = JournalSegment.numbersIn(directory);
     for (long number : numbers) {
       boolean isLast = number == numbers.getLast();
       JournalSegment segment = JournalSegment.open(directory, number);
+      sealed.add(segment);
       long intactBytes = segment.scan(0, index::add);
+      if (isLast) {
+        checkComplete(
+            acknowledged, segment.file() + " is corrupt at byte " + intactBytes + " or ends there");
+      }
       if (isLast && segment.isZeroFrom(intactBytes)) {
         segment.setEnd(intactBytes);
       } else if (intactBytes < segment.sizeBytes()) {
@@ -530,13 +564,24 @@ final class EventJournal implements Closeable {
         disk.force(segment.channel());
       }
       if (isLast) {
-        return segment;
+        return sealed.removeLast();
       }
-      sealed.add(segment);
     }
+    checkComplete(acknowledged, directory + " has no segment");
     JournalSegment first = JournalSegment.open(directory, 1);
     disk.forceDirectory(directory);
+    AtomicFileWriter.syncDirectory(directory.getParent());
     return first;
+  }
+
+  private void checkComplete(Map<String, Long> acknowledged, String damage) {
+    acknowledged.forEach((persistenceId, sequenceNumber) -> {
+      if (index.highest(persistenceId) < sequenceNumber) {
+        throw new JournalCorruptedException(
+            "%s: the last intact event is %d, but event %d had been stored"
+                .formatted(damage, index.highest(persistenceId), sequenceNumber));
+      }
+    });
   }
 
   /**

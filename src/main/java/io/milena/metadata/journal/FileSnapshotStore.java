@@ -16,8 +16,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
@@ -29,8 +27,6 @@ import scala.jdk.javaapi.FutureConverters;
  * snapshots} under {@code milena.journal.dir}.
  */
 public final class FileSnapshotStore extends SnapshotStore {
-  private static final Logger LOG = LoggerFactory.getLogger(FileSnapshotStore.class);
-
   private final Serialization serialization = SerializationExtension.get(context().system());
   private final MessageDispatcher blocking =
       context().system().dispatchers().lookup("akka.actor.default-blocking-io-dispatcher");
@@ -72,20 +68,13 @@ public final class FileSnapshotStore extends SnapshotStore {
 
   private Optional<SelectedSnapshot> load(String persistenceId, SnapshotSelectionCriteria criteria)
       throws IOException {
-    for (SnapshotFiles.Name name : files.list(persistenceId)) {
-      if (isMatch(name, criteria)) {
-        try {
-          var snapshot = serialization.deserialize(files.load(name), Snapshot.class).get();
-          return Optional.of(
-              SelectedSnapshot.create(
-                  new SnapshotMetadata(persistenceId, name.sequenceNumber(), name.timestampMs()),
-                  snapshot.data()));
-        } catch (JournalCorruptedException e) {
-          LOG.warn("{}; falling back to the previous snapshot", e.getMessage());
-        }
-      }
-    }
-    return Optional.empty();
+    return files
+        .newestIntact(persistenceId, name -> isMatch(name, criteria))
+        .map(loaded ->
+            SelectedSnapshot.create(
+                new SnapshotMetadata(
+                    persistenceId, loaded.name().sequenceNumber(), loaded.name().timestampMs()),
+                serialization.deserialize(loaded.data(), Snapshot.class).get().data()));
   }
 
   private Future<@Nullable Void> delete(

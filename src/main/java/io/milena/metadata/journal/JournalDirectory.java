@@ -7,13 +7,16 @@ import com.typesafe.config.Config;
  * {@code milena.journal.dir}.
  */
 final class JournalDirectory {
+  static final String EVENTS = "events";
+  static final String SNAPSHOTS = "snapshots";
+
   private JournalDirectory() {}
 
   /**
    * @param config the configuration of the journal plugin
    */
   static String events(Config config) {
-    return checked(config.getString("dir")) + "/events";
+    return checked(config.getString("dir")) + "/" + EVENTS;
   }
 
   /**
@@ -22,7 +25,7 @@ final class JournalDirectory {
    */
   static String snapshots(Config config, Config system) {
     String own = config.getString("dir");
-    return own.isEmpty() ? checked(system.getString("milena.journal.dir")) + "/snapshots" : own;
+    return own.isEmpty() ? checked(system.getString("milena.journal.dir")) + "/" + SNAPSHOTS : own;
   }
 
   private static String checked(String directory) {

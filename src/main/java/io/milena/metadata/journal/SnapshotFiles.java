@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores snapshots in one directory per persistent actor. A file contains the four-byte CRC-32C of
@@ -18,6 +21,8 @@ import java.util.zip.CRC32C;
  * class is thread-safe.
  */
 final class SnapshotFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
+
   private static final String SUFFIX = ".snapshot";
 
   /** The maximum length of a file name that all file systems support. */
@@ -33,6 +38,10 @@ final class SnapshotFiles {
       return sequenceNumber + "-" + timestampMs + SUFFIX;
     }
   }
+
+  /** A snapshot whose checksum is valid. */
+  @SuppressWarnings("ArrayRecordComponent") // bulk data, never compared
+  record Loaded(Name name, byte[] data) {}
 
   private final Path directory;
 
@@ -67,6 +76,7 @@ final class SnapshotFiles {
     if (!Files.isDirectory(actorDirectory)) {
       Files.createDirectories(actorDirectory);
       AtomicFileWriter.syncDirectory(directory);
+      AtomicFileWriter.syncDirectory(directory.getParent());
     }
     try (var leftovers =
         Files.newDirectoryStream(actorDirectory, "*" + AtomicFileWriter.TEMPORARY_SUFFIX)) {
@@ -77,6 +87,21 @@ final class SnapshotFiles {
     AtomicFileWriter.write(
         actorDirectory.resolve(name.fileName()),
         ByteBuffer.allocate(4 + data.length).putInt(crc(data)).put(data).array());
+  }
+
+  /** Returns the newest matching snapshot that is not corrupt. */
+  Optional<Loaded> newestIntact(String persistenceId, Predicate<Name> condition)
+      throws IOException {
+    for (Name name : list(persistenceId)) {
+      if (condition.test(name)) {
+        try {
+          return Optional.of(new Loaded(name, load(name)));
+        } catch (JournalCorruptedException e) {
+          LOG.warn("{}; falling back to the previous snapshot", e.getMessage());
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   byte[] load(Name name) throws IOException {

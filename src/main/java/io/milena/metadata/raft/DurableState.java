@@ -12,6 +12,8 @@ public final class DurableState {
   private HardState hardState;
   private Snapshot snapshot;
   private final ArrayList<Entry> entries;
+  private Marker marker = Marker.INITIAL;
+  private boolean isNew;
 
   /** Creates a state from its stored parts. The entries must follow the snapshot without a gap. */
   public DurableState(HardState hardState, Snapshot snapshot, List<Entry> entries) {
@@ -36,11 +38,40 @@ public final class DurableState {
    *     Membership#EMPTY} on a node that will be added to a running quorum
    */
   public static DurableState initial(Membership membership) {
-    return new DurableState(HardState.INITIAL, Snapshot.bootstrap(membership), List.of());
+    return initial(membership, HardState.NO_HISTORY_ID);
   }
 
-  /** Applies one durable change. */
+  /** Returns the initial state of a server that bootstraps a quorum with the given history ID. */
+  public static DurableState initial(Membership membership, long historyId) {
+    var state =
+        new DurableState(
+            new HardState(0, HardState.NO_NODE, historyId),
+            Snapshot.bootstrap(membership),
+            List.of());
+    state.isNew = true;
+    return state;
+  }
+
+  /** Thrown if a change does not continue the state, so that they belong to different journals. */
+  public static final class MismatchException extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    MismatchException(long index, long expected) {
+      super("Cannot append entry " + index + ": the next index is " + expected);
+    }
+  }
+
+  /**
+   * Applies one durable change.
+   *
+   * @throws MismatchException if its entries do not follow those of this state
+   */
   public void replay(Persist persist) {
+    if (isNew) {
+      isNew = false;
+      inferInitialMembership(persist);
+    }
+    persist.marker().ifPresent(newMarker -> marker = newMarker);
     persist.hardState().ifPresent(newHardState -> hardState = newHardState);
     persist.truncateFrom().ifPresent(from -> entries.removeIf(entry -> entry.index() >= from));
     persist
@@ -53,16 +84,45 @@ public final class DurableState {
     for (Entry entry : persist.entries()) {
       long expected = snapshot.position().index() + entries.size() + 1;
       if (entry.index() != expected) {
-        throw new IllegalStateException(
-            "Cannot append entry " + entry.index() + ": the next index is " + expected);
+        throw new MismatchException(entry.index(), expected);
       }
       entries.add(entry);
     }
   }
 
+  /**
+   * Release 0.2.0 did not store the initial membership. Its first change shows it nevertheless,
+   * because only a sole voter votes and appends an entry in the same step.
+   */
+  private void inferInitialMembership(Persist first) {
+    int votedFor = first.hardState().orElse(HardState.INITIAL).votedFor();
+    if (votedFor != HardState.NO_NODE && !first.entries().isEmpty()) {
+      snapshot = Snapshot.bootstrap(Membership.ofVoters(votedFor));
+    }
+  }
+
   /** Returns a copy that is not affected by later changes to this state. */
   public DurableState copy() {
-    return new DurableState(hardState, snapshot, entries);
+    var copy = new DurableState(hardState, snapshot, entries);
+    copy.marker = marker;
+    copy.isNew = isNew;
+    return copy;
+  }
+
+  /** Returns a copy with the stored marker, whose hard state applies if the journal was lost. */
+  public DurableState with(Marker stored) {
+    var copy = new DurableState(isNew ? stored.hardState() : hardState, snapshot, entries);
+    copy.marker = stored;
+    return copy;
+  }
+
+  /** Returns whether the server has never stored anything, so that it cannot have lost anything. */
+  public boolean isNew() {
+    return isNew;
+  }
+
+  public Marker marker() {
+    return marker;
   }
 
   public HardState hardState() {

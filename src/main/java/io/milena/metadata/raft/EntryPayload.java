@@ -29,8 +29,8 @@ public sealed interface EntryPayload {
   }
 
   /**
-   * The first entry that every leader appends. Committing it commits all earlier entries (Raft,
-   * section 8).
+   * The first entry that a leader appends, unless it has to append the initial membership.
+   * Committing it commits all earlier entries (Raft, section 8).
    */
   record EpochStart() implements EntryPayload {}
 

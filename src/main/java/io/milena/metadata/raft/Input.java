@@ -10,8 +10,15 @@ public sealed interface Input {
 
   /**
    * A message from another server has arrived. Delayed, duplicate and reordered messages are safe.
+   *
+   * @param historyId the sender's {@link HardState#historyId}
    */
-  record Receive(int from, Message message) implements Input {}
+  record Receive(int from, long historyId, Message message) implements Input {
+    /** Creates the input for a sender without a history ID. */
+    public Receive(int from, Message message) {
+      this(from, HardState.NO_HISTORY_ID, message);
+    }
+  }
 
   /** The {@link Persist} with this sequence number and all earlier ones are durable. */
   record Persisted(long sequence) implements Input {}

@@ -152,4 +152,26 @@ public sealed interface Message {
    * @param index the index that the follower must wait for, or -1 if the request was rejected
    */
   record ReadIndexResponse(int epoch, long readId, long index) implements Message {}
+
+  /**
+   * A restarted server's request for the receiver's state. Every server responds, whatever its
+   * epoch, and neither server changes its epoch.
+   *
+   * @param pollId a random number that the response must echo
+   * @param report the sender's own state
+   */
+  record Poll(long pollId, MemberReport report) implements Message {
+    @Override
+    public int epoch() {
+      return report.epoch();
+    }
+  }
+
+  /** The response to a {@link Poll}. */
+  record PollResponse(long pollId, MemberReport report) implements Message {
+    @Override
+    public int epoch() {
+      return report.epoch();
+    }
+  }
 }

@@ -16,13 +16,15 @@ import java.util.OptionalLong;
  * @param truncateFrom the first index to truncate, if any
  * @param snapshot a snapshot that replaces all entries up to its position
  * @param entries the entries to append after the last remaining entry
+ * @param marker the new marker, which is stored separately and after the other parts
  */
 public record Persist(
     long sequence,
     Optional<HardState> hardState,
     OptionalLong truncateFrom,
     Optional<Snapshot> snapshot,
-    List<Entry> entries) {
+    List<Entry> entries,
+    Optional<Marker> marker) {
 
   /** The empty change. */
   public static final Persist NOTHING =
@@ -30,6 +32,24 @@ public record Persist(
 
   public Persist {
     entries = List.copyOf(entries);
+  }
+
+  /** Creates a change as the journal stores it, without a marker. */
+  public Persist(
+      long sequence,
+      Optional<HardState> hardState,
+      OptionalLong truncateFrom,
+      Optional<Snapshot> snapshot,
+      List<Entry> entries) {
+    this(sequence, hardState, truncateFrom, snapshot, entries, Optional.empty());
+  }
+
+  /** Returns whether anything other than the marker changes. */
+  public boolean changesJournal() {
+    return hardState.isPresent()
+        || truncateFrom.isPresent()
+        || snapshot.isPresent()
+        || !entries.isEmpty();
   }
 
   /** Returns whether there is nothing to persist, and therefore nothing to acknowledge. */

@@ -3,9 +3,11 @@ package io.milena.metadata.raft;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Serializes Raft messages and durable Raft state. The fields of a record are written in
@@ -32,6 +34,15 @@ public final class RaftCodec {
   private static final int TIMEOUT_NOW = 12;
   private static final int READ_INDEX_REQUEST = 13;
   private static final int READ_INDEX_RESPONSE = 14;
+  private static final int POLL = 15;
+  private static final int POLL_RESPONSE = 16;
+
+  /**
+   * Precedes a history ID, in the place of an epoch or a node ID, which are never negative. Only a
+   * quorum that was bootstrapped at format level 9 or later has a history ID, so release 0.2.0
+   * never reads this.
+   */
+  private static final int HISTORY_ID_FOLLOWS = -1;
 
   private RaftCodec() {}
 
@@ -56,12 +67,95 @@ public final class RaftCodec {
   }
 
   public static void write(BytesWriter out, HardState hardState) {
+    writeHistoryId(out, hardState.historyId());
     out.number(hardState.epoch());
     out.number(hardState.votedFor());
   }
 
   public static HardState readHardState(BytesReader in) {
-    return new HardState(in.int32(), in.int32());
+    int first = in.int32();
+    if (first != HISTORY_ID_FOLLOWS) {
+      return new HardState(first, in.int32());
+    }
+    long historyId = in.number();
+    return new HardState(in.int32(), in.int32(), historyId);
+  }
+
+  /** Writes a message with its sender. */
+  public static void write(BytesWriter out, Input.Receive received) {
+    writeHistoryId(out, received.historyId());
+    out.number(received.from());
+    write(out, received.message());
+  }
+
+  public static Input.Receive readReceive(BytesReader in) {
+    int first = in.int32();
+    if (first != HISTORY_ID_FOLLOWS) {
+      return new Input.Receive(first, readMessage(in));
+    }
+    long historyId = in.number();
+    return new Input.Receive(in.int32(), historyId, readMessage(in));
+  }
+
+  private static void writeHistoryId(BytesWriter out, long historyId) {
+    if (historyId != HardState.NO_HISTORY_ID) {
+      out.number(HISTORY_ID_FOLLOWS);
+      out.number(historyId);
+    }
+  }
+
+  public static void write(BytesWriter out, Marker marker) {
+    write(out, marker.hardState());
+    write(out, marker.committed());
+    out.bool(marker.isSoleVoter());
+    out.bool(marker.hasPeers());
+    out.bool(marker.isRecovering());
+    out.number(marker.run());
+    out.list(
+        marker.seenRuns().entrySet(),
+        seen -> {
+          out.number(seen.getKey());
+          out.number(seen.getValue());
+        });
+  }
+
+  public static Marker readMarker(BytesReader in) {
+    return new Marker(
+        readHardState(in),
+        readPosition(in),
+        in.bool(),
+        in.bool(),
+        in.bool(),
+        in.number(),
+        in.list(() -> Map.entry(in.int32(), in.number())).stream()
+            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+  }
+
+  /** Writes a report without its epoch, which is in the header of the message. */
+  private static void write(BytesWriter out, MemberReport report) {
+    write(out, report.last());
+    write(out, report.committed());
+    out.bool(report.isLeader());
+    out.bool(report.mayCampaign());
+    out.bool(report.isRecovering());
+    write(out, report.electorate());
+    out.number(report.run());
+    out.number(report.seenRun());
+    out.bool(report.isPolling());
+  }
+
+  private static MemberReport readReport(BytesReader in, int epoch) {
+    return new MemberReport(
+        epoch,
+        readPosition(in),
+        readPosition(in),
+        in.bool(),
+        in.bool(),
+        in.bool(),
+        readMembership(in),
+        in.number(),
+        in.number(),
+        in.bool());
   }
 
   public static void write(BytesWriter out, Snapshot snapshot) {
@@ -197,6 +291,16 @@ public final class RaftCodec {
         out.number(readId);
         out.number(index);
       }
+      case Message.Poll(long pollId, MemberReport report) -> {
+        begin(out, POLL, report.epoch());
+        out.number(pollId);
+        write(out, report);
+      }
+      case Message.PollResponse(long pollId, MemberReport report) -> {
+        begin(out, POLL_RESPONSE, report.epoch());
+        out.number(pollId);
+        write(out, report);
+      }
     }
   }
 
@@ -227,6 +331,8 @@ public final class RaftCodec {
       case TIMEOUT_NOW -> new Message.TimeoutNow(epoch);
       case READ_INDEX_REQUEST -> new Message.ReadIndexRequest(epoch, in.number());
       case READ_INDEX_RESPONSE -> new Message.ReadIndexResponse(epoch, in.number(), in.number());
+      case POLL -> new Message.Poll(in.number(), readReport(in, epoch));
+      case POLL_RESPONSE -> new Message.PollResponse(in.number(), readReport(in, epoch));
       default -> throw in.corrupt("is a message of unknown type " + kind);
     };
   }

@@ -22,6 +22,8 @@ package io.milena.metadata.raft;
  * @param crashStaggerTicks the delay between the campaigns of servers that learn of the leader's
  *     crash at the same time. It must give the first server time to repeat its request and to write
  *     its vote to disk before the next one starts.
+ * @param pollTicks how long a restarted server whose files are intact waits for the other voters,
+ *     counted from the first response. It then assumes that its disk is not an old copy.
  */
 public record RaftConfig(
     int nodeId,
@@ -34,7 +36,8 @@ public record RaftConfig(
     int retainedEntries,
     int pendingReadsMax,
     int caughtUpEntries,
-    int crashStaggerTicks) {
+    int crashStaggerTicks,
+    int pollTicks) {
 
   public RaftConfig {
     if (heartbeatTicks < 1 || electionTicks < 2 * heartbeatTicks) {
@@ -51,17 +54,39 @@ public record RaftConfig(
         || retainedEntries < 0
         || pendingReadsMax < 1
         || caughtUpEntries < 0
-        || crashStaggerTicks < 1) {
+        || crashStaggerTicks < 1
+        || pollTicks < 1) {
       throw new IllegalArgumentException("A limit is not positive: " + this);
     }
   }
 
+  /** Returns the replacement for {@link #pollTicks} if a voter that has not restarted responds. */
+  public int shortPollTicks() {
+    return Math.ceilDiv(pollTicks, 6);
+  }
+
   /**
    * Returns the defaults for a tick of 50 ms: a heartbeat every 0.4 s and an election timeout of
-   * 0.9 to 1.8 s.
+   * 0.9 to 1.8 s. A restarted server waits up to 30 s for the other voters.
    */
   public static RaftConfig defaults(int nodeId) {
+    return defaults(nodeId, 600);
+  }
+
+  /** Returns the defaults with another value for {@link #pollTicks}. */
+  public static RaftConfig defaults(int nodeId, int pollTicks) {
     return new RaftConfig(
-        nodeId, 18, 8, 256 * 1024, 16, 16 * 1024 * 1024, 512 * 1024, 1_000, 1_024, 100, 6);
+        nodeId,
+        18,
+        8,
+        256 * 1024,
+        16,
+        16 * 1024 * 1024,
+        512 * 1024,
+        1_000,
+        1_024,
+        100,
+        6,
+        pollTicks);
   }
 }

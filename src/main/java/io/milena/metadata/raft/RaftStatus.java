@@ -1,6 +1,7 @@
 package io.milena.metadata.raft;
 
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * A server's view of itself and its quorum, for diagnostics and for {@code DescribeQuorum}.
@@ -11,6 +12,7 @@ import java.util.Map;
  * @param last the end of the server's log
  * @param snapshotIndex the last index in the server's snapshot, or 0 if it has none
  * @param peers the leader's view of the other members; empty if this server is not the leader
+ * @param condition whether the server takes part in the quorum
  */
 public record RaftStatus(
     int nodeId,
@@ -22,10 +24,24 @@ public record RaftStatus(
     LogPosition last,
     long snapshotIndex,
     Membership membership,
-    Map<Integer, Peer> peers) {
+    Map<Integer, Peer> peers,
+    Condition condition) {
 
   public RaftStatus {
     peers = Map.copyOf(peers);
+    // Release 0.2.0 does not send this field.
+    condition = Objects.requireNonNullElse(condition, Condition.NORMAL);
+  }
+
+  /** Whether a server takes part in the quorum, and why not. */
+  public enum Condition {
+    NORMAL,
+    /** The server has restarted and is waiting for the other voters to report their state. */
+    POLLING,
+    /** The server has lost state and is copying it from the others. */
+    RECOVERING,
+    /** The server rejects the leader, because the leader's log lacks committed entries. */
+    DIVERGED
   }
 
   /** The name of a role, without the role's state. */

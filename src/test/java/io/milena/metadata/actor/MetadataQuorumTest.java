@@ -21,7 +21,7 @@ import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeImage;
-import io.milena.metadata.membership.PeerActivityTracker;
+import io.milena.metadata.membership.MembershipEvents;
 import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.EntryPayload;
 import io.milena.metadata.raft.HardState;
@@ -30,6 +30,7 @@ import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.RaftConfig;
 import io.milena.metadata.raft.RaftStatus;
+import io.milena.node.Await;
 import io.milena.node.disks.JournalWatch;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,6 +70,23 @@ class MetadataQuorumTest {
                   akka.jvm-exit-on-fatal-error = off
                   """));
 
+  /** The response of node 1 to a poll, if it runs release 0.2.0. */
+  private static final MetadataQuorum.LeaderStatus STATUS_OF_OLDER_RELEASE =
+      new MetadataQuorum.LeaderStatus(
+          new RaftStatus(
+              1,
+              RaftStatus.RoleName.LEADER,
+              1,
+              1,
+              0,
+              0,
+              LogPosition.START,
+              0,
+              Membership.ofVoters(0, 1),
+              Map.of(),
+              RaftStatus.Condition.NORMAL),
+          Map.of());
+
   private final List<ActorTestKit> testKits = new ArrayList<>();
 
   @AfterEach
@@ -102,7 +120,10 @@ class MetadataQuorumTest {
     }
 
     void startAlone() {
-      start(MetadataQuorumSettings.ofSoleVoter(id, Map.of(), 1), Peers.none());
+      start(
+          MetadataQuorumSettings.ofSoleVoter(
+              id, TestStorage.of(Membership.ofVoters(id)), Map.of(), 1),
+          Peers.none());
     }
 
     void stop() {
@@ -234,7 +255,9 @@ class MetadataQuorumTest {
   void snapshotAndLogTogetherGiveTheSameImage() throws Exception {
     Node node = new Node(0);
     MetadataQuorumSettings settings =
-        withSnapshots(MetadataQuorumSettings.ofSoleVoter(0, Map.of(), 1));
+        withSnapshots(
+            MetadataQuorumSettings.ofSoleVoter(
+                0, TestStorage.of(Membership.ofVoters(0)), Map.of(), 1));
     node.start(settings, Peers.none());
     node.registerAndUnfence();
     for (int i = 0; i < 40; i++) {
@@ -251,7 +274,7 @@ class MetadataQuorumTest {
   private static MetadataQuorumSettings withSnapshots(MetadataQuorumSettings settings) {
     return new MetadataQuorumSettings(
         settings.raft(),
-        settings.initialMembership(),
+        settings.storage(),
         settings.nodeConfig(),
         settings.seed(),
         settings.tickInterval(),
@@ -259,7 +282,7 @@ class MetadataQuorumTest {
         settings.heartbeatTimeout(),
         settings.votersTarget(),
         1_000,
-        settings.peerActivity(),
+        settings.events(),
         settings.loadBySet(),
         "",
         "");
@@ -491,7 +514,7 @@ class MetadataQuorumTest {
     return new Peers() {
       @Override
       public void send(int to, MetadataQuorum.Remote message) {
-        if (!(message instanceof MetadataQuorum.Receive(_, Message.TimeoutNow _))) {
+        if (!(message instanceof MetadataQuorum.Receive(_, _, Message.TimeoutNow _))) {
           peers.send(to, message);
         }
       }
@@ -522,7 +545,7 @@ class MetadataQuorumTest {
     node.start(
         new MetadataQuorumSettings(
             two.raft(),
-            two.initialMembership(),
+            two.storage(),
             two.nodeConfig(),
             two.seed(),
             two.tickInterval(),
@@ -530,7 +553,7 @@ class MetadataQuorumTest {
             Duration.ZERO,
             0,
             two.snapshotBytes(),
-            two.peerActivity(),
+            two.events(),
             two.loadBySet(),
             "",
             ""),
@@ -601,6 +624,8 @@ class MetadataQuorumTest {
           public void send(int to, MetadataQuorum.Remote message) {
             if (message instanceof MetadataQuorum.Forward forward) {
               requestIds.add(forward.requestId());
+            } else if (message instanceof MetadataQuorum.GetLeaderStatus poll) {
+              poll.replyTo().tell(STATUS_OF_OLDER_RELEASE);
             }
           }
 
@@ -620,7 +645,7 @@ class MetadataQuorumTest {
 
   /** Makes the node follow node 1 and send it a request. */
   private static CompletableFuture<?> queryLeader(Node node, int epoch) {
-    assertThat(node.status().leaderId()).as("it is up").isEqualTo(HardState.NO_NODE);
+    Await.until(() -> node.status().condition() == RaftStatus.Condition.NORMAL, "it is up");
     node.group.tell(new MetadataQuorum.Receive(1, new Message.Heartbeat(epoch, 0, 0, 0)));
     return node.metadata.submit(registration(0, new Uuid(1, 1))).toCompletableFuture();
   }
@@ -636,7 +661,7 @@ class MetadataQuorumTest {
   private static MetadataQuorumSettings of(int id, Membership membership, Duration sessionTimeout) {
     return new MetadataQuorumSettings(
         RaftConfig.defaults(id),
-        membership,
+        TestStorage.of(membership),
         Map.of(),
         id + 1,
         Duration.ofMillis(20),
@@ -644,7 +669,7 @@ class MetadataQuorumTest {
         sessionTimeout,
         0,
         MetadataQuorumSettings.DEFAULT_SNAPSHOT_BYTES,
-        new PeerActivityTracker(),
+        new MembershipEvents(),
         Map::of,
         "",
         "");

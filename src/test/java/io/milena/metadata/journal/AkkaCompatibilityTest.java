@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import akka.persistence.CapabilityFlag;
 import akka.persistence.japi.journal.JavaJournalSpec;
 import akka.persistence.japi.snapshot.JavaSnapshotStoreSpec;
+import akka.persistence.journal.JournalSpec$;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;

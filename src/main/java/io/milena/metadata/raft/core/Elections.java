@@ -38,10 +38,10 @@ final class Elections {
   }
 
   /**
-   * Starts the first election. A sole voter elects itself immediately. Other voters start a
-   * pre-vote without waiting for the election timeout. If a leader exists, it rejects the pre-vote
-   * and learns that this server is back; if all servers have just started, there is no leader to
-   * wait for.
+   * Starts the first election of a server that does not poll the others. A sole voter elects itself
+   * immediately. Other voters start a pre-vote without waiting for the election timeout. If a
+   * leader exists, it rejects the pre-vote and learns that this server is back; if all servers have
+   * just started, there is no leader to wait for.
    */
   void start() {
     if (server.log.membership().isSoleVoter(server.self())) {
@@ -82,6 +82,11 @@ final class Elections {
         rank++;
       }
     }
+    startPreVoteAtRank(rank);
+  }
+
+  /** Starts a pre-vote after the given number of other servers have had time for theirs. */
+  void startPreVoteAtRank(int rank) {
     if (rank == 0) {
       startPreVote();
     } else {
@@ -91,9 +96,7 @@ final class Elections {
 
   void onPreVoteRequest(int from, Message.PreVoteRequest request) {
     boolean isGranted =
-        request.epoch() > server.epoch()
-            && !isSticky()
-            && request.last().compareTo(server.log.last()) >= 0;
+        request.epoch() > server.epoch() && !isSticky() && server.isUpToDate(request.last());
     server.send(from, new Message.PreVoteResponse(server.epoch(), request.epoch(), isGranted));
   }
 
@@ -113,7 +116,7 @@ final class Elections {
     boolean isGranted =
         request.epoch() == server.epoch()
             && (isFree || server.votedFor() == from)
-            && request.last().compareTo(server.log.last()) >= 0;
+            && server.isUpToDate(request.last());
     if (isGranted) {
       server.voteFor(from);
     }

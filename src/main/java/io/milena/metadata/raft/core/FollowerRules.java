@@ -1,19 +1,63 @@
 package io.milena.metadata.raft.core;
 
 import io.milena.metadata.raft.Entry;
+import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.Snapshot;
-import io.milena.raft.LostEntriesException;
 import java.util.Optional;
 
 /** Handles append requests, heartbeats and snapshots on a follower (Raft, sections 5.3 and 7). */
 final class FollowerRules {
   private final Server server;
+  private final Rejoining rejoining;
   private Optional<IncomingSnapshot> incoming = Optional.empty();
 
-  FollowerRules(Server server) {
+  /** The last index that the leader of an epoch has claimed this server to have acknowledged. */
+  private LogPosition claimed = LogPosition.START;
+
+  /** The last epoch whose leader lacks entries that this server knows to be committed. */
+  private int divergedEpoch;
+
+  FollowerRules(Server server, Rejoining rejoining) {
     this.server = server;
+    this.rejoining = rejoining;
+  }
+
+  /** Returns whether this server has rejected a leader and has not followed another since. */
+  boolean hasDiverged() {
+    return divergedEpoch > 0;
+  }
+
+  /**
+   * Returns whether the message comes from a leader whose log lacks a committed entry. Raft rules
+   * that out unless a voter has lost state without noticing. Following that leader would destroy
+   * what may be the last copy of the entry.
+   */
+  boolean rejectsLeader(Message message) {
+    RaftLog log = server.log;
+    boolean contradicts =
+        switch (message) {
+          case Message.AppendRequest request ->
+              log.contradicts(request.previous())
+                  || request.entries().stream()
+                      .anyMatch(
+                          entry -> log.contradicts(new LogPosition(entry.index(), entry.epoch())));
+          case Message.SnapshotChunk chunk -> log.contradicts(chunk.position());
+          default -> false;
+        };
+    if (contradicts && message.epoch() > divergedEpoch) {
+      divergedEpoch = message.epoch();
+      server.becomeFollower(divergedEpoch, HardState.NO_NODE);
+    }
+    return hasDiverged() && message.epoch() == divergedEpoch;
+  }
+
+  /** Ends the divergence once the log contains an entry of a later leader. */
+  void noteAgreement() {
+    if (server.log.last().epoch() > divergedEpoch) {
+      divergedEpoch = 0;
+    }
   }
 
   void onAppendRequest(int from, Message.AppendRequest request) {
@@ -24,6 +68,10 @@ final class FollowerRules {
       return;
     }
     if (!log.matches(request.previous())) {
+      if (claimed.epoch() == server.epoch() && request.previous().index() <= claimed.index()) {
+        rejoining.recover();
+        return;
+      }
       LogPosition hint = log.lastPossibleMatch(request.previous());
       server.send(
           from, new Message.AppendRejected(server.epoch(), request.previous().index(), hint));
@@ -46,12 +94,18 @@ final class FollowerRules {
 
   void onHeartbeat(int from, Message.Heartbeat heartbeat) {
     if (heartbeat.commitIndex() > server.log.lastIndex()) {
-      throw new LostEntriesException(heartbeat.commitIndex(), server.log.last());
+      rejoining.recover();
+      return;
     }
+    claimed = new LogPosition(heartbeat.commitIndex(), server.epoch());
     // A leader that receives nothing from its followers may still reach them. Its heartbeats must
     // not prevent them from electing a new leader.
     server.electionElapsedTicks = heartbeat.ticksSilent();
-    server.log.commitTo(heartbeat.commitIndex());
+    // An old copy of the log may differ from what the leader believes it to be. It is certainly a
+    // prefix of the leader's log if it ends with one of the leader's entries.
+    if (server.log.last().epoch() == server.epoch()) {
+      server.log.commitTo(heartbeat.commitIndex());
+    }
     server.send(from, new Message.HeartbeatResponse(server.epoch(), heartbeat.readSequence()));
   }
 

@@ -33,7 +33,12 @@ final class LeaderRules {
     }
     server.becomeLeader(leader);
     trackMembers(leader);
-    append(leader, new EntryPayload.EpochStart());
+    // The initial membership becomes an entry, so that a server that loses it can get it back.
+    append(
+        leader,
+        server.log.membershipIndex() == 0
+            ? new EntryPayload.MembershipChanged(server.log.membership())
+            : new EntryPayload.EpochStart());
   }
 
   void tick(Leader leader) {
@@ -158,6 +163,15 @@ final class LeaderRules {
     }
     leader.reads.responded(from, response.readSequence());
     confirmReads(leader);
+  }
+
+  /** Resumes replication at once, because a peer drops all requests while it polls. */
+  void onPoll(Leader leader, int from) {
+    Progress peer = leader.peers.get(from);
+    if (peer != null && peer.state() != Progress.State.SNAPSHOT) {
+      peer.onHeartbeatResponse();
+      sendAppend(from, peer, true);
+    }
   }
 
   void onSnapshotResponse(Leader leader, int from, Message.SnapshotResponse response) {

@@ -4,6 +4,7 @@ import io.milena.metadata.raft.Effects;
 import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.Envelope;
 import io.milena.metadata.raft.HardState;
+import io.milena.metadata.raft.Marker;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.Persist;
 import io.milena.metadata.raft.ProposalOutcome;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 
 /** Collects the effects of a step. */
 final class Outbox {
@@ -24,10 +26,15 @@ final class Outbox {
   private final ArrayList<Envelope> messages = new ArrayList<>();
   private final ArrayList<ProposalOutcome> proposals = new ArrayList<>();
   private final ArrayList<ReadOutcome> reads = new ArrayList<>();
+  private boolean hasMarkerChanged;
   private long sequence;
 
   void hardState(HardState newHardState) {
     hardState = Optional.of(newHardState);
+  }
+
+  void markerChanged() {
+    hasMarkerChanged = true;
   }
 
   void append(Entry entry) {
@@ -67,19 +74,22 @@ final class Outbox {
   }
 
   boolean mustPersist() {
-    return hardState.isPresent()
+    return hasMarkerChanged
+        || hardState.isPresent()
         || truncateFrom.isPresent()
         || snapshot.isPresent()
         || !entries.isEmpty();
   }
 
   /** Returns the collected effects and clears the outbox. */
-  Effects take(List<Entry> apply) {
+  Effects take(List<Entry> apply, Supplier<Marker> marker) {
     Persist persist =
         mustPersist()
-            ? new Persist(++sequence, hardState, truncateFrom, snapshot, entries)
+            ? new Persist(
+                ++sequence, hardState, truncateFrom, snapshot, entries, Optional.of(marker.get()))
             : Persist.NOTHING;
     var effects = new Effects(persist, messages, install, apply, proposals, reads);
+    hasMarkerChanged = false;
     hardState = Optional.empty();
     truncateFrom = OptionalLong.empty();
     snapshot = Optional.empty();

@@ -7,6 +7,7 @@ import io.milena.metadata.raft.Effects;
 import io.milena.metadata.raft.EntryPayload;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.Input;
+import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.MembershipChange;
 import io.milena.metadata.raft.Message;
@@ -38,6 +39,8 @@ public final class RaftCore {
   private final LeaderRules leaderRules;
   private final FollowerRules followerRules;
   private final Elections elections;
+  private final Rejoining rejoining;
+  private final boolean isNew;
 
   /**
    * A {@link Persist} that is not yet acknowledged, and the end of the log that it makes durable.
@@ -56,19 +59,24 @@ public final class RaftCore {
   public RaftCore(RaftConfig config, DurableState durable, long seed) {
     server = new Server(config, durable, seed);
     leaderRules = new LeaderRules(server);
-    followerRules = new FollowerRules(server);
     elections = new Elections(server, leaderRules);
+    rejoining = new Rejoining(server, elections, durable.marker());
+    followerRules = new FollowerRules(server, rejoining);
+    isNew = durable.isNew();
   }
 
   /**
    * Restores the state machine from the durable snapshot and, if this server is the sole voter,
-   * makes it the leader immediately. Must be called once, before the first step.
+   * makes it the leader immediately. A new server stores its initial membership, and a restarted
+   * one polls the others. Must be called once, before the first step.
    */
   public Effects start() {
     if (server.log.snapshot().position().index() > 0) {
       server.out.restore(server.log.snapshot());
+    } else if (isNew && !server.log.membership().equals(Membership.EMPTY)) {
+      server.out.snapshotTaken(server.log.snapshot());
     }
-    elections.start();
+    rejoining.start(isNew);
     return finish();
   }
 
@@ -86,6 +94,47 @@ public final class RaftCore {
     return server.epoch();
   }
 
+  /** Returns the history ID that must accompany this server's messages. */
+  public long historyId() {
+    return server.hardState().historyId();
+  }
+
+  /** Returns the last entry that this server has ever known to be committed. */
+  public LogPosition committed() {
+    return rejoining.committed();
+  }
+
+  /**
+   * Returns whether this server may handle a request of a node with the given {@link #historyId}
+   * and {@link #committed} position. It may not if it belongs to another history, or if it is a
+   * leader that lacks that entry.
+   */
+  public boolean mayServe(long historyId, LogPosition committed) {
+    boolean isBlank = historyId == HardState.NO_HISTORY_ID && committed.index() == 0;
+    return (isBlank || rejoining.sharesHistory(historyId))
+        && !(isLeader() && server.log.lacks(committed));
+  }
+
+  /** Returns whether a message comes from a quorum that was bootstrapped separately. */
+  public boolean isForeign(Input.Receive received) {
+    boolean isFromBlank =
+        received.historyId() == HardState.NO_HISTORY_ID
+            && received.message() instanceof Message.Poll poll
+            && poll.report().last().index() == 0;
+    return !isFromBlank && !rejoining.sharesHistory(received.historyId());
+  }
+
+  /** Returns whether this server takes part in the quorum. */
+  public RaftStatus.Condition condition() {
+    if (followerRules.hasDiverged()) {
+      return RaftStatus.Condition.DIVERGED;
+    }
+    if (rejoining.isRecovering()) {
+      return RaftStatus.Condition.RECOVERING;
+    }
+    return rejoining.isPolling() ? RaftStatus.Condition.POLLING : RaftStatus.Condition.NORMAL;
+  }
+
   /** Returns the leader of this epoch as known to this server, or {@link HardState#NO_NODE}. */
   public int leaderId() {
     return server.leaderId();
@@ -94,6 +143,20 @@ public final class RaftCore {
   /** Returns whether this server considers itself the leader. A newer leader may already exist. */
   public boolean isLeader() {
     return server.role() instanceof Leader;
+  }
+
+  /** Returns the last index that this server knows to be committed. */
+  public long commitIndex() {
+    return server.log.commitIndex();
+  }
+
+  /**
+   * Returns the last index up to which a member's log is known to match this leader's, or 0 if this
+   * server is not the leader.
+   */
+  public long matchIndex(int nodeId) {
+    Progress peer = server.role() instanceof Leader leader ? leader.peers.get(nodeId) : null;
+    return peer == null ? 0 : peer.match();
   }
 
   /**
@@ -174,7 +237,8 @@ public final class RaftCore {
         server.log.last(),
         server.log.snapshot().position().index(),
         server.log.membership(),
-        peers);
+        peers,
+        condition());
   }
 
   /**
@@ -193,7 +257,7 @@ public final class RaftCore {
   private void accept(Input input) {
     switch (input) {
       case Input.Tick _ -> tick();
-      case Input.Receive(int from, Message message) -> receive(from, message);
+      case Input.Receive received -> receive(received);
       case Input.Persisted(long sequence) -> persisted(sequence);
       case Input.Propose(long proposalId, byte[] data) ->
           server.out.outcome(
@@ -222,7 +286,9 @@ public final class RaftCore {
       leaderRules.completeReads(leader);
     }
     server.reads.takeReady(server.log.commitIndex()).forEach(server.out::outcome);
-    Effects effects = server.out.take(server.log.takeCommitted());
+    followerRules.noteAgreement();
+    rejoining.noteProgress();
+    Effects effects = server.out.take(server.log.takeCommitted(), rejoining::takeMarker);
     if (!effects.persist().isEmpty()) {
       unacknowledged.addLast(
           new Unacknowledged(effects.persist().sequence(), server.epoch(), server.log.lastIndex()));
@@ -237,9 +303,10 @@ public final class RaftCore {
     }
     if (server.role() instanceof Leader leader) {
       leaderRules.tick(leader);
-    } else {
+    } else if (!rejoining.isPolling()) {
       elections.tick();
     }
+    rejoining.tick();
   }
 
   private void persisted(long sequence) {
@@ -291,11 +358,32 @@ public final class RaftCore {
     }
   }
 
-  private void receive(int from, Message message) {
-    if (!enterEpochOf(from, message)) {
+  private void receive(Input.Receive received) {
+    if (isForeign(received)) {
       return;
     }
+    if (rejoining.isBlank() && received.historyId() != HardState.NO_HISTORY_ID) {
+      server.adoptHistory(received.historyId());
+    }
+    int from = received.from();
+    Message message = received.message();
+    boolean isPoll = message instanceof Message.Poll || message instanceof Message.PollResponse;
+    if (rejoining.isPolling() && !isPoll) {
+      rejoining.onContact(from);
+    } else if (enterEpochOf(from, message)) {
+      dispatch(from, message);
+    }
+  }
+
+  private void dispatch(int from, Message message) {
     switch (message) {
+      case Message.Poll request -> {
+        rejoining.onPoll(from, request);
+        if (server.role() instanceof Leader leader) {
+          leaderRules.onPoll(leader, from);
+        }
+      }
+      case Message.PollResponse response -> rejoining.onPollResponse(from, response);
       case Message.PreVoteRequest request -> elections.onPreVoteRequest(from, request);
       case Message.PreVoteResponse response -> elections.onPreVoteResponse(from, response);
       case Message.VoteRequest request -> elections.onVoteRequest(from, request);
@@ -353,7 +441,7 @@ public final class RaftCore {
    */
   private boolean enterEpochOf(int from, Message message) {
     return switch (message) {
-      case Message.PreVoteRequest _ -> true;
+      case Message.PreVoteRequest _, Message.Poll _, Message.PollResponse _ -> true;
       case Message.VoteRequest request -> {
         if (request.epoch() > server.epoch()) {
           if (elections.isSticky() && !request.leadershipTransfer()) {
@@ -364,7 +452,7 @@ public final class RaftCore {
         yield true;
       }
       case Message.AppendRequest _, Message.Heartbeat _, Message.SnapshotChunk _ ->
-          followLeader(from, message.epoch());
+          followLeader(from, message);
       case Message.PreVoteResponse _,
           Message.VoteResponse _,
           Message.AppendResponse _,
@@ -375,14 +463,21 @@ public final class RaftCore {
           Message.ReadIndexRequest _,
           Message.ReadIndexResponse _ -> {
         if (message.epoch() > server.epoch()) {
+          boolean wasLeader = isLeader();
           server.becomeFollower(message.epoch(), NO_NODE);
+          if (wasLeader && message instanceof Message.HeartbeatResponse) {
+            // A recovering server starts an epoch without a leader, so there may be none to wait
+            // for.
+            elections.startPreVoteAtRank(1);
+          }
         }
         yield message.epoch() == server.epoch() || message instanceof Message.PreVoteResponse;
       }
     };
   }
 
-  private boolean followLeader(int from, int epoch) {
+  private boolean followLeader(int from, Message message) {
+    int epoch = message.epoch();
     if (epoch < server.epoch()) {
       // Notify a deposed leader, or one that was partitioned from its followers, of the newer
       // epoch.
@@ -392,6 +487,9 @@ public final class RaftCore {
     if (epoch == server.epoch() && server.role() instanceof Leader) {
       throw new IllegalStateException(
           "Nodes " + from + " and " + server.self() + " both lead epoch " + epoch);
+    }
+    if (followerRules.rejectsLeader(message)) {
+      return false;
     }
     boolean isKnown = epoch == server.epoch() && server.leaderId() == from;
     if (isKnown) {

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * A server's in-memory log. It consists of a snapshot, all entries after the snapshot, and some
@@ -34,6 +35,12 @@ final class RaftLog {
   private long commitIndex;
   private long appliedIndex;
 
+  /**
+   * The last index that an earlier incarnation knew to be committed. It protects entries, but they
+   * are applied only when a leader confirms them.
+   */
+  private final long earlierCommitIndex;
+
   RaftLog(DurableState durable) {
     snapshot = durable.snapshot();
     base = snapshot.position();
@@ -42,6 +49,8 @@ final class RaftLog {
     entries.forEach(this::noteMembership);
     commitIndex = base.index();
     appliedIndex = base.index();
+    LogPosition committed = durable.marker().committed();
+    earlierCommitIndex = matches(committed) ? committed.index() : 0;
   }
 
   Snapshot snapshot() {
@@ -54,6 +63,39 @@ final class RaftLog {
 
   long appliedIndex() {
     return appliedIndex;
+  }
+
+  /** Returns the last entry of this log that any incarnation has known to be committed. */
+  LogPosition knownCommitted() {
+    return positionAt(Math.max(commitIndex, Math.min(earlierCommitIndex, lastIndex())));
+  }
+
+  /** Returns whether a log that contains the position certainly lacks a committed entry. */
+  boolean contradicts(LogPosition position) {
+    LogPosition committed = knownCommitted();
+    return position.index() > committed.index()
+        ? position.epoch() < committed.epoch()
+        : covers(position.index()) && !matches(position);
+  }
+
+  /** Returns whether this log certainly does not contain the position. */
+  boolean lacks(LogPosition position) {
+    return position.index() >= base.index() && !matches(position);
+  }
+
+  /** See {@link io.milena.metadata.raft.MemberReport#electorate}. */
+  Membership electorate() {
+    var voters = new TreeSet<>(membership().voters());
+    var previous = memberships.lowerEntry(membershipIndex());
+    if (previous != null && membershipIndex() > knownCommitted().index()) {
+      voters.addAll(previous.getValue().voters());
+    }
+    var learners = new TreeSet<Integer>();
+    if (membership().voters().size() <= 2) {
+      learners.addAll(membership().learners());
+      learners.removeAll(voters);
+    }
+    return new Membership(voters, learners);
   }
 
   LogPosition last() {

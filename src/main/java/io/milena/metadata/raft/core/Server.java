@@ -5,6 +5,7 @@ import static io.milena.metadata.raft.HardState.NO_NODE;
 import io.milena.metadata.raft.DurableState;
 import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.HardState;
+import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.RaftConfig;
 import io.milena.metadata.raft.ReadOutcome;
@@ -22,9 +23,16 @@ final class Server {
   final RaftLog log;
   final Outbox out = new Outbox();
   final FollowerReads reads;
-  private final SplittableRandom random;
+  final SplittableRandom random;
   private HardState hardState;
   private Role role = new Follower(NO_NODE);
+
+  /**
+   * A position that covers every committed entry that this server may have acknowledged and lost.
+   * The server neither campaigns nor votes with a log that is less up to date (see {@link
+   * Rejoining}).
+   */
+  LogPosition electionFloor = LogPosition.START;
 
   /** The number of ticks since this server started. */
   long nowTick;
@@ -60,6 +68,10 @@ final class Server {
     return hardState.votedFor();
   }
 
+  HardState hardState() {
+    return hardState;
+  }
+
   Role role() {
     return role;
   }
@@ -82,7 +94,12 @@ final class Server {
    * still may, because its log may be the only one that can win (thesis, section 4.2.2).
    */
   boolean mayCampaign() {
-    return log.mayBeVoter(self());
+    return log.mayBeVoter(self()) && isUpToDate(log.last());
+  }
+
+  /** Returns whether a log that ends at the position deserves this server's vote. */
+  boolean isUpToDate(LogPosition last) {
+    return last.compareTo(log.last()) >= 0 && last.compareTo(electionFloor) >= 0;
   }
 
   boolean isElectionDue() {
@@ -124,7 +141,7 @@ final class Server {
   /** Becomes a follower in the current or a newer epoch. The leader may be unknown. */
   void becomeFollower(int epoch, int leaderId) {
     if (epoch > epoch()) {
-      setHardState(new HardState(epoch, NO_NODE));
+      setHardState(new HardState(epoch, NO_NODE, hardState.historyId()));
     }
     rejectLeaderReads();
     role = new Follower(leaderId);
@@ -138,7 +155,7 @@ final class Server {
 
   /** Enters a new epoch and votes for this server. */
   void becomeCandidate(Candidate candidate) {
-    setHardState(new HardState(epoch() + 1, self()));
+    setHardState(new HardState(epoch() + 1, self(), hardState.historyId()));
     role = candidate;
     drawElectionTimeout();
   }
@@ -153,11 +170,16 @@ final class Server {
    * with it.
    */
   void voteFor(int candidate) {
-    setHardState(new HardState(epoch(), candidate));
+    setHardState(new HardState(epoch(), candidate, hardState.historyId()));
     if (role instanceof PreCandidate) {
       role = new Follower(NO_NODE);
     }
     drawElectionTimeout();
+  }
+
+  /** Joins the history of the quorum that has contacted this server, whose log must be empty. */
+  void adoptHistory(long historyId) {
+    setHardState(new HardState(epoch(), votedFor(), historyId));
   }
 
   void append(Entry entry) {

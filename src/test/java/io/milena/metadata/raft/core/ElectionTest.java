@@ -59,7 +59,7 @@ class ElectionTest {
     int epoch = group.core(2).epoch();
 
     group.add(RaftGroup.config(1), group.disk(1));
-    assertThat(group.sent(Message.PreVoteRequest.class)).hasSize(2);
+    assertThat(group.sent(Message.Poll.class)).hasSize(2);
     group.deliverAll();
     group.tick(2, 2);
     group.deliverAll();
@@ -89,12 +89,14 @@ class ElectionTest {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.step(2, new Input.Receive(1, new Message.VoteRequest(1, LogPosition.START, false)));
 
-    var restarted = new RaftCore(RaftGroup.config(2), group.disk(2), 99);
-    restarted.start();
+    group.drain();
+
+    group.restart(2, group.disk(2));
+    group.deliverAll();
 
     assertThat(
-            restarted
-                .step(new Input.Receive(3, new Message.VoteRequest(1, LogPosition.START, false)))
+            group
+                .step(2, new Input.Receive(3, new Message.VoteRequest(1, LogPosition.START, false)))
                 .messages())
         .containsExactly(new Envelope(3, new Message.VoteResponse(1, false)));
   }

@@ -10,6 +10,7 @@ import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.EntryPayload;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.LogPosition;
+import io.milena.metadata.raft.MemberReport;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.Persist;
@@ -36,6 +37,10 @@ class MessageFormatTest {
           new Entry(8, 3, new EntryPayload.EpochStart()),
           new Entry(9, 3, new EntryPayload.Command(new byte[] {1, 2})),
           new Entry(10, 3, new EntryPayload.MembershipChanged(MEMBERSHIP)));
+
+  private static final MemberReport REPORT =
+      new MemberReport(
+          4, POSITION, new LogPosition(5, 2), true, false, true, MEMBERSHIP, 6, 7, true);
 
   private static <T> T copy(Consumer<BytesWriter> writer, Function<BytesReader, T> reader) {
     BytesWriter out = new BytesWriter();
@@ -66,7 +71,7 @@ class MessageFormatTest {
     var full =
         new Persist(
             5,
-            Optional.of(new HardState(3, HardState.NO_NODE)),
+            Optional.of(new HardState(3, HardState.NO_NODE, 99)),
             OptionalLong.of(8),
             Optional.of(new Snapshot(POSITION, MEMBERSHIP, new byte[] {4})),
             ENTRIES);
@@ -104,6 +109,8 @@ class MessageFormatTest {
         new Message.SnapshotChunk(4, POSITION, MEMBERSHIP, 100, 16, new byte[] {5}),
         new Message.SnapshotResponse(4, 7, 17),
         new Message.TimeoutNow(4),
+        new Message.Poll(-5, REPORT),
+        new Message.PollResponse(-5, REPORT),
         new Message.ReadIndexRequest(4, -17),
         new Message.ReadIndexResponse(4, -17, 10));
   }

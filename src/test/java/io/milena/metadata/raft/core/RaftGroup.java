@@ -23,6 +23,8 @@ import java.util.TreeMap;
 
 /** A Raft group with fault-free disks and a network that the test controls. */
 final class RaftGroup {
+  static final int POLL_TICKS = 50;
+
   private static final int TICKS_MAX = 1_000;
 
   private final Map<Integer, RaftCore> cores = new TreeMap<>();
@@ -47,7 +49,7 @@ final class RaftGroup {
   }
 
   static RaftConfig config(int nodeId) {
-    return new RaftConfig(nodeId, 10, 2, 200, 2, 1_000, 16, 0, 4, 5, 2);
+    return new RaftConfig(nodeId, 10, 2, 200, 2, 1_000, 16, 0, 4, 5, 2, POLL_TICKS);
   }
 
   void add(RaftConfig config, DurableState disk) {
@@ -58,6 +60,28 @@ final class RaftGroup {
     reads.put(config.nodeId(), new ArrayList<>());
     installed.put(config.nodeId(), new ArrayList<>());
     carryOut(config.nodeId(), core.start());
+  }
+
+  void restart(int nodeId, DurableState disk) {
+    add(config(nodeId), disk);
+  }
+
+  /** Stops a server, which keeps its disk. */
+  void stop(int nodeId) {
+    cores.remove(nodeId);
+  }
+
+  /** Ticks all running servers, and delivers their messages after each tick. */
+  void run(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      cores.keySet().forEach(nodeId -> tick(nodeId, 1));
+      deliverAll();
+    }
+  }
+
+  /** Returns the running servers that consider themselves the leader. */
+  List<Integer> leaders() {
+    return cores.values().stream().filter(RaftCore::isLeader).map(RaftCore::nodeId).toList();
   }
 
   RaftCore core(int nodeId) {
@@ -111,7 +135,10 @@ final class RaftGroup {
               && !deaf.contains(sent.to())
               && cores.containsKey(sent.to());
       if (isThrough) {
-        step(sent.to(), new Input.Receive(sent.from(), sent.message()));
+        step(
+            sent.to(),
+            new Input.Receive(
+                sent.from(), disk(sent.from()).hardState().historyId(), sent.message()));
       }
     }
   }

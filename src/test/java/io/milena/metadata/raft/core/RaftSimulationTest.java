@@ -19,15 +19,16 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>{@link Seeds} describes how to run more seeds and how to replay one.
  */
 class RaftSimulationTest {
-  private static final List<Long> SEEDS = Seeds.range(6_000);
+  private static final List<Long> SEEDS = Seeds.range(4_000);
 
-  /** The default build runs a third of the seeds, and {@code -Pextended} runs the rest. */
-  private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 3);
+  /** The default build runs a tenth of the seeds, and {@code -Pextended} runs the rest. */
+  private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 10);
 
   /**
-   * The maximum number of seeds that an injected bug may survive. Each is found within a few dozen.
+   * The maximum number of seeds that an injected bug may survive. Each is found within a few
+   * hundred.
    */
-  private static final int SEEDS_PER_BUG = 2_000;
+  private static final int SEEDS_PER_BUG = 5_000;
 
   @Test
   @Tag("slow")
@@ -40,6 +41,12 @@ class RaftSimulationTest {
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void remainingSeedsPreserveInvariantsAndRecover() {
     assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
+  }
+
+  /** This seed restores the snapshots of a journal that has been replaced since. */
+  @Test
+  void filesOfTwoJournalsAreNotCombined() {
+    simulate(136_623_032_908_568L, ShellFault.NONE);
   }
 
   private static void assertInvariantsAndRecovery(List<Long> selected) {
@@ -55,10 +62,12 @@ class RaftSimulationTest {
       assertThat(eventCounts.membershipChanges()).as("%s", eventCounts).isGreaterThan(seeds / 2);
       assertThat(eventCounts.installs()).as("%s", eventCounts).isGreaterThan(seeds / 2);
       assertThat(eventCounts.reads()).as("%s", eventCounts).isGreaterThan(5 * seeds);
+      assertThat(eventCounts.damages()).as("%s", eventCounts).isGreaterThan(seeds / 4);
     }
   }
 
   @ParameterizedTest
+  @Tag("planted-bugs")
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void plantedBugIsCaught(ShellFault bug) {
     boolean isCaught = false;

@@ -1,21 +1,19 @@
 package io.milena.metadata.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.metadata.raft.DurableState;
 import io.milena.metadata.raft.Effects;
 import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.EntryPayload;
+import io.milena.metadata.raft.Envelope;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.Input;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.ProposalOutcome;
-import io.milena.metadata.raft.RaftConfig;
 import io.milena.metadata.raft.ReadOutcome;
 import io.milena.metadata.raft.Snapshot;
-import io.milena.raft.LostEntriesException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,22 +34,6 @@ class ReplicationTest {
 
     assertThat(group.applied(1)).containsExactly(1);
     assertThat(group.applied(2)).containsExactly(1);
-  }
-
-  /**
-   * Regression test: a server restored from an older copy of its directory failed on every
-   * heartbeat and never started.
-   */
-  @Test
-  void serverReportsEntriesLostFromItsDisk() {
-    var config = RaftConfig.defaults(2);
-    var server = new RaftCore(config, DurableState.initial(Membership.ofVoters(1, 2)), 1);
-    server.start();
-    var heartbeat = new Input.Receive(1, new Message.Heartbeat(3, 110, 0, 0));
-    assertThatThrownBy(() -> server.step(heartbeat))
-        .isInstanceOf(LostEntriesException.class)
-        .hasMessageContaining("ends at entry 0")
-        .hasMessageContaining("110");
   }
 
   @Test
@@ -251,9 +233,11 @@ class ReplicationTest {
             Snapshot.bootstrap(Membership.ofVoters(1, 2, 3)),
             List.of(new Entry(1, 1, new EntryPayload.Command(new byte[1]))));
     var leader = new RaftCore(RaftGroup.config(1), disk, 1);
-    leader.start();
-    for (int i = 0; i < 20; i++) {
-      leader.step(new Input.Tick());
+    for (Envelope sent : leader.start().messages()) {
+      // Both other voters report the same state as this one.
+      var poll = (Message.Poll) sent.message();
+      leader.step(
+          new Input.Receive(sent.to(), new Message.PollResponse(poll.pollId(), poll.report())));
     }
     leader.step(new Input.Receive(2, new Message.PreVoteResponse(1, 2, true)));
     Effects elected = leader.step(new Input.Receive(2, new Message.VoteResponse(2, true)));

@@ -12,5 +12,11 @@ enum ShellFault {
   /** Followers acknowledge entries that they rejected. */
   ACKNOWLEDGES_WHAT_IT_REJECTED,
   /** A leader serves reads from its local state without confirming that it is still the leader. */
-  READS_WITHOUT_QUORUM_CHECK
+  READS_WITHOUT_QUORUM_CHECK,
+  /** The server that bootstrapped the quorum does so again whenever its journal is empty. */
+  BOOTSTRAPS_ON_EMPTY_JOURNAL,
+  /** A server whose journal is damaged starts as if it had merely crashed. */
+  TRUSTS_DAMAGED_JOURNAL,
+  /** A restarted server never waits for absent voters, although its disk may be an old copy. */
+  TRUSTS_OLD_COPY
 }

@@ -1,13 +1,12 @@
 package io.milena.metadata.raft.core;
 
-import io.milena.metadata.raft.Envelope;
 import io.milena.metadata.raft.Input;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.MembershipChange;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.RaftConfig;
+import io.milena.metadata.raft.RaftStatus;
 import io.milena.metadata.raft.ReadOutcome;
-import io.milena.raft.core.SimulatedServer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +20,8 @@ import java.util.SplittableRandom;
 /**
  * Simulates a group of servers in virtual time. One seed determines all faults: lost, delayed,
  * duplicated and reordered messages, one-way partitions, pauses, crashes that lose the unflushed
- * tail, failed writes, clock jumps, membership changes, leadership transfers and snapshots.
+ * tail, failed writes, clock jumps, membership changes, leadership transfers, snapshots, restarts
+ * of all servers, and damage to the files of one server at a time.
  */
 final class SimulatedCluster {
   private static final int TICK = 10;
@@ -35,14 +35,23 @@ final class SimulatedCluster {
   final SafetyChecker checker = new SafetyChecker();
   final ShellFault fault;
   private final SplittableRandom random;
-  private final List<SimulatedServer> servers = new ArrayList<>();
+  private final List<CheckedServer> servers = new ArrayList<>();
   private final PriorityQueue<Event> events =
       new PriorityQueue<>((a, b) ->
           a.time != b.time ? Long.compare(a.time, b.time) : Long.compare(a.order, b.order));
   private final Set<Link> cuts = new HashSet<>();
   private final Map<Long, Long> committedAtRequest = new HashMap<>();
   private final ArrayDeque<Object> trace = new ArrayDeque<>();
+  private final List<String> damages = new ArrayList<>();
   private final Rates rates;
+  private final DamageInjector injector;
+
+  /** Whether the group grows from a sole voter before the faults begin, as a real cluster does. */
+  private final boolean isFounded;
+
+  /** Random membership changes mostly shrink the group, so some runs do without them. */
+  private final boolean changesMembership;
+
   private boolean isHealed;
   private long now;
   private long order;
@@ -53,11 +62,14 @@ final class SimulatedCluster {
 
   private record Link(int from, int to) {}
 
+  private record Delivery(int to, Input.Receive message) {}
+
   /** A scheduled event. */
   private record Event(long time, long order, Object what, Runnable action) {}
 
   /** The fault rates for this seed, in thousandths. */
-  private record Rates(int loss, int duplication, int delayMax, int crash, int cut, int pause) {}
+  private record Rates(
+      int loss, int duplication, int delayMax, int crash, int cut, int pause, int damage) {}
 
   SimulatedCluster(long seed, ShellFault fault) {
     this.fault = fault;
@@ -67,21 +79,31 @@ final class SimulatedCluster {
             random.nextInt(200),
             random.nextInt(100),
             1 + random.nextInt(80),
+            random.nextInt(4) == 0 ? 0 : random.nextInt(80),
             random.nextInt(80),
-            random.nextInt(80),
-            random.nextInt(60));
-    int count = 1 + random.nextInt(5);
-    int voterCount = random.nextInt(3) == 0 ? 1 + random.nextInt(count) : count;
+            random.nextInt(60),
+            random.nextInt(3) * 400);
+    int count = random.nextInt(3) == 0 ? 3 : 1 + random.nextInt(5);
+    changesMembership = random.nextBoolean();
+    isFounded = random.nextBoolean();
+    int voterCount = isFounded ? 1 : random.nextInt(3) == 0 ? 1 + random.nextInt(count) : count;
+    boolean waitsForAllVoters = random.nextBoolean();
+    injector = new DamageInjector(checker, random.split(), waitsForAllVoters);
     var voters = new HashSet<Integer>();
     for (int nodeId = 1; nodeId <= voterCount; nodeId++) {
       voters.add(nodeId);
     }
     var initial = new Membership(voters, Set.of());
+    // An old copy of a whole disk is harmless only if the server waits for all other voters.
+    int pollTicks =
+        fault == ShellFault.TRUSTS_OLD_COPY
+            ? 1
+            : waitsForAllVoters ? Integer.MAX_VALUE : 1 + random.nextInt(20);
     int retained = random.nextInt(6);
     for (int nodeId = 1; nodeId <= count; nodeId++) {
-      var config = new RaftConfig(nodeId, 10, 2, 120, 3, 2_000, 20, retained, 8, 5, 2);
+      var config = new RaftConfig(nodeId, 10, 2, 120, 3, 2_000, 20, retained, 8, 5, 2, pollTicks);
       servers.add(
-          new SimulatedServer(
+          new CheckedServer(
               this, config, voters.contains(nodeId) ? initial : Membership.EMPTY, random.split()));
     }
   }
@@ -92,17 +114,34 @@ final class SimulatedCluster {
    */
   void run() {
     try {
-      servers.forEach(SimulatedServer::start);
+      servers.forEach(CheckedServer::start);
       servers.forEach(server -> scheduleTick(server, random.nextInt(TICK)));
+      if (isFounded) {
+        grow();
+      }
       scheduleChaos();
-      runUntil(CHAOS_TIME);
+      runUntil(now + CHAOS_TIME);
       heal();
       runUntilAllAgree();
     } catch (RuntimeException failure) {
-      var text = new StringBuilder(failure + "\nLast events:\n");
+      var text = new StringBuilder(failure + "\nDamage: " + damages + "\nLast events:\n");
       trace.forEach(event -> text.append("  ").append(event).append('\n'));
       throw new AssertionError(text.toString(), failure);
     }
+  }
+
+  private void grow() {
+    isHealed = true;
+    CheckedServer founder = servers.getFirst();
+    for (int nodeId = 2; nodeId <= servers.size(); nodeId++) {
+      for (MembershipChange change :
+          List.of(new MembershipChange.AddLearner(nodeId), new MembershipChange.AddVoter(nodeId))) {
+        runUntil(now + 2 * TICK);
+        injector.backUp(founder);
+        founder.step(new Input.ChangeMembership(nextId++, change));
+      }
+    }
+    isHealed = false;
   }
 
   /**
@@ -116,7 +155,8 @@ final class SimulatedCluster {
         checker.leaderCount(),
         checker.membershipChangeCount(),
         installCount,
-        readCount);
+        readCount,
+        injector.count());
   }
 
   void onInstall() {
@@ -125,8 +165,14 @@ final class SimulatedCluster {
 
   /** Counts of what happened. */
   record EventCounts(
-      long events, long commits, long leaders, long membershipChanges, long installs, long reads) {
-    static final EventCounts NOTHING = new EventCounts(0, 0, 0, 0, 0, 0);
+      long events,
+      long commits,
+      long leaders,
+      long membershipChanges,
+      long installs,
+      long reads,
+      long damages) {
+    static final EventCounts NOTHING = new EventCounts(0, 0, 0, 0, 0, 0, 0);
 
     EventCounts plus(EventCounts other) {
       return new EventCounts(
@@ -135,28 +181,30 @@ final class SimulatedCluster {
           leaders + other.leaders,
           membershipChanges + other.membershipChanges,
           installs + other.installs,
-          reads + other.reads);
+          reads + other.reads,
+          damages + other.damages);
     }
   }
 
-  void send(int from, Envelope envelope) {
-    var message = corrupted(envelope.message());
+  void send(int to, Input.Receive sent) {
+    int from = sent.from();
+    var message = new Input.Receive(from, sent.historyId(), corrupted(sent.message()));
     if (isHealed) {
-      deliverLater(from, envelope.to(), message, 1);
+      deliverLater(to, message, 1);
       return;
     }
-    if (cuts.contains(new Link(from, envelope.to())) || chance(rates.loss)) {
+    if (cuts.contains(new Link(from, to)) || chance(rates.loss)) {
       return;
     }
     int copies = chance(rates.duplication) ? 2 : 1;
     for (int copy = 0; copy < copies; copy++) {
       // Mostly fast, sometimes as late as a few election timeouts.
       int delay = 1 + random.nextInt(chance(50) ? rates.delayMax * 8 : rates.delayMax);
-      deliverLater(from, envelope.to(), message, delay);
+      deliverLater(to, message, delay);
     }
   }
 
-  void scheduleFlush(SimulatedServer server) {
+  void scheduleFlush(CheckedServer server) {
     int incarnation = server.incarnation;
     boolean isFailing = !isHealed && chance(2);
     int delay = isHealed ? 1 : 1 + random.nextInt(chance(30) ? 100 : 8);
@@ -176,7 +224,7 @@ final class SimulatedCluster {
         });
   }
 
-  void onRead(SimulatedServer server, ReadOutcome outcome) {
+  void onRead(CheckedServer server, ReadOutcome outcome) {
     Long before = committedAtRequest.remove(outcome.readId());
     if (before == null) {
       throw new SafetyChecker.SafetyViolation("No request matches the outcome " + outcome);
@@ -202,19 +250,16 @@ final class SimulatedCluster {
           message instanceof Message.AppendRejected rejected
               ? new Message.AppendResponse(rejected.epoch(), rejected.rejectedIndex())
               : message;
-      case NONE, FORGETS_VOTES, SENDS_BEFORE_PERSISTING, READS_WITHOUT_QUORUM_CHECK -> message;
+      default -> message;
     };
   }
 
-  private void deliverLater(int from, int to, Message message, int delay) {
-    SimulatedServer target = servers.get(to - 1);
-    at(
-        delay,
-        new Input.Receive(from, message),
-        () -> unlessPaused(target, () -> target.step(new Input.Receive(from, message))));
+  private void deliverLater(int to, Input.Receive message, int delay) {
+    CheckedServer target = servers.get(to - 1);
+    at(delay, new Delivery(to, message), () -> unlessPaused(target, () -> target.step(message)));
   }
 
-  private void scheduleTick(SimulatedServer server, int delay) {
+  private void scheduleTick(CheckedServer server, int delay) {
     at(
         delay,
         "",
@@ -237,15 +282,20 @@ final class SimulatedCluster {
   }
 
   private void chaos() {
-    SimulatedServer server = servers.get(random.nextInt(servers.size()));
+    CheckedServer server = servers.get(random.nextInt(servers.size()));
+    injector.observe();
+    if (chance(rates.damage / 10)) {
+      injector.backUp(server);
+    }
     if (!server.isUp()) {
-      if (chance(100)) {
-        note("start of node " + server.nodeId);
-        server.start();
+      if (chance(200)) {
+        restart(server);
       }
       return;
     }
-    if (chance(rates.crash)) {
+    if (chance(rates.crash / 10)) {
+      servers.stream().filter(CheckedServer::isUp).forEach(this::crash);
+    } else if (chance(rates.crash)) {
       crash(server);
     } else if (chance(rates.pause)) {
       note("pause of node " + server.nodeId);
@@ -257,17 +307,30 @@ final class SimulatedCluster {
     }
   }
 
-  private SimulatedServer leaderOr(SimulatedServer other) {
+  private void restart(CheckedServer server) {
+    if (chance(rates.damage)) {
+      injector
+          .damage(server)
+          .ifPresent(damage -> damages.add("node " + server.nodeId + ": " + damage));
+    }
+    note("start of node " + server.nodeId);
+    server.start();
+  }
+
+  private CheckedServer leaderOr(CheckedServer other) {
     return servers.stream()
         .filter(server -> server.core().map(RaftCore::isLeader).orElse(false))
         .findFirst()
         .orElse(other);
   }
 
-  private void request(SimulatedServer server) {
+  private void request(CheckedServer server) {
     Input input =
         switch (random.nextInt(16)) {
-          case 0, 5 -> new Input.ChangeMembership(nextId++, randomChange());
+          case 0, 5 ->
+              changesMembership
+                  ? new Input.ChangeMembership(nextId++, randomChange())
+                  : new Input.Propose(nextId, new byte[1]);
           case 1 -> new Input.TransferLeadership(random.nextInt(-1, servers.size() + 1));
           case 2, 3, 4 -> {
             committedAtRequest.put(nextId, checker.committedIndex());
@@ -294,7 +357,7 @@ final class SimulatedCluster {
     }
   }
 
-  private void submit(SimulatedServer server, Input input) {
+  private void submit(CheckedServer server, Input input) {
     if (fault == ShellFault.READS_WITHOUT_QUORUM_CHECK
         && input instanceof Input.ReadIndex(long readId)
         && server.core().map(RaftCore::isLeaderUpToDate).orElse(false)) {
@@ -313,10 +376,10 @@ final class SimulatedCluster {
     };
   }
 
-  private void crash(SimulatedServer crashed) {
+  private void crash(CheckedServer crashed) {
     note("crash of node " + crashed.nodeId);
     crashed.crash();
-    for (SimulatedServer other : servers) {
+    for (CheckedServer other : servers) {
       if (other != crashed && chance(700)) {
         at(
             1 + random.nextInt(10),
@@ -332,10 +395,11 @@ final class SimulatedCluster {
       cuts.clear();
       return;
     }
-    SimulatedServer server = servers.get(random.nextInt(servers.size()));
+    CheckedServer any = servers.get(random.nextInt(servers.size()));
+    CheckedServer server = chance(500) ? leaderOr(any) : any;
     int direction = random.nextInt(3);
     note("cut around node " + server.nodeId + ", direction " + direction);
-    for (SimulatedServer other : servers) {
+    for (CheckedServer other : servers) {
       if (direction != 1 && chance(700)) {
         cuts.add(new Link(server.nodeId, other.nodeId));
       }
@@ -349,10 +413,10 @@ final class SimulatedCluster {
     note("healed");
     isHealed = true;
     cuts.clear();
-    for (SimulatedServer server : servers) {
+    for (CheckedServer server : servers) {
       server.pausedUntil = 0;
       if (!server.isUp()) {
-        server.start();
+        restart(server);
       }
     }
   }
@@ -362,7 +426,7 @@ final class SimulatedCluster {
     long deadline = now + HEALING_TIME_MAX;
     while (now < deadline) {
       runUntil(now + 5 * TICK);
-      for (SimulatedServer server : servers) {
+      for (CheckedServer server : servers) {
         RaftCore core = server.core().orElseThrow();
         if (core.isLeaderUpToDate()) {
           server.step(new Input.Propose(nextId++, new byte[1]));
@@ -370,7 +434,11 @@ final class SimulatedCluster {
           runUntil(now + 100 * TICK);
           boolean isAgreed =
               core.membership().members().stream()
-                  .allMatch(nodeId -> servers.get(nodeId - 1).appliedIndex() >= target);
+                  .map(nodeId -> servers.get(nodeId - 1))
+                  .allMatch(member ->
+                      member.appliedIndex() >= target
+                          && member.core().orElseThrow().condition()
+                              == RaftStatus.Condition.NORMAL);
           if (isAgreed && core.isLeader()) {
             return;
           }
@@ -396,7 +464,7 @@ final class SimulatedCluster {
   }
 
   /** Runs the action now, or defers it until the server resumes if the server is paused. */
-  private void unlessPaused(SimulatedServer server, Runnable action) {
+  private void unlessPaused(CheckedServer server, Runnable action) {
     int incarnation = server.incarnation;
     if (server.pausedUntil <= now) {
       action.run();

@@ -31,7 +31,8 @@ class SoleVoterTest {
     assertThat(core.isLeader()).isTrue();
     assertThat(effects.persist().hardState()).contains(new HardState(1, 1));
     assertThat(effects.persist().entries())
-        .containsExactly(new Entry(1, 1, new EntryPayload.EpochStart()));
+        .containsExactly(
+            new Entry(1, 1, new EntryPayload.MembershipChanged(Membership.ofVoters(1))));
     assertThat(effects.messages()).isEmpty();
     assertThat(core.isLeaderUpToDate()).isFalse();
   }

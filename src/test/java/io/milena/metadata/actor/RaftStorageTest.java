@@ -1,0 +1,121 @@
+package io.milena.metadata.actor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.common.files.memory.MemoryDisk;
+import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.Entry;
+import io.milena.metadata.raft.EntryPayload;
+import io.milena.metadata.raft.HardState;
+import io.milena.metadata.raft.Marker;
+import io.milena.metadata.raft.Membership;
+import io.milena.metadata.raft.Persist;
+import io.milena.metadata.raft.RaftConfig;
+import io.milena.metadata.raft.core.RaftCore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+class RaftStorageTest {
+  private static final RaftStorage.Past WITH_OTHERS = new RaftStorage.Past.WithOthers();
+  private static final String JOURNAL = "metadata/events/%020d.journal".formatted(1);
+
+  @Test
+  void soleVoterRefusesAShortenedJournalAndLeavesItUnchanged() throws IOException {
+    MemoryDisk disk = bootstrap(Membership.ofVoters(1));
+    shorten(disk);
+    MemoryDisk before = disk.copy();
+
+    assertThatThrownBy(() -> new SimulatedStorage(disk.root(), WITH_OTHERS))
+        .isInstanceOf(RaftStorage.UnrecoverableException.class)
+        .hasMessageContainingAll(JOURNAL, "restore a backup");
+    assertThat(disk.isSameIn(before, disk.root())).isTrue();
+  }
+
+  @Test
+  void powerFailureWhileTheJournalIsSetAsideDoesNotEndTheRecovery() throws IOException {
+    boolean hasCrashed = true;
+    for (int changes = 0; hasCrashed; changes++) {
+      MemoryDisk disk = bootstrap(Membership.ofVoters(1, 2, 3));
+      shorten(disk);
+      disk.crashAfter(changes);
+      try {
+        RaftStorage.open(disk.root(), WITH_OTHERS);
+        hasCrashed = false;
+      } catch (MemoryDisk.ProcessKilled _) {
+        assertThat(disk.hasCrashed()).isTrue();
+      }
+      disk.losePower(new SplittableRandom(changes));
+
+      DurableState state = new SimulatedStorage(disk.root(), WITH_OTHERS).startingState();
+      assertThat(state.marker().isRecovering()).as("after %d changes", changes).isTrue();
+    }
+  }
+
+  /** A backup of a running node, or of one that stopped during a write, has such a marker. */
+  @Test
+  void markerThatLagsTheJournalStillRevealsAnOldCopy() throws IOException {
+    MemoryDisk disk = bootstrap(Membership.ofVoters(1, 2, 3));
+    Path file = disk.root().resolve(RaftStorage.MARKER_FILE);
+    byte[] lagging = Files.readAllBytes(file);
+    new SimulatedStorage(disk.root(), WITH_OTHERS)
+        .persist(
+            new Persist(
+                1,
+                Optional.of(new HardState(2, 3)),
+                OptionalLong.empty(),
+                Optional.empty(),
+                List.of(),
+                Optional.of(Marker.INITIAL)));
+    disk.killProcess();
+    Files.write(file, lagging);
+
+    long run = new SimulatedStorage(disk.root(), WITH_OTHERS).startingState().marker().run();
+
+    assertThat(Marker.isOldCopy(run, 1)).isTrue();
+  }
+
+  /** Release 0.2.0 wrote no marker and did not store the initial membership. */
+  @Test
+  void journalOfTheOlderReleaseShowsItsInitialMembership() throws IOException {
+    MemoryDisk disk = new MemoryDisk();
+    new SimulatedStorage(disk.root(), new RaftStorage.Past.None(Membership.EMPTY, 0))
+        .persist(
+            new Persist(
+                1,
+                Optional.of(new HardState(1, 4)),
+                OptionalLong.empty(),
+                Optional.empty(),
+                List.of(new Entry(1, 1, new EntryPayload.EpochStart())),
+                Optional.of(Marker.INITIAL)));
+    disk.killProcess();
+    Files.delete(disk.root().resolve(RaftStorage.MARKER_FILE));
+
+    DurableState state =
+        new SimulatedStorage(disk.root(), new RaftStorage.Past.Alone()).startingState();
+
+    assertThat(state.snapshot().membership()).isEqualTo(Membership.ofVoters(4));
+  }
+
+  private static MemoryDisk bootstrap(Membership membership) {
+    MemoryDisk disk = new MemoryDisk();
+    var storage = new SimulatedStorage(disk.root(), new RaftStorage.Past.None(membership, 7));
+    storage.persist(
+        new RaftCore(RaftConfig.defaults(1), storage.startingState(), 1).start().persist());
+    disk.killProcess();
+    return disk;
+  }
+
+  private static void shorten(MemoryDisk disk) throws IOException {
+    Path file = disk.root().resolve(JOURNAL);
+    Files.write(file, Arrays.copyOf(Files.readAllBytes(file), 20));
+    disk.flushAll();
+  }
+}

@@ -1,0 +1,195 @@
+package io.milena.metadata.raft.core;
+
+import static io.milena.metadata.raft.RaftStatus.Condition.DIVERGED;
+import static io.milena.metadata.raft.RaftStatus.Condition.NORMAL;
+import static io.milena.metadata.raft.RaftStatus.Condition.RECOVERING;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.Input;
+import io.milena.metadata.raft.LostEntriesException;
+import io.milena.metadata.raft.Membership;
+import io.milena.metadata.raft.MembershipChange;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests old copies of a disk and second histories, including the cases that need an operator. */
+class RejoiningTest {
+  private static final long HISTORY_ID = 7;
+  private static final int A_WHILE = RaftGroup.POLL_TICKS / 2;
+  private static final int A_LONG_TIME = RaftGroup.POLL_TICKS * 4;
+
+  private final RaftGroup group = new RaftGroup();
+  private DurableState asSoleVoter;
+
+  @BeforeEach
+  void growToThreeVoters() {
+    group.restart(1, DurableState.initial(Membership.ofVoters(1), HISTORY_ID));
+    asSoleVoter = group.disk(1).copy();
+    for (int nodeId : List.of(2, 3)) {
+      group.restart(nodeId, DurableState.initial(Membership.EMPTY));
+      group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddLearner(nodeId)));
+      group.run(4);
+      group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddVoter(nodeId)));
+      group.run(4);
+    }
+    commit(1);
+  }
+
+  @Test
+  void majorityRestartsWithoutTheThirdVoterAfterTheTimeout() {
+    stopAll();
+    start(1, 2);
+
+    group.run(A_WHILE);
+    assertThat(group.leaders()).isEmpty();
+    group.run(A_LONG_TIME);
+    assertThat(group.applied(2)).containsExactly(1);
+  }
+
+  @Test
+  void oldCopyIsHarmlessIfTheThirdVoterStartsInTime() {
+    loseSecondCommandOnNodes1And2(group.disk(1).copy());
+
+    group.run(A_WHILE);
+    start(3);
+    group.run(A_LONG_TIME);
+
+    assertAllHave(1, 2);
+  }
+
+  @Test
+  void copyFromBeforeARestartWaitsForTheThirdVoterWithoutLimit() {
+    DurableState copy = group.disk(1).copy();
+    start(1);
+    group.run(A_LONG_TIME);
+    loseSecondCommandOnNodes1And2(copy);
+
+    group.run(A_LONG_TIME);
+    assertThat(group.core(1).condition()).isEqualTo(RECOVERING);
+    assertThat(group.leaders()).isEmpty();
+
+    start(3);
+    group.run(A_LONG_TIME);
+    assertAllHave(1, 2);
+  }
+
+  @Test
+  void lateVoterKeepsCommittedEntriesThatTheOthersLack() {
+    loseSecondCommandOnNodes1And2(group.disk(1).copy());
+    var entries = group.disk(3).entries();
+    group.run(A_LONG_TIME);
+    commit(3);
+
+    start(3);
+    group.run(A_LONG_TIME);
+
+    assertThat(group.core(3).condition()).isEqualTo(DIVERGED);
+    assertThat(group.disk(3).entries()).isEqualTo(entries);
+
+    // The operator keeps the history of node 3.
+    stopAll();
+    group.restart(1, lost());
+    group.restart(2, lost());
+    start(3);
+    group.run(A_LONG_TIME);
+    assertAllHave(1, 2);
+  }
+
+  @Test
+  void oldCopyRecoversFromALeaderThatRemembersItsAcknowledgements() {
+    DurableState copy = group.disk(2).copy();
+    commit(2);
+
+    group.restart(2, copy);
+    group.run(A_LONG_TIME);
+
+    assertAllHave(1, 2);
+  }
+
+  @Test
+  void allVotersCanBeRestoredFromOneBackup() {
+    var backup = List.of(group.disk(1).copy(), group.disk(2).copy(), group.disk(3).copy());
+    start(1, 2, 3);
+    group.run(A_LONG_TIME);
+    commit(2);
+    stopAll();
+
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      group.restart(nodeId, backup.get(nodeId - 1));
+    }
+    group.deliverAll();
+
+    assertThat(group.leaders()).as("without waiting").hasSize(1);
+    group.run(4);
+    assertAllHave(1);
+  }
+
+  @Test
+  void copyFromItsTimeAsSoleVoterStopsWhenAnotherVoterStarts() {
+    stopAll();
+    group.restart(1, asSoleVoter);
+    assertThat(group.core(1).mayServe(HISTORY_ID, group.disk(2).marker().committed())).isFalse();
+
+    start(2);
+
+    assertThatThrownBy(group::deliverAll).isInstanceOf(LostEntriesException.class);
+  }
+
+  @Test
+  void secondBootstrapIsIgnored() {
+    stopAll();
+    group.restart(1, DurableState.initial(Membership.ofVoters(1), HISTORY_ID + 1));
+    group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddLearner(2)));
+    for (int i = 0; i < 20; i++) {
+      group.propose(1, 9);
+    }
+
+    start(2, 3);
+    group.run(A_LONG_TIME);
+
+    assertThat(group.applied(2)).containsExactly(1);
+    assertThat(group.applied(3)).containsExactly(1);
+    assertThat(group.core(1).mayServe(HISTORY_ID, group.core(2).committed())).isFalse();
+  }
+
+  /** Commits a command while node 2 is down, and then starts node 2 and an old copy of node 1. */
+  private void loseSecondCommandOnNodes1And2(DurableState copy) {
+    group.stop(2);
+    group.run(A_LONG_TIME);
+    commit(2);
+    stopAll();
+    group.restart(1, copy);
+    start(2);
+  }
+
+  private static DurableState lost() {
+    DurableState empty = DurableState.initial(Membership.EMPTY);
+    return empty.with(empty.marker().withUnknownRun().recovering());
+  }
+
+  private void commit(int value) {
+    group.propose(group.leaders().getFirst(), value);
+    group.run(4);
+  }
+
+  private void start(int... nodeIds) {
+    for (int nodeId : nodeIds) {
+      group.restart(nodeId, group.disk(nodeId));
+    }
+  }
+
+  private void stopAll() {
+    List.of(1, 2, 3).forEach(group::stop);
+    group.drain();
+  }
+
+  private void assertAllHave(Integer... values) {
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      assertThat(group.applied(nodeId)).as("node %d", nodeId).containsExactly(values);
+      assertThat(group.core(nodeId).condition()).isEqualTo(NORMAL);
+    }
+  }
+}
