@@ -14,9 +14,11 @@ import io.milena.cluster.runtime.AkkaHost;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
 /**
  * Joins a live node to the Akka cluster, using the live nodes in the metadata image as seed nodes.
@@ -30,25 +32,40 @@ public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner
     CHECK
   }
 
+  private static final Duration ISOLATED_CHECK_INTERVAL = Duration.ofMillis(500);
+
   private final Cluster cluster;
   private final int nodeId;
   private final MetadataService metadata;
+  private final BooleanSupplier isIsolated;
   private final AtomicBoolean checkPending = new AtomicBoolean(true);
   private List<Address> requestedSeeds = List.of();
 
-  /** Starts joining in the background, as soon as the image shows this node as live. */
-  public static void start(ActorSystem<?> system, int nodeId, MetadataService metadata) {
+  /**
+   * Starts joining in the background, as soon as the image shows this node as live.
+   *
+   * @param isIsolated whether the image may be stale. The node then waits, because it could form a
+   *     second cluster.
+   */
+  public static void start(
+      ActorSystem<?> system, int nodeId, MetadataService metadata, BooleanSupplier isIsolated) {
     system.systemActorOf(
-        Behaviors.<Command>setup(context -> new ClusterJoiner(context, nodeId, metadata)),
+        Behaviors.<Command>setup(
+            context -> new ClusterJoiner(context, nodeId, metadata, isIsolated)),
         "cluster-joiner",
         Props.empty());
   }
 
-  private ClusterJoiner(ActorContext<Command> context, int nodeId, MetadataService metadata) {
+  private ClusterJoiner(
+      ActorContext<Command> context,
+      int nodeId,
+      MetadataService metadata,
+      BooleanSupplier isIsolated) {
     super(context);
     this.cluster = Cluster.get(context.getSystem());
     this.nodeId = nodeId;
     this.metadata = metadata;
+    this.isIsolated = isIsolated;
     var self = context.getSelf();
     metadata.subscribe((delta, _) -> {
       if (!delta.nodes().isEmpty() && checkPending.compareAndSet(false, true)) {
@@ -63,6 +80,11 @@ public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner
     checkPending.set(false);
     if (!cluster.selfMember().status().equals(MemberStatus.removed())) {
       return Behaviors.stopped();
+    }
+    if (isIsolated.getAsBoolean()) {
+      var _ =
+          getContext().scheduleOnce(ISOLATED_CHECK_INTERVAL, getContext().getSelf(), Command.CHECK);
+      return this;
     }
     List<Address> seeds =
         seeds(metadata.image(), nodeId, cluster.selfMember().address().protocol(), system());

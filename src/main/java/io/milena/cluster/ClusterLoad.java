@@ -11,7 +11,7 @@ import java.util.Set;
 public final class ClusterLoad {
 
   private volatile Map<Integer, Long> bySet = Map.of();
-  private volatile Set<Integer> withLongJobs = Set.of();
+  private volatile Set<Integer> withLongLocks = Set.of();
 
   /** Returns the load by set ID. Idle sets are omitted. */
   public Map<Integer, Long> bySet() {
@@ -31,11 +31,11 @@ public final class ClusterLoad {
    * Returns whether a share group has recently run a long job in a set. Automatic balancing does
    * not move such a set, because a leader change makes the jobs in progress run again.
    */
-  public boolean hasLongJobs(int setId) {
-    return withLongJobs.contains(setId);
+  public boolean hasLongLocks(int setId) {
+    return withLongLocks.contains(setId);
   }
 
-  void setLongJobs(Set<Integer> setIds) {
-    withLongJobs = Set.copyOf(setIds);
+  void setLongLocks(Set<Integer> setIds) {
+    withLongLocks = Set.copyOf(setIds);
   }
 }

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The file in a data directory that stores the last known addresses of the other nodes, so that a
  * restarted node can find them without configuration. It also records whether the node bootstrapped
- * the cluster, which determines how its metadata log begins. A node that bootstrapped a cluster and
- * has never seen another node has no such file.
+ * the cluster, which matters only until its first start has completed. A node that bootstrapped a
+ * cluster and has never seen another node has no such file.
  *
  * @param founder true if the node started as the only voter of a new cluster
  * @param nodes the latest registrations, including this node's
@@ -91,8 +91,18 @@ public record KnownNodes(boolean founder, List<Known> nodes, @Nullable String co
     try {
       return Optional.of(new JsonMapper().readValue(Files.readAllBytes(file), KnownNodes.class));
     } catch (JacksonException e) {
-      throw new IOException(file + " is corrupt: " + e.getOriginalMessage(), e);
+      throw new IOException(
+          file
+              + " is corrupt ("
+              + e.getOriginalMessage()
+              + "): delete it, and start the node with --join HOST:PORT,...",
+          e);
     }
+  }
+
+  /** Returns whether a data directory has the file. */
+  public static boolean exists(Path directory) {
+    return Files.exists(directory.resolve(FILE));
   }
 
   /** Durably replaces the file in a data directory. */

@@ -7,6 +7,7 @@ import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.AbstractOnMessageBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.milena.common.ClusterMessage;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
@@ -53,10 +54,14 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
   /**
    * A node's report on the load of the sets that it leads.
    *
-   * @param withLongJobs see {@link ClusterLoad#hasLongJobs}; null if the node has an older release
+   * @param withLongLocks see {@link ClusterLoad#hasLongLocks}; null if the node has an older
+   *     release
    */
   record LoadReport(
-      int nodeId, long nodeEpoch, Map<Integer, Long> loadBySet, @Nullable Set<Integer> withLongJobs)
+      int nodeId,
+      long nodeEpoch,
+      Map<Integer, Long> loadBySet,
+      @JsonProperty("withLongJobs") @Nullable Set<Integer> withLongLocks)
       implements Command, ClusterMessage {}
 
   private enum Internal implements Command {
@@ -71,7 +76,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
 
   /** A load report and the check at which it was received. */
   private record ReceivedReport(
-      Map<Integer, Long> loadBySet, Set<Integer> withLongJobs, int atCheck) {}
+      Map<Integer, Long> loadBySet, Set<Integer> withLongLocks, int atCheck) {}
 
   private final int nodeId;
   private final MetadataService metadata;
@@ -141,16 +146,16 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
           report.nodeId(),
           new ReceivedReport(
               report.loadBySet(),
-              Objects.requireNonNullElse(report.withLongJobs(), Set.of()),
+              Objects.requireNonNullElse(report.withLongLocks(), Set.of()),
               check));
-      publishLongJobs();
+      publishLongLocks();
     }
   }
 
-  private void publishLongJobs() {
-    load.setLongJobs(
+  private void publishLongLocks() {
+    load.setLongLocks(
         reports.values().stream()
-            .flatMap(report -> report.withLongJobs().stream())
+            .flatMap(report -> report.withLongLocks().stream())
             .collect(Collectors.toSet()));
   }
 
@@ -158,30 +163,30 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
     check++;
     MetadataImage image = metadata.image();
     Map<Integer, Long> own = window.sample(image, replicas.all(), System.nanoTime());
-    Set<Integer> withLongJobs = window.withLongJobs();
-    reports.put(nodeId, new ReceivedReport(own, withLongJobs, check));
+    Set<Integer> withLongLocks = window.withLongLocks();
+    reports.put(nodeId, new ReceivedReport(own, withLongLocks, check));
     reports.values().removeIf(each -> check - each.atCheck() > REPORT_EXPIRY_CHECKS);
     load.update(reports.values().stream().map(ReceivedReport::loadBySet).toList());
-    publishLongJobs();
-    broadcast(image, own, withLongJobs);
+    publishLongLocks();
+    broadcast(image, own, withLongLocks);
     if (!isPlanner(image)) {
       planner = null;
       return;
     }
     if (planner == null) {
-      planner = new LoadBalance(settings.enabled(), load::hasLongJobs);
+      planner = new LoadBalance(settings.enabled(), load::hasLongLocks);
     }
     planner.check(image, load.bySet()).ifPresent(this::submit);
   }
 
-  private void broadcast(MetadataImage image, Map<Integer, Long> own, Set<Integer> withLongJobs) {
+  private void broadcast(MetadataImage image, Map<Integer, Long> own, Set<Integer> withLongLocks) {
     NodeImage self = image.nodes().get(nodeId);
-    boolean isIdle = own.isEmpty() && withLongJobs.isEmpty();
+    boolean isIdle = own.isEmpty() && withLongLocks.isEmpty();
     if (self == null || (isIdle && !hasReportedLoad)) {
       return;
     }
     hasReportedLoad = !isIdle;
-    LoadReport report = new LoadReport(nodeId, self.nodeEpoch(), own, withLongJobs);
+    LoadReport report = new LoadReport(nodeId, self.nodeEpoch(), own, withLongLocks);
     for (NodeImage node : image.nodes().values()) {
       if (node.id() != nodeId && !node.fenced()) {
         resolver

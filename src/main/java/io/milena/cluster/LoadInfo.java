@@ -3,18 +3,9 @@ package io.milena.cluster;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LoadBalance;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * The distribution of load over a cluster's nodes, for display. Load is the CPU time that leaders
@@ -63,63 +54,5 @@ public record LoadInfo(Map<Integer, Long> byNode, List<PlacedSet> placed) {
             .flatMap(topic -> topic.partitions().stream())
             .filter(partition -> partition.replicaSetId() == setId)
             .count();
-  }
-
-  /**
-   * Encodes the CLUSTER_LOAD response, version 0: node count (int32); for each node its ID (int32)
-   * and load (int64); placed set count (int32); for each set its ID, partition count, preferred
-   * leader, placed leader and leader (int32 each), and load (int64).
-   */
-  public byte[] encode() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeInt(byNode.size());
-      for (Map.Entry<Integer, Long> node : new TreeMap<>(byNode).entrySet()) {
-        out.writeInt(node.getKey());
-        out.writeLong(node.getValue());
-      }
-      out.writeInt(placed.size());
-      for (PlacedSet set : placed) {
-        out.writeInt(set.id());
-        out.writeInt(set.partitions());
-        out.writeInt(set.preferredLeader());
-        out.writeInt(set.placedLeader());
-        out.writeInt(set.leader());
-        out.writeLong(set.load());
-      }
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
-    }
-    return bytes.toByteArray();
-  }
-
-  /**
-   * Decodes the output of {@link #encode}.
-   *
-   * @throws IOException if the bytes are malformed
-   */
-  public static LoadInfo decode(ByteBuffer body) throws IOException {
-    byte[] bytes = new byte[body.remaining()];
-    body.get(bytes);
-    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-      Map<Integer, Long> byNode = new TreeMap<>();
-      int nodes = in.readInt();
-      for (int i = 0; i < nodes; i++) {
-        byNode.put(in.readInt(), in.readLong());
-      }
-      List<PlacedSet> placed = new ArrayList<>();
-      int sets = in.readInt();
-      for (int i = 0; i < sets; i++) {
-        placed.add(
-            new PlacedSet(
-                in.readInt(),
-                in.readInt(),
-                in.readInt(),
-                in.readInt(),
-                in.readInt(),
-                in.readLong()));
-      }
-      return new LoadInfo(byNode, placed);
-    }
   }
 }

@@ -27,7 +27,7 @@ final class LoadWindow {
   static final int SETS_MAX = 2_000;
 
   private record Sample(
-      long elapsedNanos, Map<Integer, Long> nanosBySet, Set<Integer> withLongJobs) {}
+      long elapsedNanos, Map<Integer, Long> nanosBySet, Set<Integer> withLongLocks) {}
 
   private final ArrayDeque<Sample> samples = new ArrayDeque<>();
   private long sampledNanos;
@@ -44,21 +44,21 @@ final class LoadWindow {
   Map<Integer, Long> sample(
       MetadataImage image, Collection<? extends Replica> replicas, long nowNanos) {
     Map<Integer, Long> nanosBySet = new HashMap<>();
-    Set<Integer> withLongJobs = new HashSet<>();
+    Set<Integer> withLongLocks = new HashSet<>();
     for (Replica replica : replicas) {
       long nanos = replica.served().takeNanos();
-      boolean hasLongJob = replica.served().takeLongJob();
-      TopicImage topic = nanos == 0 && !hasLongJob ? null : image.topic(replica.topicId());
+      boolean hasLongLock = replica.served().takeLongLock();
+      TopicImage topic = nanos == 0 && !hasLongLock ? null : image.topic(replica.topicId());
       int partition = replica.partition().partition();
       if (topic != null && partition < topic.partitions().size()) {
         int setId = topic.partitions().get(partition).replicaSetId();
         nanosBySet.merge(setId, nanos, Long::sum);
-        if (hasLongJob) {
-          withLongJobs.add(setId);
+        if (hasLongLock) {
+          withLongLocks.add(setId);
         }
       }
     }
-    samples.addLast(new Sample(Math.max(1, nowNanos - sampledNanos), nanosBySet, withLongJobs));
+    samples.addLast(new Sample(Math.max(1, nowNanos - sampledNanos), nanosBySet, withLongLocks));
     sampledNanos = nowNanos;
     if (samples.size() > SAMPLES_MAX) {
       samples.removeFirst();
@@ -67,9 +67,9 @@ final class LoadWindow {
   }
 
   /** Returns the sets in which a share group has run a long job during the window. */
-  Set<Integer> withLongJobs() {
+  Set<Integer> withLongLocks() {
     return samples.stream()
-        .flatMap(sample -> sample.withLongJobs().stream())
+        .flatMap(sample -> sample.withLongLocks().stream())
         .distinct()
         .limit(SETS_MAX)
         .collect(Collectors.toSet());

@@ -2,8 +2,9 @@ package io.milena.cluster;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
-import akka.actor.typed.Props;
+import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.AskPattern;
+import akka.japi.function.Function;
 import io.milena.cluster.runtime.AkkaHost;
 import io.milena.common.Clock;
 import io.milena.metadata.actor.LeaderContact;
@@ -11,8 +12,12 @@ import io.milena.metadata.actor.MetadataClient;
 import io.milena.metadata.actor.MetadataPublisher;
 import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.actor.MetadataQuorumSettings;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
+import io.milena.metadata.membership.MembershipEvents;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.RaftStatus;
 import java.time.Duration;
@@ -20,6 +25,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** The handle through which a node's components use its metadata quorum member. */
 public final class MetadataMember {
@@ -40,22 +47,28 @@ public final class MetadataMember {
   private final MetadataService service;
   private final LeaderContact contact;
   private final RemotePeers peers;
+  private final MetadataPublisher publisher;
+  private final MembershipEvents events;
 
   private MetadataMember(
       ActorSystem<?> system,
       ActorRef<MetadataQuorum.Command> group,
       MetadataService service,
       LeaderContact contact,
-      RemotePeers peers) {
+      RemotePeers peers,
+      MetadataPublisher publisher,
+      MembershipEvents events) {
     this.system = system;
     this.group = group;
     this.service = service;
     this.contact = contact;
     this.peers = peers;
+    this.publisher = publisher;
+    this.events = events;
   }
 
   /**
-   * Starts the member.
+   * Starts the member. It reaches other nodes after the first call of {@link #connect}.
    *
    * @param known the addresses of the other nodes, from this node's previous run or from the nodes
    *     that it is joining
@@ -69,21 +82,55 @@ public final class MetadataMember {
     MetadataPublisher publisher = new MetadataPublisher();
     LeaderContact contact = new LeaderContact(Clock.system());
     int nodeId = settings.raft().nodeId();
-    RemotePeers peers = new RemotePeers(system, nodeId, publisher::image, known);
+    RemotePeers peers = new RemotePeers(nodeId, publisher::image, known);
     ActorRef<MetadataQuorum.Command> group =
         system.systemActorOf(
             MetadataQuorum.create(settings, publisher, contact, peers),
-            name(nodeId),
-            Props.empty());
+            "metadata",
+            DispatcherSelector.fromConfig("milena.metadata-dispatcher"));
     return new MetadataMember(
         system,
         group,
         new MetadataClient(system, group, publisher, commandTimeout),
         contact,
-        peers);
+        peers,
+        publisher,
+        settings.events());
   }
 
-  private static String name(int nodeId) {
+  /**
+   * Exchanges messages with other nodes through an actor system with remoting, in place of any
+   * previous one.
+   *
+   * @return the metadata service for the actors of that system, whose subscriptions end with it
+   */
+  public MetadataService connect(ActorSystem<?> remoting) {
+    peers.connect(remoting, group);
+    return new MetadataService() {
+      @Override
+      public MetadataImage image() {
+        return service.image();
+      }
+
+      @Override
+      public <R extends MetadataReply> CompletionStage<R> submit(MetadataCommand<R> command) {
+        return service.submit(command);
+      }
+
+      @Override
+      public void subscribe(MetadataListener listener) {
+        service.subscribe(listener);
+        var _ = remoting.getWhenTerminated().thenRun(() -> publisher.unsubscribe(listener));
+      }
+    };
+  }
+
+  /** Returns the counts of fencings and elections. */
+  public MembershipEvents events() {
+    return events;
+  }
+
+  static String name(int nodeId) {
     return "metadata-" + nodeId;
   }
 
@@ -139,11 +186,27 @@ public final class MetadataMember {
 
   /** Returns the leader's view of the quorum, or this member's if no leader is known. */
   public CompletionStage<MetadataQuorum.LeaderStatus> leaderStatus() {
-    return AskPattern.<MetadataQuorum.Command, MetadataQuorum.LeaderStatus>ask(
-        group,
+    // The leader can respond only to a request that originates in the system with remoting.
+    return ask(
+        peers.relay().orElse(group),
         replyTo -> new MetadataQuorum.GetLeaderStatus(replyTo, STATUS_HOPS_MAX),
-        STATUS_TIMEOUT,
-        system.scheduler());
+        system);
+  }
+
+  /**
+   * Sends a request to an actor whose system may terminate. Akka schedules the timeout in that
+   * system, so it then throws an exception or never completes the request.
+   */
+  static <T, R> CompletionStage<R> ask(
+      ActorRef<T> target, Function<ActorRef<R>, T> request, ActorSystem<?> system) {
+    try {
+      return AskPattern.ask(target, request, STATUS_TIMEOUT, system.scheduler())
+          .toCompletableFuture()
+          .copy()
+          .orTimeout(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (IllegalStateException terminated) {
+      return CompletableFuture.failedStage(new TimeoutException("the node is reconnecting"));
+    }
   }
 
   /**

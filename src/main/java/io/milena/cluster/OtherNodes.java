@@ -47,6 +47,13 @@ public final class OtherNodes implements MetadataListener {
 
   @Override
   public void onImage(MetadataDelta delta, MetadataImage image) {
+    for (int nodeId : delta.nodes()) {
+      NodeImage node = image.nodes().get(nodeId);
+      if (node != null && node.fenced()) {
+        // A node that is unfenced later was only refusing connections.
+        departed.remove(nodeId, node.nodeEpoch());
+      }
+    }
     if (!delta.nodes().isEmpty()) {
       check(image);
     }

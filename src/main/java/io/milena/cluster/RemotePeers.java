@@ -3,6 +3,10 @@ package io.milena.cluster;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorRefResolver;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Behaviors;
 import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.actor.Peers;
 import io.milena.metadata.command.MetadataCommand;
@@ -15,16 +19,21 @@ import io.milena.metadata.raft.Message;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link Peers} over Akka remoting. Each member is a system actor at its node's
- * registered address, or at its last known address until this node has an image. The actor's name
- * contains the node ID, so messages never reach a different node that has taken over the address.
- * Large messages use a separate connection, so that they do not delay heartbeats.
+ * Implements {@link Peers} over Akka remoting. The quorum member runs in the node's local actor
+ * system, and is represented by a relay actor in the system that has remoting. That system can
+ * therefore be replaced while the member keeps running.
+ *
+ * <p>Each relay is a system actor at its node's registered address, or at its last known address
+ * until this node has an image. The actor's name contains the node ID, so messages never reach a
+ * different node that has taken over the address. Large messages use a separate connection, so that
+ * they do not delay heartbeats.
  */
 public final class RemotePeers implements Peers {
 
@@ -34,49 +43,122 @@ public final class RemotePeers implements Peers {
    */
   private static final int LARGE_BYTES = 64 * 1024;
 
+  /** The child of the relay that receives large messages (see milena-akka.conf). */
+  private static final String BULK = "bulk";
+
+  /** The thread that has decoded a message also relays it. */
+  private static final Props RELAY_DISPATCHER =
+      DispatcherSelector.fromConfig("akka.remote.default-remote-dispatcher");
+
+  /** An actor system with remoting, this node's relays in it, and its references to other nodes. */
+  private record Connection(
+      ActorSystem<?> system,
+      ActorRef<MetadataQuorum.Command> relay,
+      ActorRef<MetadataQuorum.LeaderStatus> pollRelay,
+      Map<Integer, Member> members) {}
+
   /** The actor references of a node's member at one address. */
   private record Member(
       ClusterAddress address,
       ActorRef<MetadataQuorum.Command> small,
       ActorRef<MetadataQuorum.Command> large) {}
 
-  private final ActorSystem<?> system;
+  private final int self;
   private final Supplier<MetadataImage> image;
   private final Map<Integer, ClusterInfo.Member> known = new ConcurrentHashMap<>();
-  private final Map<Integer, Member> members = new ConcurrentHashMap<>();
+  private volatile @Nullable Connection connection;
+
+  /** The local actor that receives the responses of nodes of release 0.2.0 to Raft's polls. */
+  private volatile @Nullable ActorRef<MetadataQuorum.LeaderStatus> pollReceiver;
 
   /**
-   * Creates the transport.
+   * Creates the transport, which drops all messages until it is {@linkplain #connect connected}.
    *
    * @param image supplies this node's latest image
    * @param known the last known addresses of the nodes
    */
-  public RemotePeers(
-      ActorSystem<?> system,
-      int self,
-      Supplier<MetadataImage> image,
-      List<ClusterInfo.Member> known) {
-    this.system = system;
+  public RemotePeers(int self, Supplier<MetadataImage> image, List<ClusterInfo.Member> known) {
+    this.self = self;
     this.image = image;
     known.stream()
         .filter(node -> node.nodeId() != self)
         .forEach(node -> this.known.put(node.nodeId(), node));
   }
 
+  /**
+   * Sends and receives through an actor system from now on, in place of any previous one.
+   *
+   * @param member the local quorum member, which receives the messages from other nodes
+   */
+  void connect(ActorSystem<?> system, ActorRef<MetadataQuorum.Command> member) {
+    Behavior<MetadataQuorum.Command> forward =
+        Behaviors.receiveMessage(message -> {
+          member.tell(message);
+          return Behaviors.same();
+        });
+    Behavior<MetadataQuorum.Command> relay =
+        Behaviors.setup(context -> {
+          context.spawn(forward, BULK, RELAY_DISPATCHER);
+          return forward;
+        });
+    Behavior<MetadataQuorum.LeaderStatus> pollRelay =
+        Behaviors.receiveMessage(status -> {
+          Optional.ofNullable(pollReceiver).ifPresent(receiver -> receiver.tell(status));
+          return Behaviors.same();
+        });
+    connection =
+        new Connection(
+            system,
+            system.systemActorOf(relay, MetadataMember.name(self), RELAY_DISPATCHER),
+            system.systemActorOf(pollRelay, "polls-" + self, RELAY_DISPATCHER),
+            new ConcurrentHashMap<>());
+    // Akka sends nothing to the address of a removed member until it receives a message from a new
+    // system there. A learner requests no votes, so the leader would otherwise never reach it.
+    Stream.concat(known.keySet().stream(), image.get().nodes().keySet().stream())
+        .filter(node -> node != self)
+        .distinct()
+        .forEach(node -> send(node, new MetadataQuorum.GetLeaderStatus(system.ignoreRef(), 0)));
+  }
+
+  /** Returns the actor through which other nodes reach the local member, if there is one yet. */
+  Optional<ActorRef<MetadataQuorum.Command>> relay() {
+    return Optional.ofNullable(connection).map(Connection::relay);
+  }
+
   @Override
   public void send(int nodeId, MetadataQuorum.Remote message) {
+    Connection via = connection;
     ClusterAddress address = address(nodeId);
-    if (address == null) {
+    if (via == null || address == null) {
       return;
     }
     Member member =
-        members.compute(
-            nodeId,
-            (_, present) ->
-                present != null && present.address().equals(address)
-                    ? present
-                    : member(nodeId, address));
-    (isLarge(message) ? member.large() : member.small()).tell(message);
+        via.members()
+            .compute(
+                nodeId,
+                (_, present) ->
+                    present != null && present.address().equals(address)
+                        ? present
+                        : member(via.system(), nodeId, address));
+    (isLarge(message) ? member.large() : member.small()).tell(withRelayAsSender(message, via));
+  }
+
+  /** Other nodes cannot respond to an actor of the local system. */
+  private MetadataQuorum.Remote withRelayAsSender(MetadataQuorum.Remote message, Connection via) {
+    return switch (message) {
+      case MetadataQuorum.Forward forward when forward.from().path().address().hasLocalScope() ->
+          new MetadataQuorum.Forward(
+              via.relay(),
+              forward.requestId(),
+              forward.command(),
+              forward.hops(),
+              forward.origin());
+      case MetadataQuorum.GetLeaderStatus request when request.poll() != null -> {
+        pollReceiver = request.replyTo();
+        yield new MetadataQuorum.GetLeaderStatus(via.pollRelay(), request.hops(), request.poll());
+      }
+      default -> message;
+    };
   }
 
   @Override
@@ -111,18 +193,18 @@ public final class RemotePeers implements Peers {
         : before.address();
   }
 
-  private Member member(int nodeId, ClusterAddress address) {
+  private static Member member(ActorSystem<?> system, int nodeId, ClusterAddress address) {
     String path = MetadataMember.path(system, nodeId, address);
     ActorRefResolver resolver = ActorRefResolver.get(system);
     return new Member(
-        address, resolver.resolveActorRef(path), resolver.resolveActorRef(path + "/bulk"));
+        address, resolver.resolveActorRef(path), resolver.resolveActorRef(path + "/" + BULK));
   }
 
   private static boolean isLarge(MetadataQuorum.Remote message) {
     return switch (message) {
-      case MetadataQuorum.Receive(_, Message.AppendRequest append) ->
+      case MetadataQuorum.Receive(_, _, Message.AppendRequest append) ->
           sizeBytes(append.entries()) >= LARGE_BYTES;
-      case MetadataQuorum.Receive(_, Message.SnapshotChunk _) -> true;
+      case MetadataQuorum.Receive(_, _, Message.SnapshotChunk _) -> true;
       case MetadataQuorum.Receive _ -> false;
       case MetadataQuorum.Forward forward -> isLarge(forward.command());
       case MetadataQuorum.ForwardResponse response -> isLarge(response.outcome());

@@ -3,15 +3,13 @@ package io.milena.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.cluster.ClusterInfo.Standing;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,35 +21,27 @@ class ClusterInfoTest {
           new Uuid(4, -5),
           12,
           List.of(
-              new ClusterInfo.Member(1, 7, new ClusterAddress("one.example", 19092)),
-              new ClusterInfo.Member(40, 9, new ClusterAddress("127.0.0.1", 1))),
-          Set.of(40),
+              new ClusterInfo.Registration(
+                  new ClusterInfo.Member(1, 7, new ClusterAddress("one.example", 19092)), false),
+              new ClusterInfo.Registration(
+                  new ClusterInfo.Member(40, 9, new ClusterAddress("127.0.0.1", 1)), true)),
           "");
 
   @Test
-  void responseRoundTrips() throws Exception {
-    assertThat(ClusterInfo.decode(ByteBuffer.wrap(CLUSTER.encode()))).isEqualTo(CLUSTER);
-  }
-
-  @Test
-  void rejectsTruncatedResponse() {
-    byte[] bytes = CLUSTER.encode();
-    for (int length = 0; length < bytes.length; length++) {
-      ByteBuffer truncated = ByteBuffer.wrap(Arrays.copyOf(bytes, length));
-      assertThatThrownBy(() -> ClusterInfo.decode(truncated)).isInstanceOf(IOException.class);
-    }
-  }
-
-  @Test
-  void fencedOrUnregisteredNodeIsConsideredFailed() {
-    ClusterInfo known = new ClusterInfo(CLUSTER.clusterId(), 11, List.of(), Set.of(), "");
-    assertThat(CLUSTER.evictionReason(1, 7, known)).isEmpty();
-    assertThat(CLUSTER.evictionReason(1, 6, known)).isPresent();
-    assertThat(CLUSTER.evictionReason(2, 7, known)).isPresent();
-    assertThat(CLUSTER.evictionReason(40, 9, known)).isPresent();
-    assertThat(CLUSTER.evictionReason(40, 9, CLUSTER)).as("it has seen that itself").isEmpty();
-    ClusterInfo another = new ClusterInfo(new Uuid(1, 1), 11, List.of(), Set.of(), "");
-    assertThat(CLUSTER.evictionReason(2, 7, another)).as("of another cluster").isEmpty();
+  void reportsTheStandingOfARegistration() {
+    ClusterInfo known = new ClusterInfo(CLUSTER.clusterId(), 11, List.of(), "");
+    assertThat(CLUSTER.standing(1, 7, known)).isEqualTo(Standing.LIVE);
+    assertThat(CLUSTER.standing(1, 6, known)).isEqualTo(Standing.UNREGISTERED);
+    assertThat(CLUSTER.standing(2, 7, known)).isEqualTo(Standing.UNREGISTERED);
+    assertThat(CLUSTER.standing(40, 9, known)).isEqualTo(Standing.FENCED);
+    assertThat(CLUSTER.standing(40, 9, CLUSTER)).isEqualTo(Standing.FENCED);
+    ClusterInfo newer =
+        new ClusterInfo(CLUSTER.clusterId(), CLUSTER.imageIndex() + 1, List.of(), "");
+    assertThat(CLUSTER.standing(40, 9, newer)).isEqualTo(Standing.UNKNOWN);
+    ClusterInfo another = new ClusterInfo(new Uuid(1, 1), 11, List.of(), "");
+    assertThat(CLUSTER.standing(2, 7, another))
+        .as("of another cluster")
+        .isEqualTo(Standing.UNKNOWN);
   }
 
   @Test

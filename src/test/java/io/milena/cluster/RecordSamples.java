@@ -8,6 +8,7 @@ import java.lang.reflect.TypeVariable;
 import java.lang.reflect.WildcardType;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,9 @@ final class RecordSamples {
 
   /** Sample instances of classes that are not records. */
   private final Map<Class<?>, Object> given;
+
+  /** The records that are being created, outermost first. */
+  private final List<Class<?>> enclosing = new ArrayList<>();
 
   private int next = 1;
 
@@ -71,10 +75,12 @@ final class RecordSamples {
 
   private Object record(Class<?> type, Object key) {
     RecordComponent[] components = type.getRecordComponents();
+    enclosing.add(type);
     Object[] values =
         Arrays.stream(components)
             .map(component -> value(component.getGenericType(), key))
             .toArray();
+    enclosing.removeLast();
     try {
       Class<?>[] types =
           Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
@@ -161,7 +167,8 @@ final class RecordSamples {
       return all(type).getFirst();
     }
     if (type.isRecord()) {
-      return record(type, key);
+      // A record with a component of its own type is nested once.
+      return Collections.frequency(enclosing, type) > 1 ? null : record(type, key);
     }
     throw new AssertionError("no sample of " + type + ": add it to RecordSamples");
   }

@@ -2,7 +2,10 @@ package io.milena.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import akka.actor.DeadLetter;
+import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.eventstream.EventStream;
 import akka.actor.typed.javadsl.Behaviors;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -11,6 +14,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.actor.MetadataQuorumSettings;
+import io.milena.metadata.actor.TestStorage;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.raft.LogPosition;
@@ -24,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +43,9 @@ import org.slf4j.LoggerFactory;
 class RemotePeersTest {
 
   private static final Message NEWER_LEADER = new Message.Heartbeat(99, 0, 0, 0);
+
+  /** Each transport needs a relay with its own name. */
+  private static final AtomicInteger SENDER_IDS = new AtomicInteger(100);
 
   @TempDir Path directory;
 
@@ -59,6 +67,8 @@ class RemotePeersTest {
             Map.of(
                 "akka.cluster.roles",
                 new MemberIdentity(nodeId, Uuid.randomUuid()).roles(),
+                "akka.remote.artery.advanced.compression.actor-refs.advertisement-interval",
+                "20ms",
                 "milena.journal.dir",
                 directory.resolve("node-" + nodeId).toString()));
     ActorSystem<Void> system =
@@ -76,9 +86,11 @@ class RemotePeersTest {
     MetadataMember member =
         MetadataMember.start(
             system,
-            MetadataQuorumSettings.ofSoleVoter(1, Map.of(), 1),
+            MetadataQuorumSettings.ofSoleVoter(
+                1, TestStorage.of(Membership.ofVoters(1)), Map.of(), 1),
             List.of(),
             Duration.ofSeconds(30));
+    var _ = member.connect(system);
     Await.until(() -> status(member).role() == RaftStatus.RoleName.LEADER, "it leads");
     return member;
   }
@@ -89,11 +101,13 @@ class RemotePeersTest {
 
   /** Returns peers that send to the target as if it were the previous node at that address. */
   private static RemotePeers peers(ActorSystem<Void> from, int nodeId, ActorSystem<Void> to) {
-    return new RemotePeers(
-        from,
-        2,
-        () -> MetadataImage.EMPTY,
-        List.of(new ClusterInfo.Member(nodeId, 1, address(to))));
+    RemotePeers peers =
+        new RemotePeers(
+            SENDER_IDS.incrementAndGet(),
+            () -> MetadataImage.EMPTY,
+            List.of(new ClusterInfo.Member(nodeId, 1, address(to))));
+    peers.connect(from, from.ignoreRef());
+    return peers;
   }
 
   private static ClusterAddress address(ActorSystem<Void> system) {
@@ -169,6 +183,38 @@ class RemotePeersTest {
         },
         "a message addressed to this node arrives");
     assertThat(status(member).epoch()).isEqualTo(5);
+  }
+
+  /**
+   * Artery advertises the most frequent recipients for compression, even one that it resolved
+   * before the actor existed. The sender then addresses that dead reference for good.
+   */
+  @Test
+  void memberThatStartsAfterItsFirstMessagesKeepsReceiving() throws Exception {
+    ActorSystem<Void> system = system(new Uuid(1, 1), 1);
+    RemotePeers peers = peers(system(new Uuid(1, 1), 2), 1, system);
+    TestProbe<DeadLetter> dropped = TestProbe.create(system);
+    system.eventStream().tell(new EventStream.Subscribe<>(DeadLetter.class, dropped.ref()));
+    AtomicInteger epoch = new AtomicInteger(1);
+    Runnable send =
+        () ->
+            peers.send(
+                1,
+                new MetadataQuorum.Receive(
+                    2, new Message.Heartbeat(epoch.incrementAndGet(), 0, 0, 0)));
+    // These round trips outlast several advertisements.
+    for (int i = 0; i < 300; i++) {
+      send.run();
+      var _ = dropped.receiveMessage(Duration.ofSeconds(30));
+    }
+
+    MetadataMember member = leader(system);
+    Await.until(
+        () -> {
+          send.run();
+          return status(member).epoch() > 300;
+        },
+        "a message arrives");
   }
 
   @Test

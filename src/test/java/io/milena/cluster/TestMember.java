@@ -50,6 +50,8 @@ final class TestMember implements AutoCloseable {
                 identity.roles(),
                 "milena.journal.dir",
                 journal.toString(),
+                "akka.cluster.down-fenced-after",
+                "1s",
                 "akka.cluster.sharding.rebalance-interval",
                 "300ms"));
     system =

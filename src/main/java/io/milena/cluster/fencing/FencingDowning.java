@@ -1,6 +1,7 @@
 package io.milena.cluster.fencing;
 
 import akka.actor.typed.Behavior;
+import akka.actor.typed.eventstream.EventStream;
 import akka.actor.typed.javadsl.AbstractOnMessageBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Adapter;
@@ -16,6 +17,7 @@ import akka.cluster.typed.Subscribe;
 import io.milena.cluster.ClusterMetadata;
 import io.milena.cluster.MemberIdentity;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,13 +36,14 @@ import org.slf4j.LoggerFactory;
  * is idempotent.
  *
  * <p>The actor runs a check when the metadata or a member's reachability changes, and accelerates
- * Akka's membership protocol while members join or leave. It runs no timer otherwise.
+ * Akka's membership protocol while members join or leave. Its only other timer runs while a member
+ * is fenced.
  */
 final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Command> {
 
   private static final Logger LOG = LoggerFactory.getLogger(FencingDowning.class);
 
-  sealed interface Command {}
+  sealed interface Command permits Provided, Check, ProcessExited {}
 
   private record Provided(MetadataService metadata) implements Command {}
 
@@ -61,6 +64,9 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
 
   private static final Duration ROUND_INTERVAL = Duration.ofMillis(50);
   private static final int ROUNDS_MAX = 100;
+
+  /** The interval between checks while a member is fenced. */
+  private static final Duration FENCED_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   /**
    * The minimum number of rounds after an event, because the readable cluster state lags the event.
@@ -86,9 +92,11 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
     return Behaviors.setup(context -> {
       Cluster cluster = Cluster.get(context.getSystem());
       Optional<MemberIdentity> self = MemberIdentity.of(cluster.selfMember().getRoles());
+      long delayNanos = RemovalDetector.delay(context.getSystem()).toNanos();
       return self.<Behavior<Command>>map(identity ->
               Behaviors.withTimers(timers ->
-                  new FencingDowning(context, timers, cluster, new FencedMembers(identity))))
+                  new FencingDowning(
+                      context, timers, cluster, new FencedMembers(identity, delayNanos))))
           .orElseGet(() -> withoutIdentity(cluster));
     });
   }
@@ -124,6 +132,10 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
                 context.messageAdapter(ClusterEvent.MemberEvent.class, _ -> Check.MOVED),
                 ClusterEvent.MemberEvent.class));
     var self = context.getSelf();
+    context
+        .getSystem()
+        .eventStream()
+        .tell(new EventStream.Subscribe<>(ProcessExited.class, self.narrow()));
     var _ =
         ClusterMetadata.get(context.getSystem())
             .whenProvided()
@@ -135,6 +147,10 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
     switch (command) {
       case Provided(MetadataService service) -> onProvided(service);
       case Check.INSTANCE -> onCheck();
+      case ProcessExited(long nodeEpoch) -> {
+        rules.noteExit(nodeEpoch);
+        onCheck();
+      }
       case Check.MOVED -> accelerate();
       case Check.EXPEDITE -> runAcceleratedRound();
     }
@@ -148,7 +164,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
       for (int nodeId : delta.nodes()) {
         NodeImage node = image.nodes().get(nodeId);
         if (node != null) {
-          rules.note(node);
+          rules.note(node, System.nanoTime());
         }
       }
       if (!delta.nodes().isEmpty() && checkPending.compareAndSet(false, true)) {
@@ -170,7 +186,11 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
           .ifPresent(identity ->
               seen.add(new FencedMembers.Seen(identity, !state.getUnreachable().contains(member))));
     }
-    Set<MemberIdentity> down = rules.toDown(metadata::image, seen);
+    Set<MemberIdentity> down = rules.toDown(metadata::image, seen, System.nanoTime());
+    MetadataImage image = metadata.image();
+    if (seen.stream().anyMatch(member -> !image.canLead(member.identity().nodeId()))) {
+      timers.startSingleTimer(Check.INSTANCE, FENCED_CHECK_INTERVAL);
+    }
     logged.retainAll(down);
     for (Member member : state.getMembers()) {
       MemberIdentity.of(member.getRoles())
@@ -178,7 +198,8 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
           .ifPresent(identity -> {
             if (logged.add(identity)) {
               LOG.info(
-                  "Node {} at {} was fenced by the metadata quorum: removing it from the cluster",
+                  "Node {} at {} has exited or has been fenced for too long: removing it from the"
+                      + " Akka cluster",
                   identity.nodeId(),
                   member.address());
             }

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects immediately when the process of another node exits. It holds an idle connection to the
- * Kafka listener of every other live node. If that connection breaks and a new one is refused, the
- * process has certainly exited. Other connection failures prove nothing, and are left to the quorum
- * leader's heartbeat timeout.
+ * Kafka listener of every other node that has been live. If that connection breaks and a new one is
+ * refused, the process has certainly exited. Other connection failures prove nothing, and are left
+ * to the quorum leader's heartbeat timeout.
  *
  * <p>Each monitored node has one virtual thread, which blocks in a socket read.
  */
@@ -85,26 +85,26 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
   @Override
   public synchronized void onImage(MetadataDelta delta, MetadataImage image) {
     for (int nodeId : delta.nodes()) {
-      NodeImage node = liveOther(image, nodeId);
+      NodeImage node = nodeId == self || closed ? null : image.nodes().get(nodeId);
       Watched before = watched.get(nodeId);
-      if (before != null && node != null && before.nodeEpoch == node.nodeEpoch()) {
+      // A node that hangs is fenced first, and may be killed later. A node that is live again after
+      // a reported exit was only refusing connections.
+      if (before != null
+          && node != null
+          && before.nodeEpoch == node.nodeEpoch()
+          && (node.fenced() || !before.ended)) {
         continue;
       }
       if (before != null) {
         watched.remove(nodeId);
         before.end();
       }
-      if (node != null) {
+      if (node != null && !node.fenced()) {
         Watched started = new Watched(node);
         watched.put(nodeId, started);
         Thread.ofVirtual().name("milena-crash-detector-" + nodeId).start(started::run);
       }
     }
-  }
-
-  private @Nullable NodeImage liveOther(MetadataImage image, int nodeId) {
-    NodeImage node = image.nodes().get(nodeId);
-    return node == null || node.fenced() || nodeId == self || closed ? null : node;
   }
 
   @Override
@@ -153,6 +153,7 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
           idle.awaitClose(socket, node, HANDSHAKE_TIMEOUT_MS);
         } catch (ConnectException failure) {
           if (wasConnected && isRefused(failure) && !ended) {
+            ended = true;
             listener.onExit(nodeId, nodeEpoch);
             return;
           }

@@ -3,7 +3,8 @@ package io.milena.metadata.membership;
 import io.milena.metadata.command.MetadataCommand.FenceNode;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
-import io.milena.metadata.placement.NodeUptimeTracker;
+import io.milena.metadata.raft.Message;
+import io.milena.metadata.raft.core.RaftCore;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,14 +13,19 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Determines which nodes the quorum leader fences. A node whose process is known to have exited is
- * fenced immediately, and a node that misses heartbeats is fenced after a timeout. Every quorum
- * member tracks heartbeats, so that a new leader knows how long the previous leader has been
- * unresponsive. This class is not thread-safe.
+ * Determines which nodes the quorum leader fences, and whether this node still follows the metadata
+ * log. A node whose process is known to have exited is fenced immediately. Any other node is fenced
+ * when it has made no progress for the session timeout. This class is not thread-safe.
+ *
+ * <p>A node <em>makes progress</em> when it responds to the current leader, and either has all
+ * committed entries or has stored more than before. Other traffic does not count, because a node
+ * that can send but not receive still requests votes, and a node that receives no entries may still
+ * respond to heartbeats. Every member tracks the progress of the leader, so that a new leader knows
+ * how long its predecessor has been unresponsive.
  *
  * <p>Time advances only through {@link #advanceClock}, and covers only periods in which this node
  * was running. A node that was paused or blocked on its disk therefore does not fence others for
- * the heartbeats that it could not receive.
+ * the responses that it could not receive.
  */
 public final class NodeLiveness {
 
@@ -30,65 +36,50 @@ public final class NodeLiveness {
   private static final long REPEAT_NANOS = 1_000_000_000;
 
   /**
-   * The grace period after a node starts. The process is still loading classes and may send
-   * heartbeats irregularly on a busy machine. Fencing it would force it to start over, and could
-   * leave partitions with too few replicas during a rolling restart.
-   */
-  private static final long STARTUP_GRACE_NANOS = 5_000_000_000L;
-
-  /**
-   * A node with other activity within this window is considered slow rather than failed. A node
-   * that no longer receives anything still responds to earlier requests up to half a second later.
-   * That delay plus this window must fit within the heartbeat timeout, or such a node would be
-   * fenced later than it would be without this rule.
-   */
-  private static final long RECENT_ACTIVITY_NANOS = 500_000_000;
-
-  /**
-   * The factor by which the heartbeat timeout is extended for a recently started or active node.
-   * The extension is bounded, because a process may keep replicating while it no longer handles
-   * metadata.
-   */
-  private static final int GRACE_TIMEOUT_FACTOR = 3;
-
-  private static final int NO_NODE = -1;
-  private static final long NEVER = -1;
-
-  /**
    * A decision to fence a node.
    *
    * @param reason a human-readable phrase that completes "node 2 ..."
+   * @param isNewTimeout whether the node's session has just expired, as opposed to an exit or a
+   *     retry
    */
-  public record FenceDecision(FenceNode command, String reason) {}
+  public record FenceDecision(FenceNode command, String reason, boolean isNewTimeout) {}
+
+  /** How much of the log, and of a snapshot in transfer, a follower has acknowledged. */
+  private record Stored(long matchIndex, long snapshotBytes) {}
 
   private final int self;
-  private final long heartbeatTimeoutNanos;
+  private final long sessionTimeoutNanos;
+  private final long tickNanos;
 
-  private final Map<Integer, Long> lastHeartbeatNanos = new HashMap<>();
-  private final Map<Integer, Long> lastActivityNanos = new HashMap<>();
+  private final Map<Integer, Long> lastProgressNanos = new HashMap<>();
+  private final Map<Integer, Long> lastResponseNanos = new HashMap<>();
+  private final Map<Integer, Stored> stored = new HashMap<>();
   private final Map<Integer, Long> exitedEpochs = new HashMap<>();
-
-  /** The uptime of the unfenced nodes. */
-  private final NodeUptimeTracker uptimes = new NodeUptimeTracker();
 
   /** The time of the last fence command for each node epoch. */
   private final Map<Long, Long> fenceRequestedNanos = new HashMap<>();
 
-  private long firstImageNanos = NEVER;
-  private int lastLeader = NO_NODE;
-  private long leadsSinceNanos;
+  /** The highest index that the leader of {@link #announcedEpoch} is known to have. */
+  private long announcedIndex;
+
+  private int announcedEpoch;
+
+  /** This node's commit index after the previous request from a leader. */
+  private long ownCommitIndex;
+
   private long nowNanos;
 
   /**
    * Creates a tracker.
    *
    * @param self the ID of this node, which never fences itself
-   * @param heartbeatTimeoutNanos the heartbeat timeout, measured on this object's clock; 0 disables
-   *     it
+   * @param sessionTimeoutNanos the session timeout, measured on this object's clock; 0 disables it
+   * @param tickNanos the duration of a Raft tick
    */
-  public NodeLiveness(int self, long heartbeatTimeoutNanos) {
+  public NodeLiveness(int self, long sessionTimeoutNanos, long tickNanos) {
     this.self = self;
-    this.heartbeatTimeoutNanos = heartbeatTimeoutNanos;
+    this.sessionTimeoutNanos = sessionTimeoutNanos;
+    this.tickNanos = tickNanos;
   }
 
   /** Advances the clock by a period in which this node was running. */
@@ -97,35 +88,74 @@ public final class NodeLiveness {
   }
 
   /**
-   * Records which incarnations have started. Every member does so, because any of them may become
-   * the leader. Nodes in the first non-empty image started at an unknown time before this process,
-   * and get no grace period.
+   * Records a Raft message.
+   *
+   * @param raft this node's member, which has already processed the message
+   * @return whether the message shows that this node follows the leader: it has committed more
+   *     entries than before, or all that the leader is known to have and has seen it store
    */
-  public void observe(MetadataImage image) {
-    if (firstImageNanos == NEVER && !image.nodes().isEmpty()) {
-      firstImageNanos = nowNanos;
+  public boolean onMessage(int from, Message message, RaftCore raft) {
+    if (message.epoch() != raft.epoch()) {
+      return false;
     }
-    uptimes.observe(image, node -> !node.fenced(), nowNanos);
+    if (raft.isLeader()) {
+      onMessageToLeader(from, message, raft);
+      return false;
+    }
+    return from == raft.leaderId() && onMessageFromLeader(from, message, raft);
   }
 
-  /** Records that a metadata quorum message arrived from a node. */
-  public void recordHeartbeat(int nodeId) {
-    lastHeartbeatNanos.put(nodeId, nowNanos);
+  private void onMessageToLeader(int from, Message message, RaftCore raft) {
+    Stored before = stored.getOrDefault(from, new Stored(0, 0));
+    long snapshotBytes = before.snapshotBytes();
+    switch (message) {
+      case Message.HeartbeatResponse _, Message.AppendResponse _, Message.AppendRejected _ -> {}
+      case Message.SnapshotResponse response -> snapshotBytes = response.receivedBytes();
+      default -> {
+        return;
+      }
+    }
+    Stored now = new Stored(raft.matchIndex(from), snapshotBytes);
+    stored.put(from, now);
+    lastResponseNanos.put(from, nowNanos);
+    if (now.matchIndex() >= raft.commitIndex() || !now.equals(before)) {
+      lastProgressNanos.put(from, nowNanos);
+    }
   }
 
-  /** Records activity of a node other than a metadata quorum message. */
-  public void recordActivity(int nodeId) {
-    lastActivityNanos.put(nodeId, nowNanos);
+  private boolean onMessageFromLeader(int from, Message message, RaftCore raft) {
+    // A leader makes progress only while a majority responds to it.
+    lastProgressNanos.put(from, nowNanos - raft.ticksSinceQuorumContact() * tickNanos);
+    if (raft.epoch() != announcedEpoch) {
+      announcedEpoch = raft.epoch();
+      announcedIndex = 0;
+    }
+    boolean isAcknowledged = true;
+    switch (message) {
+      case Message.AppendRequest request ->
+          announcedIndex = Math.max(announcedIndex, request.previous().index());
+      case Message.SnapshotChunk chunk ->
+          announcedIndex = Math.max(announcedIndex, chunk.position().index());
+      // A heartbeat's commit index is capped at what the leader has seen this node store. A node
+      // whose responses are lost soon receives no more entries, not even the one that fences it.
+      case Message.Heartbeat heartbeat ->
+          isAcknowledged = heartbeat.commitIndex() >= raft.commitIndex();
+      default -> {
+        return false;
+      }
+    }
+    boolean hasAdvanced = raft.commitIndex() > ownCommitIndex;
+    ownCommitIndex = raft.commitIndex();
+    return hasAdvanced || (isAcknowledged && ownCommitIndex >= announcedIndex);
   }
 
   /**
-   * Returns the milliseconds since the last message from each node, on this object's clock. Nodes
-   * that have never sent one are omitted.
+   * Returns the milliseconds since each node last made progress, on this object's clock. Nodes that
+   * this member has never tracked are omitted.
    */
-  public Map<Integer, Long> msSinceHeartbeat() {
+  public Map<Integer, Long> msSinceProgress() {
     Map<Integer, Long> idleMs = new HashMap<>();
-    lastHeartbeatNanos.forEach(
-        (node, received) -> idleMs.put(node, (nowNanos - received) / 1_000_000));
+    lastProgressNanos.forEach((node, at) -> idleMs.put(node, (nowNanos - at) / 1_000_000));
     return idleMs;
   }
 
@@ -138,15 +168,27 @@ public final class NodeLiveness {
   }
 
   /**
-   * Records that this member has become the leader. Followers send messages only to the leader, so
-   * their timeouts restart now. The previous leader's timeout keeps running, because its missed
+   * Forgets what is known about the nodes that are fenced in a newly applied image. A node that is
+   * unfenced later has requested that, which disproves a report of its exit.
+   */
+  public void observe(MetadataImage image) {
+    for (NodeImage node : image.nodes().values()) {
+      if (node.fenced()) {
+        exitedEpochs.remove(node.id(), node.nodeEpoch());
+        fenceRequestedNanos.remove(node.nodeEpoch());
+      }
+    }
+  }
+
+  /**
+   * Records that this member has become the leader. Followers respond only to the leader, so their
+   * timeouts restart now. The previous leader's timeout keeps running, because its missed
    * heartbeats caused the election.
    */
   public void becomeLeader(int lastLeader) {
-    this.lastLeader = lastLeader;
-    leadsSinceNanos = nowNanos;
-    lastHeartbeatNanos.replaceAll(
-        (node, received) -> node == lastLeader ? received : Long.valueOf(nowNanos));
+    lastProgressNanos.replaceAll((node, at) -> node == lastLeader ? at : Long.valueOf(nowNanos));
+    lastResponseNanos.clear();
+    stored.clear();
     fenceRequestedNanos.clear();
   }
 
@@ -155,65 +197,45 @@ public final class NodeLiveness {
    * the retry delay.
    */
   public List<FenceDecision> fenceDecisions(MetadataImage image) {
-    List<FenceDecision> verdicts = new ArrayList<>();
+    List<FenceDecision> decisions = new ArrayList<>();
     Set<Long> live = new HashSet<>();
     for (NodeImage node : image.nodes().values()) {
       if (node.fenced() || node.id() == self) {
         continue;
       }
       live.add(node.nodeEpoch());
-      String reason = reason(node);
-      if (!reason.isEmpty() && isFenceRequestDue(node.nodeEpoch())) {
-        verdicts.add(new FenceDecision(new FenceNode(node.id(), node.nodeEpoch()), reason));
+      Long exitedEpoch = exitedEpochs.get(node.id());
+      boolean hasExited = exitedEpoch != null && exitedEpoch == node.nodeEpoch();
+      long idleNanos = nowNanos - lastProgressNanos.computeIfAbsent(node.id(), _ -> nowNanos);
+      boolean isExpired = sessionTimeoutNanos > 0 && idleNanos > sessionTimeoutNanos;
+      Long requestedAt = fenceRequestedNanos.get(node.nodeEpoch());
+      if ((hasExited || isExpired)
+          && (requestedAt == null || nowNanos - requestedAt >= REPEAT_NANOS)) {
+        fenceRequestedNanos.put(node.nodeEpoch(), nowNanos);
+        decisions.add(
+            new FenceDecision(
+                new FenceNode(node.id(), node.nodeEpoch()),
+                hasExited ? describeExit(node) : describeTimeout(node, idleNanos),
+                !hasExited && requestedAt == null));
       }
     }
     fenceRequestedNanos.keySet().retainAll(live);
-    return verdicts;
+    return decisions;
   }
 
-  private String reason(NodeImage node) {
-    Long exitedEpoch = exitedEpochs.get(node.id());
-    if (exitedEpoch != null && exitedEpoch == node.nodeEpoch()) {
-      if (node.controlledShutdown()) {
-        return "has stopped";
-      }
-      return "has exited: its connections were closed and its port refuses new ones";
-    }
-    long idleNanos = nowNanos - lastHeartbeatNanos.computeIfAbsent(node.id(), _ -> nowNanos);
-    return heartbeatTimeoutNanos > 0
-            && idleNanos > heartbeatTimeoutNanos
-            && !isInGracePeriod(node, idleNanos)
-        ? "has sent no heartbeat for " + idleNanos / 1_000_000 + " ms"
-        : "";
+  private static String describeExit(NodeImage node) {
+    return node.controlledShutdown()
+        ? "has stopped"
+        : "has exited: its connections were closed and its port refuses new ones";
   }
 
-  private boolean isInGracePeriod(NodeImage node, long idleNanos) {
-    return idleNanos <= GRACE_TIMEOUT_FACTOR * heartbeatTimeoutNanos
-        && (isRecentlyActive(node) || isRecentlyStarted(node));
-  }
-
-  private boolean isRecentlyActive(NodeImage node) {
-    Long saw = lastActivityNanos.get(node.id());
-    return saw != null && nowNanos - saw < RECENT_ACTIVITY_NANOS;
-  }
-
-  /**
-   * Returns whether a node is in its startup grace period. The previous leader gets none unless it
-   * has restarted since the election, because the cluster has already waited for it.
-   */
-  private boolean isRecentlyStarted(NodeImage node) {
-    long since = uptimes.since(node, nowNanos - STARTUP_GRACE_NANOS);
-    return since > firstImageNanos
-        && nowNanos - since < STARTUP_GRACE_NANOS
-        && (node.id() != lastLeader || since >= leadsSinceNanos);
-  }
-
-  private boolean isFenceRequestDue(long nodeEpoch) {
-    Long probedAt = fenceRequestedNanos.get(nodeEpoch);
-    if (probedAt != null && nowNanos - probedAt < REPEAT_NANOS) {
-      return false;
-    }
-    fenceRequestedNanos.put(nodeEpoch, nowNanos);
-    return true;
+  private String describeTimeout(NodeImage node, long idleNanos) {
+    Long respondedAt = lastResponseNanos.get(node.id());
+    boolean isResponding = respondedAt != null && nowNanos - respondedAt < idleNanos / 2;
+    return (isResponding
+            ? "responds to heartbeats, but has not stored the metadata that it lacks for "
+            : "has not responded to heartbeats for ")
+        + idleNanos / 1_000_000
+        + " ms";
   }
 }

@@ -61,7 +61,7 @@ class AkkaInternalsTest {
     Cluster first = join("127.0.0.1");
     Cluster second = join("127.0.0.1");
     CompletableFuture<String> eviction = new CompletableFuture<>();
-    Adapter.spawnAnonymous(second.system(), SelfFencingDetector.quarantine(eviction));
+    Adapter.spawnAnonymous(second.system(), RemovalDetector.quarantine(eviction));
 
     ((RemoteActorRefProvider) first.system().provider())
         .quarantine(

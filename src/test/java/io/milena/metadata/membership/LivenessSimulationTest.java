@@ -1,0 +1,94 @@
+package io.milena.metadata.membership;
+
+import static io.milena.metadata.membership.SimulatedQuorum.ISOLATION_TIMEOUT_MS;
+import static io.milena.metadata.membership.SimulatedQuorum.SESSION_TIMEOUT_MS;
+import static io.milena.metadata.membership.SimulatedQuorum.TICK_MS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.Seeds;
+import io.milena.metadata.membership.SimulatedQuorum.Fault;
+import io.milena.metadata.membership.SimulatedQuorum.Node;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Checks which faults fence a node, how soon, and that it rejoins afterwards. */
+class LivenessSimulationTest {
+
+  private static final List<Long> SEEDS = Seeds.range(15);
+
+  /** This covers an election with split votes, which precedes the fencing of a metadata leader. */
+  private static final int ELECTIONS_MS = 8_000;
+
+  private static SimulatedQuorum started(SplittableRandom random) {
+    SimulatedQuorum quorum = new SimulatedQuorum(random.nextBoolean() ? 3 : 5, random.nextLong());
+    quorum.run(3_000 + random.nextInt(1_000), 10);
+    return quorum;
+  }
+
+  @Test
+  void pausesOfUpToThreeSecondsFenceAndIsolateNoNode() {
+    for (long seed : SEEDS) {
+      SplittableRandom random = new SplittableRandom(seed);
+      SimulatedQuorum quorum = started(random);
+      int changeOneIn = random.nextInt(3) * 4;
+      for (int pause = 0; pause < 10; pause++) {
+        Node victim = quorum.nodes.get(random.nextInt(quorum.nodes.size()));
+        victim.fault = Fault.PAUSED;
+        quorum.run(random.nextBoolean() ? 3_000 : random.nextInt(500, 3_000), changeOneIn);
+        victim.fault = Fault.NONE;
+        // The pause may have begun during an election, whose result is then in the node's inbox.
+        quorum.run(TICK_MS, changeOneIn);
+        assertThat(quorum.nodes).as("seed %d", seed).allMatch(Node::believesItIsLive);
+        quorum.run(random.nextInt(1_000, 3_000), changeOneIn);
+      }
+      assertThat(quorum.fencings).as("seed %d", seed).isEmpty();
+    }
+  }
+
+  @Test
+  void followerThatHangsIsFencedWithinTheSessionTimeout() {
+    for (long seed : SEEDS) {
+      SimulatedQuorum quorum = started(new SplittableRandom(seed));
+      Node victim = follower(quorum);
+      victim.fault = Fault.PAUSED;
+      quorum.run(SESSION_TIMEOUT_MS + 5 * TICK_MS, 0);
+      assertThat(quorum.fencings).as("seed %d", seed).containsExactly(victim.id);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  void nodeWithoutProgressIsFencedOnceKnowsItAndRejoinsAfterwards(Fault fault) {
+    for (long seed : SEEDS) {
+      SplittableRandom random = new SplittableRandom(seed);
+      SimulatedQuorum quorum = started(random);
+      for (int round = 0; round < 3; round++) {
+        // A leader needs no entries from other nodes.
+        Node victim =
+            fault == Fault.RECEIVES_NO_ENTRIES || random.nextBoolean()
+                ? follower(quorum)
+                : quorum.leader().orElseThrow();
+        quorum.fencings.clear();
+        victim.fault = fault;
+        quorum.run(ISOLATION_TIMEOUT_MS + ELECTIONS_MS, 4);
+        assertThat(victim.believesItIsLive()).as("seed %d: the victim is ready", seed).isFalse();
+        quorum.run(random.nextInt(10_000), random.nextInt(2) * 4);
+        assertThat(quorum.fencings).as("seed %d", seed).containsExactly(victim.id);
+        assertThat(quorum.isFenced(victim)).as("seed %d: it stays fenced", seed).isTrue();
+
+        victim.fault = Fault.NONE;
+        quorum.run(2_000, 1);
+        assertThat(quorum.isFenced(victim)).as("seed %d: it has rejoined", seed).isFalse();
+        assertThat(quorum.nodes).as("seed %d", seed).allMatch(Node::believesItIsLive);
+        assertThat(quorum.fencings).as("seed %d", seed).containsExactly(victim.id);
+      }
+    }
+  }
+
+  private static Node follower(SimulatedQuorum quorum) {
+    return quorum.nodes.get((quorum.leader().orElseThrow().id + 1) % quorum.nodes.size());
+  }
+}
