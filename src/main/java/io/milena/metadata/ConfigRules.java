@@ -99,7 +99,9 @@ final class ConfigRules {
     if (!difference.isEmpty()) {
       MetadataRecord changed = new MetadataRecord.ConfigsChanged(resource, difference);
       if (difference.containsKey(ConfigDefinitions.DURABILITY)
-          || difference.containsKey(ConfigDefinitions.LOG_DURABILITY)) {
+          || difference.containsKey(ConfigDefinitions.LOG_DURABILITY)
+          || difference.containsKey(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG)
+          || difference.containsKey(ConfigDefinitions.LOG_FLUSH_MESSAGES)) {
         checkDurability(draft.image(), MetadataReplay.replay(draft.image(), changed));
       }
       draft.add(changed);

@@ -1,15 +1,19 @@
 package io.milena.metadata;
 
+import io.milena.metadata.command.TopicPartitions;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -79,7 +83,13 @@ final class DetachedSets {
         continue;
       }
       if (set.isReassigning()) {
-        ReplicaSetImage done = Leadership.completed(set, canLead(draft.image())).orElse(null);
+        ReplicaSetImage done =
+            Leadership.completed(
+                    set,
+                    canLead(draft.image()),
+                    draft.image().nodes()::containsKey,
+                    ClusterFeatures.comparesLogs(draft.image()))
+                .orElse(null);
         if (done == null) {
           continue;
         }
@@ -135,6 +145,38 @@ final class DetachedSets {
           indexes.forEach(partition -> moves.put(partition, setId));
           draft.add(new MetadataRecord.PartitionsMoved(topicId, moves));
         });
+  }
+
+  /** Groups the partitions that exist by the ID of their set, for the sets that match a filter. */
+  static Map<Integer, Map<Uuid, List<Integer>>> bySet(
+      MetadataImage image, List<TopicPartitions> partitions, Predicate<ReplicaSetImage> filter) {
+    Map<Integer, Map<Uuid, List<Integer>>> bySet = new TreeMap<>();
+    for (TopicPartitions reported : partitions) {
+      TopicImage topic = image.topic(reported.topicId());
+      if (topic == null) {
+        continue;
+      }
+      for (int index : reported.partitions().stream().distinct().sorted().toList()) {
+        if (index < 0 || index >= topic.partitions().size()) {
+          continue;
+        }
+        ReplicaSetImage set = image.replicaSetOf(topic.partitions().get(index));
+        if (filter.test(set)) {
+          bySet
+              .computeIfAbsent(set.id(), _ -> new TreeMap<>())
+              .computeIfAbsent(topic.id(), _ -> new ArrayList<>())
+              .add(index);
+        }
+      }
+    }
+    return bySet;
+  }
+
+  /** Returns whether some partitions of a set are all that it has. */
+  static boolean isWhole(
+      MetadataImage image, ReplicaSetImage set, Map<Uuid, List<Integer>> members) {
+    return members.values().stream().mapToInt(List::size).sum()
+        == ReplicaSets.size(image, set.id());
   }
 
   /**

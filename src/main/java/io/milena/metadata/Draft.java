@@ -4,6 +4,7 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
+import io.milena.metadata.image.ReplicaSetImage;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,13 @@ final class Draft {
   void add(MetadataRecord record) {
     records.add(record);
     image = MetadataReplay.replay(image, record);
+  }
+
+  /** Adds the record for a change of a replica set, unless the set is unchanged. */
+  void change(ReplicaSetImage before, ReplicaSetImage after) {
+    if (!after.equals(before)) {
+      add(new MetadataRecord.ReplicaSetChanged(after));
+    }
   }
 
   /** Returns an index of the replica sets, which is built once per command. */

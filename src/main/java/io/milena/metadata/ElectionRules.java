@@ -7,6 +7,7 @@ import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
@@ -147,24 +148,26 @@ final class ElectionRules {
     List<ReplicaSetImage> leaderless =
         draft.image().replicaSets().values().stream()
             .filter(set -> set.leader() == ReplicaSetImage.NO_LEADER)
-            .filter(set -> set.replicas().stream().anyMatch(canLead(draft.image(), set)::test))
+            .filter(set -> hasCandidate(draft.image(), set))
             .sorted(Comparator.comparingInt(ReplicaSetImage::id))
             .toList();
     if (leaderless.isEmpty()) {
       return;
     }
     MetadataImage image = draft.image();
-    Map<String, Boolean> accepted = new HashMap<>();
+    Map<Integer, Map<Uuid, List<Integer>>> bySet = new HashMap<>();
+    for (TopicImage topic : image.topicsById().values()) {
+      if (isUncleanElectionEnabled(image, nodeConfig, topic.name())) {
+        for (PartitionImage partition : topic.partitions()) {
+          bySet
+              .computeIfAbsent(partition.replicaSetId(), _ -> new TreeMap<>())
+              .computeIfAbsent(topic.id(), _ -> new ArrayList<>())
+              .add(partition.partition());
+        }
+      }
+    }
     for (ReplicaSetImage set : leaderless) {
-      Map<Uuid, List<Integer>> members = new TreeMap<>(ReplicaSets.partitionsOf(image, set.id()));
-      members
-          .keySet()
-          .removeIf(id -> {
-            TopicImage topic = image.topic(id);
-            return topic == null
-                || !accepted.computeIfAbsent(
-                    topic.name(), name -> isUncleanElectionEnabled(image, nodeConfig, name));
-          });
+      Map<Uuid, List<Integer>> members = bySet.getOrDefault(set.id(), Map.of());
       if (!members.isEmpty() && !awaitsSourceOfAutomaticMove(image, set, members)) {
         electUnclean(draft, set, members);
       }
@@ -197,7 +200,8 @@ final class ElectionRules {
   }
 
   /**
-   * Elects an unclean leader for some partitions of a set.
+   * Elects an unclean leader for some partitions of a set. If several replicas are live, this only
+   * accepts the loss, and a comparison of their logs then elects the leader.
    *
    * @param members the partitions for which data loss is accepted
    * @return false if no replica is live
@@ -205,21 +209,37 @@ final class ElectionRules {
   private static boolean electUnclean(
       Draft draft, ReplicaSetImage set, Map<Uuid, List<Integer>> members) {
     IntPredicate canLead = canLead(draft.image(), set);
-    if (set.replicas().stream().noneMatch(canLead::test)) {
+    if (!hasCandidate(draft.image(), set)) {
       return false;
     }
-    boolean isWhole = count(members) == ReplicaSets.size(draft.image(), set.id());
-    ReplicaSetImage affected = isWhole ? set : DetachedSets.split(draft, set, members);
-    Leadership.electUnclean(affected, canLead)
-        .ifPresent(elected -> draft.add(new MetadataRecord.ReplicaSetChanged(elected)));
+    ReplicaSetImage affected =
+        DetachedSets.isWhole(draft.image(), set, members)
+            ? set
+            : DetachedSets.split(draft, set, members);
+    ReplicaSetImage next =
+        ClusterFeatures.comparesLogs(draft.image())
+            ? Leadership.withLossAccepted(affected)
+            : affected;
+    boolean hasChoice =
+        next.replicas().stream().filter(draft.image()::canLead).count() > 1
+            || next.replicas().stream().noneMatch(canLead(draft.image(), next)::test);
+    if (!hasChoice || !RecoveryRules.isCompared(draft.image(), next)) {
+      next = Leadership.electUnclean(next, canLead).orElse(next);
+    }
+    draft.change(affected, next);
     return true;
-  }
-
-  private static int count(Map<Uuid, List<Integer>> partitions) {
-    return partitions.values().stream().mapToInt(List::size).sum();
   }
 
   private static IntPredicate canLead(MetadataImage image, ReplicaSetImage set) {
     return node -> !set.offline().contains(node) && image.canLead(node);
+  }
+
+  /**
+   * A comparison of logs also considers the replicas that are offline because they lost records.
+   */
+  private static boolean hasCandidate(MetadataImage image, ReplicaSetImage set) {
+    IntPredicate isCandidate =
+        RecoveryRules.isCompared(image, set) ? image::canLead : canLead(image, set);
+    return set.replicas().stream().anyMatch(isCandidate::test);
   }
 }

@@ -1,28 +1,30 @@
 package io.milena.metadata;
 
+import static io.milena.metadata.image.ReplicaSetImage.NO_LEADER;
+
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LeaderPlacement;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 
 /**
  * The state transitions of a replica set's leader, ISR and eligible leader replicas (ELR, KIP-966),
  * as pure functions. A replica in the ELR has every committed record, because the ISR has been
- * below {@code min.insync.replicas} since that replica left it.
+ * below {@code min.insync.replicas} since that replica left it. The same was true of a replica in
+ * the last known ELR until it restarted or reported a loss.
+ *
+ * <p>A parameter {@code minIsr} is the smallest {@code min.insync.replicas} of the topics in the
+ * set, and {@code canLead} tests whether a node is live.
  */
 public final class Leadership {
 
   private Leadership() {}
 
-  /**
-   * Creates a set whose ISR consists of its live replicas, led by the first of them.
-   *
-   * @param canLead tests whether a node is live
-   */
+  /** Creates a set whose ISR consists of its live replicas, led by the first of them. */
   static ReplicaSetImage create(int id, List<Integer> replicas, IntPredicate canLead) {
     List<Integer> live = replicas.stream().filter(canLead::test).toList();
     if (live.isEmpty()) {
@@ -46,27 +48,18 @@ public final class Leadership {
    * Removes a node from the ISR and elects another leader if necessary. The node joins the ELR if
    * the remaining ISR is below the minimum.
    *
-   * @param minIsr the smallest {@code min.insync.replicas} of the topics in the set
-   * @param canLead tests whether a node is live; must be false for the removed node
+   * @param canLead must be false for the removed node
    */
   static ReplicaSetImage withoutNode(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
     if (!set.isr().contains(node)) {
       return set.leader() == node ? elect(set, minIsr, canLead) : set;
     }
-    List<Integer> isr = without(set.isr(), node);
-    List<Integer> elr =
-        isr.size() < set.minInSyncReplicas(minIsr) ? with(set.elr(), node) : List.of();
     ReplicaSetImage shrunk =
-        next(
-            set,
-            set.leader() == node ? ReplicaSetImage.NO_LEADER : set.leader(),
-            set.leaderEpoch(),
-            isr,
-            elr);
-    return shrunk.leader() == ReplicaSetImage.NO_LEADER
-        ? samePartitionEpoch(elect(shrunk, minIsr, canLead), shrunk.partitionEpoch())
-        : shrunk;
+        isr(set, without(set.isr(), node), minIsr)
+            .leader(set.leader() == node ? NO_LEADER : set.leader())
+            .build();
+    return shrunk.leader() == NO_LEADER ? asOneChange(set, elect(shrunk, minIsr, canLead)) : shrunk;
   }
 
   /**
@@ -75,7 +68,7 @@ public final class Leadership {
    * remains the leader in that case.
    */
   static ReplicaSetImage elect(ReplicaSetImage set, int minIsr, IntPredicate canLead) {
-    if (set.leader() != ReplicaSetImage.NO_LEADER
+    if (set.leader() != NO_LEADER
         && canLead.test(set.leader())
         && !set.offline().contains(set.leader())) {
       return set;
@@ -85,19 +78,55 @@ public final class Leadership {
   }
 
   /**
-   * Makes a replica the leader in a new leader epoch. A replica from the ELR moves to the ISR,
-   * since it has all committed records.
+   * Makes a replica the leader in a new leader epoch, and adds it to the ISR.
    *
-   * @param replica a member of the ISR or the ELR
+   * @param replica a replica that has all committed records
    */
   static ReplicaSetImage grant(ReplicaSetImage set, int replica, int minIsr) {
-    if (set.isr().contains(replica)) {
-      return next(set, replica, set.leaderEpoch() + 1, set.isr(), set.elr());
+    ReplicaSetImage.Builder next =
+        set.isr().contains(replica) ? set.next() : isr(set, with(set.isr(), replica), minIsr);
+    return next.leader(replica).leaderEpoch(set.leaderEpoch() + 1).build();
+  }
+
+  /**
+   * Applies the result of a comparison of logs to a set without a leader. A winner whose replica is
+   * offline only becomes eligible, and is elected when it has opened its log.
+   *
+   * @param mayLoseRecords whether the other replicas may discard committed records
+   */
+  static ReplicaSetImage electCompared(
+      ReplicaSetImage set, int winner, boolean mayLoseRecords, int minIsr) {
+    ReplicaSetImage.Builder next =
+        set.next().elr(with(set.elr(), winner)).lastKnownElr(without(set.lastKnownElr(), winner));
+    if (mayLoseRecords) {
+      // The other replicas may have records that the partition no longer has.
+      next.elr(List.of(winner)).lastKnownElr(List.of()).lossAcceptedEpoch(set.leaderEpoch() + 1);
     }
-    List<Integer> isr = with(set.isr(), replica);
-    List<Integer> elr =
-        isr.size() < set.minInSyncReplicas(minIsr) ? without(set.elr(), replica) : List.of();
-    return next(set, replica, set.leaderEpoch() + 1, isr, elr);
+    ReplicaSetImage chosen = next.build();
+    if (set.offline().contains(winner)) {
+      return set.elr().contains(winner) ? set : chosen;
+    }
+    return asOneChange(set, grant(chosen, winner, minIsr));
+  }
+
+  /**
+   * Takes the leadership from a leader that lacks committed records. Its in-sync followers have
+   * copied its log, so only a comparison of all logs can find the next leader.
+   */
+  static ReplicaSetImage disputed(ReplicaSetImage set) {
+    return set.next()
+        .leader(NO_LEADER)
+        .isr(List.of())
+        .lastKnownElr(union(set.lastKnownElr(), set.isr()))
+        .resetReplicas(union(set.resetReplicas(), set.isr()))
+        .build();
+  }
+
+  /** Allows the next election of a set without a leader to lose committed records. */
+  static ReplicaSetImage withLossAccepted(ReplicaSetImage set) {
+    return set.awaitsUncleanElection()
+        ? set
+        : set.next().lossAcceptedEpoch(set.leaderEpoch() + 1).build();
   }
 
   /**
@@ -114,7 +143,7 @@ public final class Leadership {
         .filter(canLead::test)
         .filter(node -> !set.offline().contains(node))
         .findFirst()
-        .map(node -> next(set, node, set.leaderEpoch() + 1, List.of(node), List.of()));
+        .map(node -> grant(set, node, 1));
   }
 
   /**
@@ -133,110 +162,109 @@ public final class Leadership {
       List<Integer> removing,
       IntPredicate canLead) {
     ReplicaSetImage moved =
-        new ReplicaSetImage(
-            id,
-            replicas,
-            adding,
-            removing,
-            replicas.contains(from.leader()) ? from.leader() : ReplicaSetImage.NO_LEADER,
-            from.leaderEpoch() + 1,
-            among(from.isr(), replicas),
-            among(from.elr(), replicas),
-            among(from.lastKnownElr(), replicas),
-            0,
-            true,
-            among(from.offline(), replicas),
-            ReplicaSetImage.NO_LEADER,
-            among(from.resetReplicas(), replicas));
-    return samePartitionEpoch(elect(moved, 1, canLead), 0);
+        from.next()
+            .id(id)
+            .replicas(replicas, adding, removing)
+            .leaderEpoch(from.leaderEpoch() + 1)
+            .lossAcceptedEpoch(from.lossAcceptedEpoch() + (from.awaitsUncleanElection() ? 1 : 0))
+            .detached(true)
+            .build();
+    return elect(moved, 1, canLead).next().partitionEpoch(0).build();
   }
 
   /**
    * Completes a reassignment by dropping the replicas that are being removed (KIP-455). Returns
-   * empty while an added replica is not yet in sync, or no in-sync target replica can lead.
+   * empty while an added replica is not yet in sync, or no in-sync target replica can lead. If a
+   * copy would be deleted, every target replica must be in sync, unless each deleted copy is on a
+   * node that is down and has been replaced by a new one.
+   *
+   * @param needsVerification whether those replicas must also have verified their logs
+   * @param hasCopy tests whether a node still exists
    */
-  static Optional<ReplicaSetImage> completed(ReplicaSetImage set, IntPredicate canLead) {
+  static Optional<ReplicaSetImage> completed(
+      ReplicaSetImage set, IntPredicate canLead, IntPredicate hasCopy, boolean needsVerification) {
     List<Integer> target = set.targetReplicas();
-    List<Integer> isr = among(set.isr(), target);
-    if (!isr.containsAll(set.addingReplicas()) || isr.stream().noneMatch(canLead::test)) {
+    boolean deletesCopy = set.removingReplicas().stream().anyMatch(hasCopy::test);
+    // Otherwise the moves away from two dead nodes would wait for each other.
+    boolean replacesDeadNodes =
+        set.removingReplicas().stream()
+                .noneMatch(node ->
+                    canLead.test(node)
+                        || set.isr().contains(node)
+                        || set.eligibleReplicas().contains(node))
+            && target.size() >= set.replicas().size() - set.addingReplicas().size();
+    List<Integer> required =
+        deletesCopy && !replacesDeadNodes
+            ? target
+            : target.stream()
+                .filter(node -> set.isr().contains(node) || set.addingReplicas().contains(node))
+                .toList();
+    if (!set.isr().containsAll(required)
+        || (deletesCopy && needsVerification && !set.verifiedReplicas().containsAll(required))
+        || target.stream().filter(set.isr()::contains).noneMatch(canLead::test)) {
       return Optional.empty();
     }
     ReplicaSetImage done =
-        new ReplicaSetImage(
-            set.id(),
-            target,
-            List.of(),
-            List.of(),
-            target.contains(set.leader()) ? set.leader() : ReplicaSetImage.NO_LEADER,
-            set.removingReplicas().isEmpty() ? set.leaderEpoch() : set.leaderEpoch() + 1,
-            isr,
-            among(set.elr(), target),
-            List.of(),
-            set.partitionEpoch() + 1,
-            true,
-            among(set.offline(), target),
-            ReplicaSetImage.NO_LEADER,
-            among(set.resetReplicas(), target));
-    return Optional.of(samePartitionEpoch(elect(done, 1, canLead), done.partitionEpoch()));
+        set.next()
+            .replicas(target, List.of(), List.of())
+            .leaderEpoch(
+                set.removingReplicas().isEmpty() ? set.leaderEpoch() : set.leaderEpoch() + 1)
+            .build();
+    return Optional.of(asOneChange(set, elect(done, 1, canLead)));
+  }
+
+  /** Records that a replica has verified its logs for the current reassignment. */
+  static ReplicaSetImage withVerification(ReplicaSetImage set, int node) {
+    return set.verifiedReplicas().contains(node)
+            || set.removingReplicas().isEmpty()
+            || !set.replicas().contains(node)
+        ? set
+        : set.next().verifiedReplicas(with(set.verifiedReplicas(), node)).build();
+  }
+
+  /** Requires a replica that has restarted to verify its logs again. */
+  static ReplicaSetImage withoutVerification(ReplicaSetImage set, int node) {
+    return set.verifiedReplicas().contains(node)
+        ? set.next().verifiedReplicas(without(set.verifiedReplicas(), node)).build()
+        : set;
   }
 
   /** Turns a detached set into the shared set for its replica list. */
   static ReplicaSetImage attached(ReplicaSetImage set) {
-    return new ReplicaSetImage(
-        set.id(),
-        set.replicas(),
-        List.of(),
-        List.of(),
-        set.leader(),
-        set.leaderEpoch(),
-        set.isr(),
-        set.elr(),
-        set.lastKnownElr(),
-        set.partitionEpoch() + 1,
-        false,
-        set.offline(),
-        ReplicaSetImage.NO_LEADER,
-        set.resetReplicas());
+    return set.next().detached(false).build();
   }
 
   /**
    * Returns the shared set as it is after the partitions of a detached set are merged into it. Its
    * leader epoch is higher than that of the detached set, and its new partition epoch invalidates
-   * pending ISR proposals, which covered fewer partitions. Returns empty unless both sets have the
-   * same leader and all their replicas are in sync.
+   * pending ISR proposals, which covered fewer partitions. A loss that only one of the sets has
+   * accepted no longer counts, because its replicas have truncated their logs. Returns empty unless
+   * both sets have the same leader and all their replicas are in sync.
    */
   static Optional<ReplicaSetImage> merged(ReplicaSetImage set, ReplicaSetImage detached) {
     boolean agree =
         set.leader() == detached.leader()
-            && set.leader() != ReplicaSetImage.NO_LEADER
+            && set.leader() != NO_LEADER
             && set.isr().containsAll(set.replicas())
             && detached.isr().containsAll(detached.replicas());
     return agree
         ? Optional.of(
-            next(
-                set,
-                set.leader(),
-                set.leaderEpoch() > detached.leaderEpoch()
-                    ? set.leaderEpoch()
-                    : detached.leaderEpoch() + 1,
-                set.isr(),
-                set.elr()))
+            set.next()
+                .leaderEpoch(Math.max(set.leaderEpoch(), detached.leaderEpoch() + 1))
+                .lossAcceptedEpoch(Math.min(set.lossAcceptedEpoch(), detached.lossAcceptedEpoch()))
+                .build())
         : Optional.empty();
   }
 
   /**
    * Marks the replica on a running node as offline. The node is removed from the ISR and cannot be
    * elected until {@link #withUsable} is applied.
-   *
-   * @param minIsr the smallest {@code min.insync.replicas} of the topics in the set
-   * @param canLead tests whether a node is live
    */
   static ReplicaSetImage withOffline(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
-    ReplicaSetImage marked = withOffline(set, with(set.offline(), node));
-    return samePartitionEpoch(
-        withoutNode(marked, node, minIsr, each -> each != node && canLead.test(each)),
-        marked.partitionEpoch());
+    ReplicaSetImage marked = set.next().offline(with(set.offline(), node)).build();
+    return asOneChange(
+        set, withoutNode(marked, node, minIsr, each -> each != node && canLead.test(each)));
   }
 
   /**
@@ -244,86 +272,84 @@ public final class Leadership {
    * again.
    */
   static ReplicaSetImage withUsable(ReplicaSetImage set, int node) {
-    return set.offline().contains(node) ? withOffline(set, without(set.offline(), node)) : set;
+    return set.offline().contains(node)
+        ? set.next().offline(without(set.offline(), node)).build()
+        : set;
   }
 
   /**
    * Marks a replica as offline and also removes it from the ELR, because its logs have lost
    * records.
+   *
+   * @param comparesLogs see {@link #withUnverifiedLog}
    */
   static ReplicaSetImage withCorruptReplica(
-      ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
-    ReplicaSetImage offline = withOffline(set, node, minIsr, canLead);
-    return samePartitionEpoch(withoutRecords(offline, node, true), offline.partitionEpoch());
+      ReplicaSetImage set, int node, int minIsr, IntPredicate canLead, boolean comparesLogs) {
+    ReplicaSetImage offline =
+        withUnverifiedLog(withOffline(set, node, minIsr, canLead), node, comparesLogs);
+    return asOneChange(
+        set, comparesLogs ? withResetReplica(withoutVerification(offline, node), node) : offline);
   }
 
   /**
    * Brings an offline replica back online. Its logs may lack records, so a new leader epoch begins,
    * which makes the leader discard the follower progress that it has tracked.
-   *
-   * @param minIsr the smallest {@code min.insync.replicas} of the topics in the set
-   * @param canLead tests whether a node is live
    */
   static ReplicaSetImage withUsableAgain(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
     ReplicaSetImage usable = withUsable(set, node);
-    ReplicaSetImage led =
-        usable.leader() == ReplicaSetImage.NO_LEADER
+    return asOneChange(
+        set,
+        usable.leader() == NO_LEADER
             ? elect(usable, minIsr, canLead)
-            : next(usable, usable.leader(), usable.leaderEpoch() + 1, usable.isr(), usable.elr());
-    return samePartitionEpoch(led, usable.partitionEpoch());
-  }
-
-  private static ReplicaSetImage withOffline(ReplicaSetImage set, List<Integer> offline) {
-    return changed(set, set.partitionEpoch() + 1, offline, set.resetReplicas());
+            : grant(usable, usable.leader(), minIsr));
   }
 
   /**
-   * Clears the ELR if the ISR satisfies the minimum, which may have been lowered. Records can then
-   * be committed without the ELR's members, so they are no longer eligible.
+   * Ends all eligibility if the ISR satisfies the minimum, which may have been lowered. Records can
+   * then be committed without the eligible replicas.
    */
   static ReplicaSetImage withMinIsr(ReplicaSetImage set, int minIsr) {
-    return set.elr().isEmpty() || set.isr().size() < set.minInSyncReplicas(minIsr)
+    return set.eligibleReplicas().isEmpty() || set.isr().size() < set.minInSyncReplicas(minIsr)
         ? set
-        : next(set, set.leader(), set.leaderEpoch(), set.isr(), List.of());
+        : withIsr(set, set.isr(), minIsr);
   }
 
   /**
-   * Removes a replica that may have lost records from the ELR (KIP-966). If it was the last
-   * electable replica, it becomes the last known ELR, because no other replica has more data.
+   * Moves a replica whose files may have changed from the ELR to the last known ELR.
    *
-   * @param remainsKnown false if the replica starts with no data
+   * @param comparesLogs false below format level 9, where a member of the last known ELR is elected
+   *     without a comparison. The replica then joins it only if no other replica is eligible.
    */
-  static ReplicaSetImage withoutRecords(ReplicaSetImage set, int node, boolean remainsKnown) {
-    if (!set.elr().contains(node) && !set.lastKnownElr().contains(node)) {
+  static ReplicaSetImage withUnverifiedLog(ReplicaSetImage set, int node, boolean comparesLogs) {
+    if (!set.elr().contains(node)) {
       return set;
     }
     List<Integer> elr = without(set.elr(), node);
-    boolean isLast = set.isr().isEmpty() && elr.isEmpty();
-    List<Integer> lastKnown =
-        isLast && remainsKnown ? List.of(node) : without(set.lastKnownElr(), node);
-    return new ReplicaSetImage(
-        set.id(),
-        set.replicas(),
-        set.addingReplicas(),
-        set.removingReplicas(),
-        set.leader(),
-        set.leaderEpoch(),
-        set.isr(),
-        elr,
-        lastKnown,
-        set.partitionEpoch() + 1,
-        set.detached(),
-        set.offline(),
-        set.placedLeader(),
-        set.resetReplicas());
+    boolean remainsKnown = comparesLogs || (set.isr().isEmpty() && elr.isEmpty());
+    return set.next()
+        .elr(elr)
+        .lastKnownElr(remainsKnown ? with(set.lastKnownElr(), node) : set.lastKnownElr())
+        .build();
   }
 
-  /** Marks a replica outside the ISR as possibly empty, until it joins the ISR again. */
+  /** Removes a replica that starts without its records from the ELR and the last known ELR. */
+  static ReplicaSetImage withoutEligibility(ReplicaSetImage set, int node) {
+    return set.eligibleReplicas().contains(node)
+        ? set.next()
+            .elr(without(set.elr(), node))
+            .lastKnownElr(without(set.lastKnownElr(), node))
+            .build()
+        : set;
+  }
+
+  /**
+   * Marks a replica outside the ISR as having possibly lost records, until it joins the ISR again.
+   */
   static ReplicaSetImage withResetReplica(ReplicaSetImage set, int node) {
     return set.resetReplicas().contains(node)
         ? set
-        : changed(set, set.partitionEpoch() + 1, set.offline(), with(set.resetReplicas(), node));
+        : set.next().resetReplicas(with(set.resetReplicas(), node)).build();
   }
 
   /**
@@ -333,15 +359,21 @@ public final class Leadership {
    * @param isr a subset of the replicas that includes the leader
    */
   static ReplicaSetImage withIsr(ReplicaSetImage set, List<Integer> isr, int minIsr) {
-    List<Integer> elr = List.of();
-    if (isr.size() < set.minInSyncReplicas(minIsr)) {
-      elr =
-          set.replicas().stream()
-              .filter(node -> !isr.contains(node))
-              .filter(node -> set.isr().contains(node) || set.elr().contains(node))
-              .toList();
-    }
-    return next(set, set.leader(), set.leaderEpoch(), isr, elr);
+    return isr(set, isr, minIsr).build();
+  }
+
+  private static ReplicaSetImage.Builder isr(ReplicaSetImage set, List<Integer> isr, int minIsr) {
+    boolean commits = isr.size() >= set.minInSyncReplicas(minIsr);
+    return set.next()
+        .isr(isr)
+        .elr(
+            commits
+                ? List.of()
+                : outside(
+                    union(set.elr(), set.replicas().stream().filter(set.isr()::contains).toList()),
+                    isr))
+        .lastKnownElr(commits ? List.of() : outside(set.lastKnownElr(), isr))
+        .resetReplicas(outside(set.resetReplicas(), isr));
   }
 
   /**
@@ -349,28 +381,7 @@ public final class Leadership {
    * epoch is incremented to invalidate pending ISR proposals, which covered fewer partitions.
    */
   static ReplicaSetImage withMorePartitions(ReplicaSetImage set) {
-    return set.isr().containsAll(set.replicas())
-        ? set
-        : next(set, set.leader(), set.leaderEpoch(), set.isr(), set.elr());
-  }
-
-  private static ReplicaSetImage next(
-      ReplicaSetImage set, int leader, int leaderEpoch, List<Integer> isr, List<Integer> elr) {
-    return new ReplicaSetImage(
-        set.id(),
-        set.replicas(),
-        set.addingReplicas(),
-        set.removingReplicas(),
-        leader,
-        leaderEpoch,
-        isr,
-        elr,
-        isr.isEmpty() && elr.isEmpty() ? set.lastKnownElr() : List.of(),
-        set.partitionEpoch() + 1,
-        set.detached(),
-        set.offline(),
-        set.placedLeader(),
-        set.resetReplicas().stream().filter(node -> !isr.contains(node)).toList());
+    return set.isr().containsAll(set.replicas()) ? set : withNextPartitionEpoch(set);
   }
 
   /**
@@ -379,21 +390,7 @@ public final class Leadership {
    * @param node one of the replicas, or {@link ReplicaSetImage#NO_LEADER} for the preferred replica
    */
   static ReplicaSetImage withPlacedLeader(ReplicaSetImage set, int node) {
-    return new ReplicaSetImage(
-        set.id(),
-        set.replicas(),
-        set.addingReplicas(),
-        set.removingReplicas(),
-        set.leader(),
-        set.leaderEpoch(),
-        set.isr(),
-        set.elr(),
-        set.lastKnownElr(),
-        set.partitionEpoch() + 1,
-        set.detached(),
-        set.offline(),
-        node == set.replicas().getFirst() ? ReplicaSetImage.NO_LEADER : node,
-        set.resetReplicas());
+    return set.next().placedLeader(node == set.replicas().getFirst() ? NO_LEADER : node).build();
   }
 
   /**
@@ -402,56 +399,32 @@ public final class Leadership {
    * @param set a set whose first replica is in the ISR
    */
   static ReplicaSetImage grantPreferred(ReplicaSetImage set) {
-    ReplicaSetImage granted = grant(set, set.replicas().getFirst(), 1);
-    return set.isPlaced()
-        ? samePartitionEpoch(
-            withPlacedLeader(granted, ReplicaSetImage.NO_LEADER), granted.partitionEpoch())
-        : granted;
+    return asOneChange(set, withPlacedLeader(grant(set, set.replicas().getFirst(), 1), NO_LEADER));
   }
 
   /** Increments the partition epoch to invalidate pending ISR proposals. */
   static ReplicaSetImage withNextPartitionEpoch(ReplicaSetImage set) {
-    return changed(set, set.partitionEpoch() + 1, set.offline(), set.resetReplicas());
+    return set.next().build();
   }
 
-  /** Overrides the partition epoch, so that two steps of one decision count as a single change. */
-  private static ReplicaSetImage samePartitionEpoch(ReplicaSetImage set, int partitionEpoch) {
-    return changed(set, partitionEpoch, set.offline(), set.resetReplicas());
+  /** Sets the partition epoch so that several steps of one decision count as a single change. */
+  private static ReplicaSetImage asOneChange(ReplicaSetImage before, ReplicaSetImage after) {
+    return after.next().partitionEpoch(before.partitionEpoch() + 1).build();
   }
 
-  private static ReplicaSetImage changed(
-      ReplicaSetImage set, int partitionEpoch, List<Integer> offline, List<Integer> reset) {
-    return new ReplicaSetImage(
-        set.id(),
-        set.replicas(),
-        set.addingReplicas(),
-        set.removingReplicas(),
-        set.leader(),
-        set.leaderEpoch(),
-        set.isr(),
-        set.elr(),
-        set.lastKnownElr(),
-        partitionEpoch,
-        set.detached(),
-        offline,
-        set.placedLeader(),
-        reset);
-  }
-
-  private static List<Integer> among(List<Integer> nodes, List<Integer> allowed) {
-    return nodes.stream().filter(allowed::contains).toList();
+  private static List<Integer> outside(List<Integer> nodes, List<Integer> excluded) {
+    return nodes.stream().filter(node -> !excluded.contains(node)).toList();
   }
 
   private static List<Integer> without(List<Integer> nodes, int node) {
-    return nodes.stream().filter(each -> each != node).toList();
+    return outside(nodes, List.of(node));
   }
 
   private static List<Integer> with(List<Integer> nodes, int node) {
-    if (nodes.contains(node)) {
-      return nodes;
-    }
-    List<Integer> more = new ArrayList<>(nodes);
-    more.add(node);
-    return more;
+    return union(nodes, List.of(node));
+  }
+
+  private static List<Integer> union(List<Integer> nodes, List<Integer> more) {
+    return Stream.concat(nodes.stream(), more.stream()).distinct().toList();
   }
 }

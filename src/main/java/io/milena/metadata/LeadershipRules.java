@@ -9,7 +9,6 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LeaderPlacement;
-import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.protocol.Errors;
@@ -195,12 +194,10 @@ final class LeadershipRules {
   private static void checkHasCommittedRecords(
       MetadataImage image, ReplicaSetImage set, int nodeId) {
     boolean inSync = set.isr().contains(nodeId);
-    List<Integer> eligibleOnes =
-        set.isr().isEmpty() && set.elr().isEmpty() ? set.lastKnownElr() : set.elr();
     boolean eligible =
         set.replicas().contains(nodeId)
             && !set.offline().contains(nodeId)
-            && eligibleOnes.contains(nodeId)
+            && set.elr().contains(nodeId)
             && set.isr().stream().noneMatch(canLead(image)::test);
     if (!inSync && !eligible) {
       throw new Rejection(

@@ -42,6 +42,10 @@ public final class MetadataCore {
       case MetadataCommand.LeaveInSync leave -> NodeRules.leaveInSync(image, leave, context);
       case MetadataCommand.ReportOffline report -> OfflineRules.report(image, report, context);
       case MetadataCommand.ReportUsable report -> OfflineRules.reportUsable(image, report, context);
+      case MetadataCommand.DetachPartitions detach -> OfflineRules.detach(image, detach);
+      case MetadataCommand.DisputeLeader dispute -> RecoveryRules.dispute(image, dispute);
+      case MetadataCommand.ElectComparedLeaders elect -> RecoveryRules.elect(image, elect, context);
+      case MetadataCommand.ReportVerified report -> ReassignmentRules.reportVerified(image, report);
       case MetadataCommand.ElectLeaders elect -> ElectionRules.elect(image, elect);
       case MetadataCommand.AlterReassignments alter -> BalanceRules.reassignManually(image, alter);
       case MetadataCommand.MoveReplicas move -> BalanceRules.move(image, move);

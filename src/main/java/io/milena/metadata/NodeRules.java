@@ -56,21 +56,14 @@ final class NodeRules {
     }
     DefaultMinIsr.initialize(draft, context);
     DefaultReplicationFactor.initialize(draft, context);
-    RegisteredSettings.replace(
-            image, command.nodeId(), Objects.requireNonNullElse(command.settings(), Map.of()))
-        .ifPresent(draft::add);
     if (known != null && !known.fenced()) {
       fence(draft, known, context);
     }
-    if (known != null && command.history() != null && command.history().predates(known)) {
-      removeOldCopyFromElrs(draft, command.nodeId());
-    } else if (known == null || command.recordsMayBeLost()) {
-      removeFromElrs(draft, command, known);
-    }
-    if (known == null || command.hasLostDirectory()) {
-      markReset(draft, command.nodeId());
-    }
-    OfflineRules.clearOffline(draft, command.nodeId());
+    RecoveryRules.onRegistration(draft, command, known);
+    // The rules above need the settings with which the previous incarnation wrote its records.
+    RegisteredSettings.replace(
+            image, command.nodeId(), Objects.requireNonNullElse(command.settings(), Map.of()))
+        .ifPresent(draft::add);
     if (known == null) {
       BalanceRules.onNewNode(draft, command.nodeId(), context.nodeConfig());
     }
@@ -94,61 +87,6 @@ final class NodeRules {
                     ? 0
                     : command.heapBytes())));
     return draft.decided(new MetadataReply.NodeRegistered(Errors.NONE, "", nodeEpoch));
-  }
-
-  /**
-   * Removes a node that starts on an old copy of its data directory from each ELR. If it became the
-   * leader, the other replicas would truncate the committed records that it lacks. It can still
-   * lead the sets that have no other replica.
-   */
-  private static void removeOldCopyFromElrs(Draft draft, int nodeId) {
-    for (ReplicaSetImage set : setsOf(draft.image(), nodeId)) {
-      change(draft, set, Leadership.withoutRecords(set, nodeId, set.replicas().size() == 1));
-    }
-  }
-
-  /**
-   * Removes a node that may have lost records from each ELR. Sets that contain only {@code fsync}
-   * topics are exempt, because their records were flushed, unless a log directory was lost. In that
-   * case the node does not become the last known ELR of a set with other replicas either, because
-   * they would truncate their logs to match its empty one.
-   *
-   * @param before the node's previous registration; null if it starts empty or has been
-   *     unregistered
-   */
-  private static void removeFromElrs(
-      Draft draft, MetadataCommand.RegisterNode command, @Nullable NodeImage before) {
-    int nodeId = command.nodeId();
-    List<ReplicaSetImage> sets =
-        setsOf(draft.image(), nodeId).stream()
-            .filter(set -> set.elr().contains(nodeId) || set.lastKnownElr().contains(nodeId))
-            .toList();
-    if (sets.isEmpty()) {
-      return;
-    }
-    Set<Integer> durable =
-        before == null || command.hasLostDirectory()
-            ? Set.of()
-            : ReplicaSets.durableSets(draft.image(), before);
-    for (ReplicaSetImage set : sets) {
-      if (!durable.contains(set.id())) {
-        boolean remainsKnown =
-            before != null && (!command.hasLostDirectory() || set.replicas().size() == 1);
-        change(draft, set, Leadership.withoutRecords(set, nodeId, remainsKnown));
-      }
-    }
-  }
-
-  /**
-   * Marks all replicas of a node as possibly empty, because the metadata does not record which of
-   * them were on the disk that was lost.
-   */
-  private static void markReset(Draft draft, int nodeId) {
-    if (ClusterFeatures.formats(draft.image()) >= MetadataRecordCodec.RELEASE_0_2) {
-      for (ReplicaSetImage set : setsOf(draft.image(), nodeId)) {
-        change(draft, set, Leadership.withResetReplica(set, nodeId));
-      }
-    }
   }
 
   /**
@@ -270,7 +208,7 @@ final class NodeRules {
         Map<Integer, Integer> minIsr = ReplicaSets.minIsrBySet(draft.image(), context.nodeConfig());
         IntPredicate canLead = canLead(draft.image());
         for (ReplicaSetImage set : setsOf(draft.image(), node.id())) {
-          change(draft, set, Leadership.elect(set, minIsr.getOrDefault(set.id(), 1), canLead));
+          draft.change(set, Leadership.elect(set, minIsr.getOrDefault(set.id(), 1), canLead));
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
@@ -304,8 +242,7 @@ final class NodeRules {
         IntPredicate canLead = canLead(draft.image());
         for (ReplicaSetImage set : setsOf(draft.image(), node.id())) {
           if (LeaderPlacement.successor(set, node.id(), canLead).isPresent()) {
-            change(
-                draft,
+            draft.change(
                 set,
                 Leadership.withoutNode(set, node.id(), minIsr.getOrDefault(set.id(), 1), canLead));
           }
@@ -329,7 +266,7 @@ final class NodeRules {
         if (set.isr().contains(node.id())
             && set.isr().size() > minimum
             && LeaderPlacement.successor(set, node.id(), canLead).isPresent()) {
-          change(draft, set, Leadership.withoutNode(set, node.id(), minimum, canLead));
+          draft.change(set, Leadership.withoutNode(set, node.id(), minimum, canLead));
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
@@ -348,7 +285,7 @@ final class NodeRules {
       // Increment the partition epoch even if the node was not in the ISR. The leader no longer
       // waits for it, so an earlier proposal must not add it to the ISR if the same incarnation is
       // unfenced again.
-      change(draft, set, without.equals(set) ? Leadership.withNextPartitionEpoch(set) : without);
+      draft.change(set, without.equals(set) ? Leadership.withNextPartitionEpoch(set) : without);
     }
   }
 
@@ -462,16 +399,10 @@ final class NodeRules {
     return node -> image.canLead(node);
   }
 
-  private static List<ReplicaSetImage> setsOf(MetadataImage image, int nodeId) {
+  static List<ReplicaSetImage> setsOf(MetadataImage image, int nodeId) {
     return image.replicaSets().values().stream()
         .filter(set -> set.replicas().contains(nodeId))
         .sorted(Comparator.comparingInt(ReplicaSetImage::id))
         .toList();
-  }
-
-  private static void change(Draft draft, ReplicaSetImage before, ReplicaSetImage after) {
-    if (!after.equals(before)) {
-      draft.add(new MetadataRecord.ReplicaSetChanged(after));
-    }
   }
 }

@@ -1,20 +1,19 @@
 package io.milena.metadata;
 
+import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ReportOffline;
 import io.milena.metadata.command.MetadataCommand.ReportUsable;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.TopicPartitions;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -40,7 +39,11 @@ final class OfflineRules {
         command.nodeEpoch(),
         affectedPartitions(image, command.nodeId(), command.partitions(), false),
         context,
-        command.recordsLost() ? Leadership::withCorruptReplica : Leadership::withOffline);
+        command.recordsLost()
+            ? (set, node, minIsr, canLead) ->
+                Leadership.withCorruptReplica(
+                    set, node, minIsr, canLead, ClusterFeatures.comparesLogs(image))
+            : Leadership::withOffline);
   }
 
   static Decision<MetadataReply.Done> reportUsable(
@@ -52,6 +55,25 @@ final class OfflineRules {
         affectedPartitions(image, command.nodeId(), command.partitions(), true),
         context,
         Leadership::withUsableAgain);
+  }
+
+  /** Detaches the partitions from those sets that have others, and a replica outside the ISR. */
+  static Decision<MetadataReply.Done> detach(
+      MetadataImage image, MetadataCommand.DetachPartitions command) {
+    Draft draft = new Draft(image);
+    try {
+      NodeImage _ = NodeRules.registered(image, command.nodeId(), command.nodeEpoch());
+    } catch (Rejection e) {
+      return draft.decided(new MetadataReply.Done(e.error(), e.reason()));
+    }
+    DetachedSets.bySet(image, command.partitions(), set -> !set.isr().containsAll(set.replicas()))
+        .forEach((setId, members) -> {
+          ReplicaSetImage set = LeadershipRules.existing(image, setId);
+          if (!DetachedSets.isWhole(image, set, members)) {
+            DetachedSets.split(draft, set, members);
+          }
+        });
+    return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
   }
 
   /** A state transition of a replica set; see {@link Leadership}. */
@@ -76,7 +98,7 @@ final class OfflineRules {
     List<Integer> affected = new ArrayList<>();
     membersBySet.forEach((setId, members) -> {
       ReplicaSetImage set = Objects.requireNonNull(image.replicaSets().get(setId));
-      boolean isWhole = count(members) == ReplicaSets.size(image, setId);
+      boolean isWhole = DetachedSets.isWhole(image, set, members);
       affected.add(
           set.detached() && isWhole ? setId : DetachedSets.split(draft, set, members).id());
     });
@@ -104,41 +126,9 @@ final class OfflineRules {
    */
   private static Map<Integer, Map<Uuid, List<Integer>>> affectedPartitions(
       MetadataImage image, int nodeId, List<TopicPartitions> partitions, boolean offline) {
-    Map<Integer, Map<Uuid, List<Integer>>> bySet = new TreeMap<>();
-    for (TopicPartitions reported : partitions) {
-      TopicImage topic = image.topic(reported.topicId());
-      if (topic == null) {
-        continue;
-      }
-      for (int index : reported.partitions().stream().distinct().sorted().toList()) {
-        if (index < 0 || index >= topic.partitions().size()) {
-          continue;
-        }
-        ReplicaSetImage set = image.replicaSetOf(topic.partitions().get(index));
-        if (set.replicas().contains(nodeId) && set.offline().contains(nodeId) == offline) {
-          bySet
-              .computeIfAbsent(set.id(), _ -> new TreeMap<>())
-              .computeIfAbsent(topic.id(), _ -> new ArrayList<>())
-              .add(index);
-        }
-      }
-    }
-    return bySet;
-  }
-
-  private static int count(Map<Uuid, List<Integer>> partitions) {
-    return partitions.values().stream().mapToInt(List::size).sum();
-  }
-
-  /**
-   * Clears the offline marks of a restarted node, which must detect and report unusable logs again.
-   */
-  static void clearOffline(Draft draft, int nodeId) {
-    draft.image().replicaSets().values().stream()
-        .filter(set -> set.offline().contains(nodeId))
-        .sorted(Comparator.comparingInt(ReplicaSetImage::id))
-        .toList()
-        .forEach(set ->
-            draft.add(new MetadataRecord.ReplicaSetChanged(Leadership.withUsable(set, nodeId))));
+    return DetachedSets.bySet(
+        image,
+        partitions,
+        set -> set.replicas().contains(nodeId) && set.offline().contains(nodeId) == offline);
   }
 }

@@ -1,10 +1,13 @@
 package io.milena.metadata;
 
+import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.AlterReassignments;
 import io.milena.metadata.command.MetadataCommand.Reassignment;
+import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataReply.ItemResults;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -77,6 +80,19 @@ final class ReassignmentRules {
     return draft.decided(new ItemResults<>(results));
   }
 
+  static Decision<MetadataReply.Done> reportVerified(
+      MetadataImage image, MetadataCommand.ReportVerified command) {
+    Draft draft = new Draft(image);
+    try {
+      NodeImage node = NodeRules.registered(image, command.nodeId(), command.nodeEpoch());
+      ReplicaSetImage set = LeadershipRules.existing(image, command.setId());
+      draft.change(set, Leadership.withVerification(set, node.id()));
+      return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
+    } catch (Rejection e) {
+      return draft.decided(new MetadataReply.Done(e.error(), e.reason()));
+    }
+  }
+
   private static List<Integer> checkedTarget(
       MetadataImage image,
       ReplicaSetImage set,
@@ -101,14 +117,8 @@ final class ReassignmentRules {
           Errors.INVALID_REPLICATION_FACTOR,
           "The replication factor is changed from " + size + " to " + target.size());
     }
-    // The last known ELR needs no unclean election. If it has lost records, keeping only that
-    // replica is how an operator accepts the loss (see RepairSource).
-    if (!target.equals(set.lastKnownElr())) {
-      checkEligible(
-          set,
-          Stream.concat(original.stream(), target.stream()).toList(),
-          reassignment.partition());
-    }
+    checkEligible(
+        set, Stream.concat(original.stream(), target.stream()).toList(), reassignment.partition());
     return target;
   }
 
@@ -120,7 +130,8 @@ final class ReassignmentRules {
   /** Checks that at least one of the retained replicas has all committed records. */
   private static void checkEligible(
       ReplicaSetImage set, List<Integer> retained, TopicPartition partition) {
-    if (retained.stream().noneMatch(node -> set.isr().contains(node) || set.elr().contains(node))) {
+    if (retained.stream()
+        .noneMatch(node -> set.isr().contains(node) || set.eligibleReplicas().contains(node))) {
       throw new Rejection(
           Errors.INVALID_REPLICA_ASSIGNMENT,
           "Unable to revert partition assignment for "
@@ -134,9 +145,18 @@ final class ReassignmentRules {
   private static void move(
       Draft draft, ReplicaSetImage set, List<Integer> target, Map<Uuid, List<Integer>> partitions) {
     List<Integer> original = original(set);
-    List<Integer> adding = target.stream().filter(node -> !original.contains(node)).toList();
-    List<Integer> removing = original.stream().filter(node -> !target.contains(node)).toList();
+
+    // A replica that was being added is a full copy once it has caught up, and is removed like one.
+    List<Integer> removing =
+        set.replicas().stream()
+            .filter(node -> !target.contains(node))
+            .filter(node ->
+                original.contains(node)
+                    || set.isr().contains(node)
+                    || set.eligibleReplicas().contains(node))
+            .toList();
     List<Integer> replicas = Stream.concat(target.stream(), removing.stream()).toList();
+    List<Integer> adding = replicas.stream().filter(node -> !original.contains(node)).toList();
     DetachedSets.detach(draft, set, partitions, replicas, adding, removing);
   }
 }

@@ -9,10 +9,10 @@ import io.milena.metadata.placement.InternalTopicReplicas;
 import java.util.List;
 
 /**
- * Adds the follow-up changes that any decision may enable for the replica sets. It elects unclean
- * leaders where the topic allows it, completes reassignments, merges detached partitions back, adds
- * missing replicas to internal topics, and moves leaders off nodes in maintenance. These changes
- * are committed as part of the same decision.
+ * Adds the follow-up changes that any decision may enable for the replica sets. It elects restarted
+ * replicas that need no comparison and unclean leaders where the topic allows it, completes
+ * reassignments, merges detached partitions back, adds missing replicas to internal topics, and
+ * moves leaders off nodes in maintenance. These changes are committed as part of the same decision.
  */
 final class ReplicaSetReconciler {
 
@@ -24,6 +24,7 @@ final class ReplicaSetReconciler {
     }
     Draft draft = new Draft(decision);
     if (isNeeded(draft.image())) {
+      RecoveryRules.electWithoutComparison(draft, context.nodeConfig());
       ElectionRules.electUncleanWhereEnabled(draft, context.nodeConfig());
       DetachedSets.review(draft, context.nodeConfig());
     }

@@ -89,7 +89,7 @@ public final class ReplicaSets {
   static void reviewEligibility(Draft draft, Map<String, String> nodeConfig) {
     List<ReplicaSetImage> withElr =
         draft.image().replicaSets().values().stream()
-            .filter(set -> !set.elr().isEmpty())
+            .filter(set -> !set.eligibleReplicas().isEmpty())
             .sorted(Comparator.comparingInt(ReplicaSetImage::id))
             .toList();
     if (withElr.isEmpty()) {

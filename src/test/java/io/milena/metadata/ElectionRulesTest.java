@@ -148,8 +148,8 @@ class ElectionRulesTest {
   }
 
   @Test
-  void uncleanElectionPrefersReplicasThatWereNotReset() {
-    MetadataFixture group = twoTopics();
+  void uncleanElectionWithoutComparisonPrefersReplicasThatWereNotReset() {
+    MetadataFixture group = twoTopics().inPreviousFormat();
     loseLeader(group);
     group.registerWithEmptyDisk(0);
     group.start(0, Optional.empty()); // Another restart does not bring the records back.

@@ -5,6 +5,7 @@ import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -28,6 +29,7 @@ public final class MetadataFixture {
   static final Uuid CLUSTER = new Uuid(7, 7);
 
   private MetadataImage image = MetadataImage.EMPTY;
+  private boolean hasHealthyNodes = true;
   private long nextTopicId = 100;
   private long nextIncarnation = 1000;
   private Map<Integer, Long> loadBySet = Map.of();
@@ -36,6 +38,22 @@ public final class MetadataFixture {
 
   public MetadataFixture withNodeConfig(Map<String, String> nodeConfig) {
     context = context(nodeConfig);
+    return this;
+  }
+
+  /** Stops sending the commands of {@link HealthyNodes}, which otherwise follow each decision. */
+  MetadataFixture withPassiveNodes() {
+    hasHealthyNodes = false;
+    return this;
+  }
+
+  /** Sets the format level of release 0.2.0, at which elections do not compare logs. */
+  MetadataFixture inPreviousFormat() {
+    image =
+        MetadataReplay.replay(
+            image,
+            new MetadataRecord.FeatureChanged(
+                ClusterFeatures.FORMATS, MetadataRecordCodec.RELEASE_0_2));
     return this;
   }
 
@@ -82,21 +100,14 @@ public final class MetadataFixture {
     }
     draft.add(
         new MetadataRecord.ReplicaSetChanged(
-            new ReplicaSetImage(
-                set.id(),
-                set.replicas(),
-                set.addingReplicas(),
-                set.removingReplicas(),
-                set.leader(),
-                set.leaderEpoch(),
-                isr,
-                elr,
-                List.of(),
-                set.partitionEpoch() + 1,
-                set.detached(),
-                set.offline(),
-                set.placedLeader(),
-                set.resetReplicas().stream().filter(node -> !isr.contains(node)).toList())));
+            set.next()
+                .isr(isr)
+                .elr(elr)
+                .lastKnownElr(
+                    set.lastKnownElr().stream().filter(node -> !isr.contains(node)).toList())
+                .resetReplicas(
+                    set.resetReplicas().stream().filter(node -> !isr.contains(node)).toList())
+                .build()));
     ReplicaSets.reviewEligibility(draft, context.nodeConfig());
     MetadataReply.Done _ =
         apply(
@@ -108,6 +119,16 @@ public final class MetadataFixture {
 
   @SuppressWarnings("unchecked")
   private <R extends MetadataReply> R apply(Decision<? extends MetadataReply> decision) {
+    commit(decision);
+    while (hasHealthyNodes
+        && HealthyNodes.nextCommand(image).orElse(null) instanceof MetadataCommand<?> next) {
+      commit(MetadataCore.decide(image, next, context));
+    }
+    lastRecords = decision.records();
+    return (R) decision.reply();
+  }
+
+  private void commit(Decision<? extends MetadataReply> decision) {
     lastRecords = decision.records();
     if (!lastRecords.isEmpty()) {
       List<MetadataRecord> read =
@@ -118,7 +139,6 @@ public final class MetadataFixture {
       MetadataInvariants.checkOrder(image, next);
       image = next;
     }
-    return (R) decision.reply();
   }
 
   static MetadataCommand.RegisterNode registration(
@@ -132,6 +152,20 @@ public final class MetadataFixture {
       Optional<String> rack,
       boolean recordsMayBeLost,
       boolean fsyncByDefault) {
+    return registration(
+        id,
+        incarnation,
+        rack,
+        recordsMayBeLost,
+        fsyncByDefault ? Map.of("log.durability", "fsync") : Map.of());
+  }
+
+  private static MetadataCommand.RegisterNode registration(
+      int id,
+      Uuid incarnation,
+      Optional<String> rack,
+      boolean recordsMayBeLost,
+      Map<String, String> staticConfig) {
     return new MetadataCommand.RegisterNode(
         id,
         incarnation,
@@ -141,10 +175,10 @@ public final class MetadataFixture {
         rack,
         List.of(new Uuid(3, id)),
         recordsMayBeLost,
-        fsyncByDefault,
+        "fsync".equals(staticConfig.get("log.durability")),
         ClusterFeatures.ofThisRelease(),
         0,
-        null,
+        RegisteredSettings.select(staticConfig),
         null);
   }
 
@@ -157,8 +191,9 @@ public final class MetadataFixture {
   }
 
   private long register(int id, Optional<String> rack, boolean recordsMayBeLost) {
-    boolean fsync = "fsync".equals(context.nodeConfig().get("log.durability"));
-    return submit(registration(id, new Uuid(1, nextIncarnation++), rack, recordsMayBeLost, fsync))
+    return submit(
+            registration(
+                id, new Uuid(1, nextIncarnation++), rack, recordsMayBeLost, context.nodeConfig()))
         .nodeEpoch();
   }
 

@@ -147,9 +147,7 @@ public final class MetadataInvariants {
     require(replicas.containsAll(set.addingReplicas()), "adding replica is not assigned in " + set);
     require(
         replicas.containsAll(set.removingReplicas()), "removing replica is not assigned in " + set);
-    require(
-        set.addingReplicas().stream().noneMatch(set.removingReplicas()::contains),
-        "a replica is both added and removed in " + set);
+    require(set.addingReplicas().size() < replicas.size(), "no original replicas in " + set);
     require(!set.targetReplicas().isEmpty(), "no target replicas in " + set);
     require(set.detached() || !set.isReassigning(), "reassignment in shared set " + set);
     require(
@@ -171,8 +169,15 @@ public final class MetadataInvariants {
     require(!set.isPlaced() || !set.detached(), "placed leader in detached set " + set);
     require(set.isr().stream().noneMatch(set.elr()::contains), "ISR and ELR overlap in " + set);
     require(
-        set.lastKnownElr().isEmpty() || (set.isr().isEmpty() && set.elr().isEmpty()),
-        "last known ELR is set although the ISR or ELR is not empty in " + set);
+        set.lastKnownElr().stream()
+            .noneMatch(node -> set.isr().contains(node) || set.elr().contains(node)),
+        "last known ELR overlaps the ISR or the ELR in " + set);
+    require(
+        replicas.containsAll(set.lastKnownElr()),
+        "last known ELR member is not a replica of " + set);
+    require(
+        !set.awaitsUncleanElection() || set.leader() == ReplicaSetImage.NO_LEADER,
+        "an unclean election is pending although there is a leader in " + set);
     if (set.leader() != ReplicaSetImage.NO_LEADER) {
       require(set.isr().contains(set.leader()), "leader is not in the ISR of " + set);
       NodeImage leader = image.nodes().get(set.leader());

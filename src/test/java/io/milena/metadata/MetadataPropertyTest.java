@@ -54,10 +54,14 @@ class MetadataPropertyTest {
     Random random = new Random(seed);
     MetadataFixture group =
         new MetadataFixture()
+            .withPassiveNodes()
             .withNodeConfig(Map.of("min.insync.replicas", "" + (1 + random.nextInt(3))));
     for (int step = 0; step < STEPS; step++) {
       MetadataImage before = group.image();
-      if (random.nextInt(4) > 0 || !catchUp(random, group)) {
+      Optional<MetadataCommand<?>> ofNodes = HealthyNodes.nextCommand(before);
+      if (ofNodes.isPresent() && random.nextBoolean()) {
+        group.submit(ofNodes.get());
+      } else if (random.nextInt(4) > 0 || !catchUp(random, group)) {
         group.submit(command(random, group));
       }
       if (!group.lastRecords().isEmpty()) {

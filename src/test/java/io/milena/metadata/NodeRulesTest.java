@@ -382,8 +382,11 @@ class NodeRulesTest {
     assertThat(group.setOf("t", 0).isr()).containsExactly(0);
   }
 
+  /**
+   * Returns a cluster that is being upgraded. {@link RecoveryRulesTest} covers the current level.
+   */
   private static MetadataFixture twoReplicas(Map<String, String> nodeConfig) {
-    MetadataFixture group = MetadataFixture.withNodes(2, nodeConfig);
+    MetadataFixture group = MetadataFixture.withNodes(2, nodeConfig).inPreviousFormat();
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1))));
     return group;
   }
@@ -483,6 +486,27 @@ class NodeRulesTest {
     assertThat(group.setOf("t", 0).elr())
         .as("its previous incarnation used replicated durability")
         .isEmpty();
+  }
+
+  @Test
+  void flushAfterEveryRecordCountsAsFsyncFromTheNextIncarnationOn() {
+    MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
+    group.withNodeConfig(Map.of("min.insync.replicas", "2", "log.flush.interval.messages", "1"));
+    group.fence(1);
+    group.registerAfterCrash(1);
+    assertThat(group.setOf("t", 0).elr()).as("its previous incarnation did not flush").isEmpty();
+
+    group.unfence(1);
+    group.catchUp(group.setOf("t", 0), 1);
+    group.fence(1);
+    group.registerAfterCrash(1);
+    assertThat(group.setOf("t", 0).elr()).containsExactly(1);
+
+    group.create(
+        new MetadataCommand.NewTopic(
+            "u", -1, -1, Map.of(0, List.of(0, 1)), Map.of("flush.messages", "2"), false));
+    group.registerAfterCrash(1);
+    assertThat(group.setOf("t", 0).elr()).as("it may lack a record of u").isEmpty();
   }
 
   @Test

@@ -184,7 +184,13 @@ public final class BalancePlanner {
   }
 
   private boolean isAdvancing(ClusterModel.Reassigning move) {
-    return move.set.leader() != ReplicaSetImage.NO_LEADER
+    // The old copy is removed only when all remaining replicas are in sync.
+    boolean awaitsRemainingReplica =
+        move.set.isr().containsAll(move.set.addingReplicas())
+            && move.set.targetReplicas().stream()
+                .anyMatch(node -> !model.image.canLead(node) || move.set.offline().contains(node));
+    return !awaitsRemainingReplica
+        && move.set.leader() != ReplicaSetImage.NO_LEADER
         && move.set.addingReplicas().stream().allMatch(model.image::canLead)
         && Collections.disjoint(move.set.addingReplicas(), move.set.offline());
   }
@@ -201,6 +207,7 @@ public final class BalancePlanner {
   private List<ReplicaMove> cancellations() {
     return automatic()
         .filter(move -> move.set.addingReplicas().size() == move.set.removingReplicas().size())
+        .filter(move -> !move.set.removingReplicas().containsAll(move.set.addingReplicas()))
         .filter(move -> move.set.leader() != ReplicaSetImage.NO_LEADER)
         .filter(move ->
             move.set.addingReplicas().stream()

@@ -67,7 +67,7 @@ final class ClusterModel {
   final ReplicaLists lists = new ReplicaLists();
 
   /** The lists whose partitions have long jobs. A merge into their sets would restart the jobs. */
-  final Set<List<Integer>> withLongJobs = new HashSet<>();
+  final Set<List<Integer>> withLongLocks = new HashSet<>();
 
   private final ClusterUsage usage;
   private final Set<Integer> leaving;
@@ -120,8 +120,8 @@ final class ClusterModel {
       PartitionGroup.Member member = new PartitionGroup.Member(topic.name(), index, size);
       if (group == null) {
         addReassigning(topic, partition, size);
-      } else if (usage.hasLongJobs(topic.id(), index)) {
-        withLongJobs.add(group.replicas);
+      } else if (usage.hasLongLocks(topic.id(), index)) {
+        withLongLocks.add(group.replicas);
         group.pinned.add(member);
       } else if (manual.contains(index)) {
         group.pinned.add(member);
@@ -311,7 +311,7 @@ final class ClusterModel {
   List<Integer> target(List<Integer> replicas, NodeModel from, NodeModel to) {
     return lists.find(replicas, from.id, to.id).stream()
         .max(
-            Comparator.<List<Integer>, Boolean>comparing(list -> !withLongJobs.contains(list))
+            Comparator.<List<Integer>, Boolean>comparing(list -> !withLongLocks.contains(list))
                 .thenComparingInt(list -> leaderGain(replicas, list))
                 .thenComparing(list -> list.getFirst().equals(replicas.getFirst())))
         .orElseGet(() -> ReplicaLists.replaced(replicas, from.id, to.id));

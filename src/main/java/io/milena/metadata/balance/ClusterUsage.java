@@ -25,7 +25,7 @@ public final class ClusterUsage {
   private final Map<Uuid, long[]> sizes = new HashMap<>();
   private final Map<ReplicaKey, Long> copied = new HashMap<>();
   private final Set<Integer> receivers = new HashSet<>();
-  private final Set<PartitionKey> withLongJobs = new HashSet<>();
+  private final Set<PartitionKey> withLongLocks = new HashSet<>();
   private final Set<ReplicaKey> corrupt = new HashSet<>();
 
   public ClusterUsage(MetadataImage image) {
@@ -46,10 +46,10 @@ public final class ClusterUsage {
   /**
    * Records the size of a replica. Replicas that the image does not know are ignored.
    *
-   * @param hasLongJobs whether a share group runs long jobs on it, which a move would restart
+   * @param hasLongLocks whether a share group runs long jobs on it, which a move would restart
    */
   public void addReplica(
-      int nodeId, Uuid topicId, int partition, long sizeBytes, boolean hasLongJobs) {
+      int nodeId, Uuid topicId, int partition, long sizeBytes, boolean hasLongLocks) {
     long[] ofTopic = sizes.get(topicId);
     if (ofTopic == null || partition < 0 || partition >= ofTopic.length) {
       return;
@@ -58,8 +58,8 @@ public final class ClusterUsage {
     if (receivers.contains(nodeId) && isAdding(nodeId, topicId, partition)) {
       copied.put(new ReplicaKey(topicId, partition, nodeId), sizeBytes);
     }
-    if (hasLongJobs) {
-      withLongJobs.add(new PartitionKey(topicId, partition));
+    if (hasLongLocks) {
+      withLongLocks.add(new PartitionKey(topicId, partition));
     }
   }
 
@@ -101,7 +101,7 @@ public final class ClusterUsage {
     return !corrupt.isEmpty() && corrupt.contains(new ReplicaKey(topicId, partition, nodeId));
   }
 
-  boolean hasLongJobs(Uuid topicId, int partition) {
-    return !withLongJobs.isEmpty() && withLongJobs.contains(new PartitionKey(topicId, partition));
+  boolean hasLongLocks(Uuid topicId, int partition) {
+    return !withLongLocks.isEmpty() && withLongLocks.contains(new PartitionKey(topicId, partition));
   }
 }

@@ -231,7 +231,7 @@ final class Rebalancing {
       if (group.isStable && group.size() > 0) {
         List<Integer> target = target(group, from, to, isListInUse);
         if (target != null
-            && !model.withLongJobs.contains(target)
+            && !model.withLongLocks.contains(target)
             && goal.next(group, from, to) >= 0) {
           routes.add(new Route(group, from, to, target));
         }

@@ -48,6 +48,8 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
           MetadataRecordCodec.WITH_SECURITY;
       case ChangeNodeMode _, StartRebalance _, PauseRebalance _, EndRebalance _, MoveReplicas _ ->
           MetadataRecordCodec.RELEASE_0_2;
+      case ElectComparedLeaders _, DisputeLeader _, DetachPartitions _, ReportVerified _ ->
+          MetadataRecordCodec.RELEASE_0_3;
       default -> MetadataRecordCodec.OLDEST_WRITTEN;
     };
   }
@@ -121,18 +123,33 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   }
 
   /**
-   * The registrations that a data directory knows of. If the quorum has a later one, the directory
-   * is an old copy, such as a backup, and lacks the records written since. Compare {@code
+   * The registrations that a directory knows of. If the quorum has a later one, the directory is an
+   * old copy, such as a backup, and lacks the records written since. Compare {@code
    * PreviousBrokerEpoch} in KIP-966.
    *
    * @param nodeEpoch the epoch of the latest registration that is known to have completed
    * @param attempts the incarnations that have tried to register since
+   * @param ofLogs for a data directory, the oldest history among the node's log directories, or
+   *     null
    */
-  record RegistrationHistory(long nodeEpoch, List<Uuid> attempts) {
+  record RegistrationHistory(
+      long nodeEpoch, List<Uuid> attempts, @Nullable RegistrationHistory ofLogs) {
 
-    /** Returns whether the node has registered since the directory was copied. */
-    public boolean predates(NodeImage registration) {
-      return registration.nodeEpoch() > nodeEpoch && !attempts.contains(registration.incarnation());
+    /** Creates the history of a single directory. */
+    public RegistrationHistory(long nodeEpoch, List<Uuid> attempts) {
+      this(nodeEpoch, attempts, null);
+    }
+
+    /**
+     * Returns whether the node has registered since the directory was copied.
+     *
+     * @param includesLogs whether to check {@link #ofLogs} too. Release 0.2.0 does not update the
+     *     history of log directories, so it is valid only once no node can return to that release.
+     */
+    public boolean predates(NodeImage registration, boolean includesLogs) {
+      return (registration.nodeEpoch() > nodeEpoch
+              && !attempts.contains(registration.incarnation()))
+          || (includesLogs && ofLogs != null && ofLogs.predates(registration, false));
     }
   }
 
@@ -298,6 +315,46 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       isr = List.copyOf(isr);
     }
   }
+
+  /**
+   * Elects the replicas whose logs have won a comparison. The command is rejected if the set has
+   * changed since the logs were read. Partitions with different winners move to different sets.
+   *
+   * @param partitionEpoch the version of the set, without a leader, for which the logs were read
+   */
+  record ElectComparedLeaders(int setId, int partitionEpoch, List<Winner> winners)
+      implements MetadataCommand<MetadataReply.Done> {
+    /**
+     * The replica that is to lead some partitions.
+     *
+     * @param mayLoseRecords whether the other replicas may discard committed records
+     * @param partitions the partitions, or an empty list for all those of the set
+     */
+    public record Winner(int nodeId, boolean mayLoseRecords, List<TopicPartitions> partitions) {}
+  }
+
+  /**
+   * Reports that the leader of a replica set lacks records that a follower knows to be committed.
+   * The set loses its leader, and a comparison of the logs elects the next one.
+   *
+   * @param leaderEpoch the epoch of the disputed leader; the command is rejected in any other
+   */
+  record DisputeLeader(int nodeId, long nodeEpoch, int setId, int leaderEpoch)
+      implements MetadataCommand<MetadataReply.Done> {}
+
+  /**
+   * Moves partitions that a follower cannot copy to replica sets of their own, so that the follower
+   * can be in sync for the other partitions. They are merged back when all replicas are in sync.
+   */
+  record DetachPartitions(int nodeId, long nodeEpoch, List<TopicPartitions> partitions)
+      implements MetadataCommand<MetadataReply.Done> {}
+
+  /**
+   * Reports that a node has read its logs of a replica set and found them valid. A reassignment
+   * removes a replica only after all remaining ones have reported this.
+   */
+  record ReportVerified(int nodeId, long nodeEpoch, int setId)
+      implements MetadataCommand<MetadataReply.Done> {}
 
   /**
    * Reports that a live node cannot use its logs of some partitions. They move to sets in which the

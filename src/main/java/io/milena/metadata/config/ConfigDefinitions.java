@@ -25,6 +25,9 @@ public final class ConfigDefinitions {
   /** The node configuration that sets the default {@link #DURABILITY} of topics. */
   public static final String LOG_DURABILITY = "log.durability";
 
+  /** The node configuration that sets the default {@code flush.messages} of topics. */
+  public static final String LOG_FLUSH_MESSAGES = "log.flush.interval.messages";
+
   /**
    * A record is acknowledged when it is in the page cache of every in-sync replica, as in Kafka.
    */

@@ -2,7 +2,9 @@ package io.milena.metadata.config;
 
 import io.milena.metadata.config.EffectiveConfig.Synonym;
 import io.milena.metadata.config.TopicConfigDefinitions.NodeSynonym;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,10 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +42,9 @@ public final class EffectiveConfigs {
           "leader.replication.throttled.rate",
           "follower.replication.throttled.rate",
           "replica.alter.log.dirs.io.max.bytes.per.second");
+
+  /** Every way to write the number 1. A stored setting may not be a number at all. */
+  private static final Pattern ONE = Pattern.compile("\\+?0*1");
 
   private EffectiveConfigs() {}
 
@@ -74,20 +81,33 @@ public final class EffectiveConfigs {
   }
 
   /**
-   * Returns whether a topic has {@code durability=fsync} on a node, according to the default that
-   * the node reported when it registered.
+   * Returns whether a topic has {@code durability=fsync} or the equivalent {@code flush.messages=1}
+   * on a node, according to the defaults that the node reported when it registered.
    */
   public static boolean isFsync(MetadataImage image, NodeImage node, String topic) {
-    Map<String, String> nodeConfig =
-        Map.of(
-            "node.id",
-            Integer.toString(node.id()),
-            ConfigDefinitions.LOG_DURABILITY,
-            node.fsyncByDefault()
-                ? ConfigDefinitions.DURABILITY_FSYNC
-                : ConfigDefinitions.DURABILITY_REPLICATED);
-    return ConfigDefinitions.DURABILITY_FSYNC.equals(
-        effectiveTopicValue(image, nodeConfig, topic, ConfigDefinitions.DURABILITY));
+    Map<String, String> nodeConfig = new HashMap<>(RegisteredSettings.of(image, node.id()));
+    nodeConfig.put("node.id", Integer.toString(node.id()));
+    nodeConfig.put(
+        ConfigDefinitions.LOG_DURABILITY,
+        node.fsyncByDefault()
+            ? ConfigDefinitions.DURABILITY_FSYNC
+            : ConfigDefinitions.DURABILITY_REPLICATED);
+    if (ConfigDefinitions.DURABILITY_FSYNC.equals(
+        effectiveTopicValue(image, nodeConfig, topic, ConfigDefinitions.DURABILITY))) {
+      return true;
+    }
+    // Release 0.2.0 acknowledges an append before the flush that flush.messages starts.
+    return isOne(
+            effectiveTopicValue(
+                image, nodeConfig, topic, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG))
+        && ClusterFeatures.supports(
+            node.features(),
+            ClusterFeatures.FORMATS,
+            (short) (MetadataRecordCodec.RELEASE_0_2 + 1));
+  }
+
+  private static boolean isOne(@Nullable String number) {
+    return number != null && ONE.matcher(number.trim()).matches();
   }
 
   /** Returns whether a topic has {@code durability=fsync} on at least one registered node. */
@@ -100,14 +120,16 @@ public final class EffectiveConfigs {
     return false;
   }
 
-  /** Returns whether any topic, node or cluster default selects {@code durability=fsync}. */
+  /** Returns whether any topic, node or cluster default selects {@link #isFsync}. */
   public static boolean isFsyncConfigured(MetadataImage image) {
     String fsync = ConfigDefinitions.DURABILITY_FSYNC;
     return image.nodes().values().stream().anyMatch(NodeImage::fsyncByDefault)
         || image.configs().values().stream()
             .anyMatch(overrides ->
                 fsync.equals(overrides.get(ConfigDefinitions.DURABILITY))
-                    || fsync.equals(overrides.get(ConfigDefinitions.LOG_DURABILITY)));
+                    || fsync.equals(overrides.get(ConfigDefinitions.LOG_DURABILITY))
+                    || isOne(overrides.get(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG))
+                    || isOne(overrides.get(ConfigDefinitions.LOG_FLUSH_MESSAGES)));
   }
 
   /** Returns the effective value of a node configuration, or null if it has none. */
@@ -172,8 +194,8 @@ public final class EffectiveConfigs {
     List<EffectiveConfig> described = new ArrayList<>();
     Set<String> set = new HashSet<>();
     sources.stream()
-        .filter(place -> place.source() != ConfigSource.DEFAULT_CONFIG)
-        .forEach(place -> set.addAll(place.values().keySet()));
+        .filter(layer -> layer.source() != ConfigSource.DEFAULT_CONFIG)
+        .forEach(layer -> set.addAll(layer.values().keySet()));
     for (ConfigKey key : visibleOfNode(set)) {
       List<Synonym> synonyms = new ArrayList<>();
       addSources(synonyms, sources, synonymsOfNodeConfig(key.name), sensitive(key));

@@ -27,7 +27,12 @@ public final class RegisteredSettings {
   static final String LOG_DIRS = "log.dirs";
 
   private static final List<String> NAMES =
-      List.of(LOG_DIRS, CordonedDirs.CONFIG, CREATE_TOPIC_POLICY, ALTER_CONFIG_POLICY);
+      List.of(
+          LOG_DIRS,
+          CordonedDirs.CONFIG,
+          CREATE_TOPIC_POLICY,
+          ALTER_CONFIG_POLICY,
+          ConfigDefinitions.LOG_FLUSH_MESSAGES);
 
   private RegisteredSettings() {}
 

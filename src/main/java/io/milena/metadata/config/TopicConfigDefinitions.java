@@ -23,6 +23,9 @@ final class TopicConfigDefinitions {
 
   private static final int MIN_SEGMENT_BYTES = 1024 * 1024;
 
+  /** The smallest segment size that a log accepts. */
+  private static final int MIN_INTERNAL_SEGMENT_BYTES = 14;
+
   /** The largest array size that every JVM can allocate. */
   private static final int MAX_ARRAY_BYTES = Integer.MAX_VALUE - 8;
 
@@ -42,7 +45,11 @@ final class TopicConfigDefinitions {
               "internal.segment.bytes",
               ConfigDef.Type.INT,
               null,
-              null,
+              (name, value) -> {
+                if (value != null) {
+                  atLeast(MIN_INTERNAL_SEGMENT_BYTES).ensureValid(name, value);
+                }
+              },
               Importance.LOW,
               "Overrides segment.bytes without its lower limit. For tests only.");
 
@@ -64,7 +71,7 @@ final class TopicConfigDefinitions {
                   new NodeSynonym("log.roll.jitter.ms", 1),
                   new NodeSynonym("log.roll.jitter.hours", NodeSynonym.MS_PER_HOUR))),
           same(TopicConfig.SEGMENT_INDEX_BYTES_CONFIG, "log.index.size.max.bytes"),
-          same(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, "log.flush.interval.messages"),
+          same(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, ConfigDefinitions.LOG_FLUSH_MESSAGES),
           Map.entry(
               TopicConfig.FLUSH_MS_CONFIG,
               List.of(

@@ -161,4 +161,12 @@ public final class ClusterFeatures {
   public static boolean isElrEnabled(MetadataImage image) {
     return isEnabled(image, ELIGIBLE_LEADER_REPLICAS);
   }
+
+  /**
+   * Returns whether elections after a restart compare logs, followers dispute a leader that lacks
+   * committed records, and reassignments verify the remaining replicas.
+   */
+  public static boolean comparesLogs(MetadataImage image) {
+    return formats(image) >= MetadataRecordCodec.RELEASE_0_3;
+  }
 }

@@ -35,12 +35,16 @@ import org.apache.kafka.common.config.ConfigResource;
  * <p>Version 1 supported a single node. Version 2 added reassignments, version 3 offline replicas,
  * version 4 leaders placed by load, version 5 the features and default durability of nodes, and
  * version 6 security metadata and heap sizes. Version 7 added {@link RemovedReplicas} to snapshots.
- * Version 8 covers all formats that release 0.2.0 added, such as {@link BalanceRecord}.
+ * Version 8 covers all formats that release 0.2.0 added, such as {@link BalanceRecord}. Version 9
+ * added accepted losses and verified replicas to replica sets.
  */
 public final class MetadataRecordCodec {
 
   /** The newest version that this release supports. */
-  public static final short NEWEST = 8;
+  public static final short NEWEST = 9;
+
+  /** The first version with the formats of release 0.3.0, which release 0.2.0 cannot read. */
+  public static final short RELEASE_0_3 = 9;
 
   /** The first version with the formats of release 0.2.0, which release 0.1.0 cannot read. */
   public static final short RELEASE_0_2 = 8;
@@ -382,6 +386,10 @@ public final class MetadataRecordCodec {
     if (version >= RELEASE_0_2) {
       out.ints(set.resetReplicas());
     }
+    if (version >= RELEASE_0_3) {
+      out.number(set.lossAcceptedEpoch());
+      out.ints(set.verifiedReplicas());
+    }
   }
 
   private static ReplicaSetImage readSet(BytesReader in) {
@@ -409,7 +417,9 @@ public final class MetadataRecordCodec {
         detached,
         in.version() >= 3 ? in.ints() : List.of(),
         in.version() >= 4 ? in.int32() : ReplicaSetImage.NO_LEADER,
-        in.version() >= RELEASE_0_2 ? in.ints() : List.of());
+        in.version() >= RELEASE_0_2 ? in.ints() : List.of(),
+        in.version() >= RELEASE_0_3 ? in.int32() : ReplicaSetImage.NO_EPOCH,
+        in.version() >= RELEASE_0_3 ? in.ints() : List.of());
   }
 
   private static MetadataRecord readMoves(BytesReader in) {

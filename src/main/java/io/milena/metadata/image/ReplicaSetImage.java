@@ -10,14 +10,16 @@ import java.util.stream.Stream;
  * @param id the cluster-wide ID, starting at 0 and never reused
  * @param replicas the assigned node IDs, of which the first is the preferred leader. During a
  *     reassignment, the target replicas precede those being removed. The list of a set never grows.
- * @param addingReplicas the replicas that the current reassignment adds (KIP-455)
+ * @param addingReplicas the replicas that did not exist before the current reassignment (KIP-455).
+ *     One that was in sync when its move was cancelled is also among those being removed.
  * @param removingReplicas the replicas that it removes after the added ones are in sync
  * @param leader the node ID of the leader, or {@link #NO_LEADER}
  * @param leaderEpoch the leader epoch, which starts at 0 and increases with every election
  * @param isr the in-sync replicas; under KIP-966, the last one stays here or in {@code elr}
  * @param elr the eligible leader replicas, which are outside the ISR but have every committed
  *     record (KIP-966)
- * @param lastKnownElr former ISR members that shut down uncleanly (KIP-966)
+ * @param lastKnownElr former members of the ELR that have restarted or reported a loss. They are
+ *     elected only after a comparison of logs.
  * @param partitionEpoch the version of this record, which starts at 0 and increases with every
  *     change
  * @param detached true if the set temporarily holds partitions whose state differs from that of
@@ -28,8 +30,13 @@ import java.util.stream.Stream;
  *     the logs as usable.
  * @param placedLeader the replica that should lead instead of the preferred one to balance the load
  *     (see {@code LoadBalance}), or {@link #NO_LEADER}; never the first replica
- * @param resetReplicas the replicas that may have restarted with empty logs because their disk or
- *     node was replaced, and that have not been in the ISR since; always empty below format level 8
+ * @param resetReplicas the replicas that may have lost records, for example because their disk was
+ *     replaced, and that have not been in the ISR since; always empty below format level 8
+ * @param lossAcceptedEpoch the latest leader epoch whose leader was allowed to lack committed
+ *     records, or {@link #NO_EPOCH}. Followers discard committed records only of earlier epochs. It
+ *     exceeds {@code leaderEpoch} while an unclean election is pending. Format level 9 added it.
+ * @param verifiedReplicas the replicas that have verified their logs for a reassignment that
+ *     removes others; always empty below format level 9
  */
 public record ReplicaSetImage(
     int id,
@@ -45,10 +52,15 @@ public record ReplicaSetImage(
     boolean detached,
     List<Integer> offline,
     int placedLeader,
-    List<Integer> resetReplicas) {
+    List<Integer> resetReplicas,
+    int lossAcceptedEpoch,
+    List<Integer> verifiedReplicas) {
 
   /** The node ID that means that there is no leader. */
   public static final int NO_LEADER = -1;
+
+  /** The value of {@link #lossAcceptedEpoch} if no loss has ever been accepted. */
+  public static final int NO_EPOCH = -1;
 
   public ReplicaSetImage {
     replicas = List.copyOf(replicas);
@@ -59,6 +71,7 @@ public record ReplicaSetImage(
     lastKnownElr = List.copyOf(lastKnownElr);
     offline = List.copyOf(offline);
     resetReplicas = List.copyOf(resetReplicas);
+    verifiedReplicas = List.copyOf(verifiedReplicas);
   }
 
   /** Creates a set without a placed leader or reset replicas. */
@@ -89,6 +102,8 @@ public record ReplicaSetImage(
         detached,
         offline,
         NO_LEADER,
+        List.of(),
+        NO_EPOCH,
         List.of());
   }
 
@@ -164,5 +179,167 @@ public record ReplicaSetImage(
     return removingReplicas.isEmpty()
         ? replicas
         : replicas.stream().filter(node -> !removingReplicas.contains(node)).toList();
+  }
+
+  /** Returns the members of the ELR and of the last known ELR. */
+  public List<Integer> eligibleReplicas() {
+    return Stream.concat(elr.stream(), lastKnownElr.stream()).toList();
+  }
+
+  /** Returns whether the set has no leader, and its next one may lack committed records. */
+  public boolean awaitsUncleanElection() {
+    return lossAcceptedEpoch > leaderEpoch;
+  }
+
+  /** Starts the next version of this set, which has the next partition epoch. */
+  public Builder next() {
+    return new Builder(this).partitionEpoch(partitionEpoch + 1);
+  }
+
+  /** A changed copy of a set. Each method replaces the component of the same name. */
+  public static final class Builder {
+    private int id;
+    private int leader;
+    private int leaderEpoch;
+    private List<Integer> isr;
+    private List<Integer> elr;
+    private List<Integer> lastKnownElr;
+    private int partitionEpoch;
+    private boolean detached;
+    private List<Integer> offline;
+    private int placedLeader;
+    private List<Integer> resetReplicas;
+    private int lossAcceptedEpoch;
+    private List<Integer> verifiedReplicas;
+    private List<Integer> replicas;
+    private List<Integer> addingReplicas;
+    private List<Integer> removingReplicas;
+
+    private Builder(ReplicaSetImage set) {
+      id = set.id;
+      leader = set.leader;
+      leaderEpoch = set.leaderEpoch;
+      isr = set.isr;
+      elr = set.elr;
+      lastKnownElr = set.lastKnownElr;
+      partitionEpoch = set.partitionEpoch;
+      detached = set.detached;
+      offline = set.offline;
+      placedLeader = set.placedLeader;
+      resetReplicas = set.resetReplicas;
+      lossAcceptedEpoch = set.lossAcceptedEpoch;
+      verifiedReplicas = set.verifiedReplicas;
+      replicas = set.replicas;
+      addingReplicas = set.addingReplicas;
+      removingReplicas = set.removingReplicas;
+    }
+
+    public Builder id(int value) {
+      id = value;
+      return this;
+    }
+
+    public Builder leader(int value) {
+      leader = value;
+      return this;
+    }
+
+    public Builder leaderEpoch(int value) {
+      leaderEpoch = value;
+      return this;
+    }
+
+    public Builder isr(List<Integer> value) {
+      isr = value;
+      return this;
+    }
+
+    public Builder elr(List<Integer> value) {
+      elr = value;
+      return this;
+    }
+
+    public Builder lastKnownElr(List<Integer> value) {
+      lastKnownElr = value;
+      return this;
+    }
+
+    public Builder partitionEpoch(int value) {
+      partitionEpoch = value;
+      return this;
+    }
+
+    public Builder detached(boolean value) {
+      detached = value;
+      return this;
+    }
+
+    public Builder offline(List<Integer> value) {
+      offline = value;
+      return this;
+    }
+
+    public Builder placedLeader(int value) {
+      placedLeader = value;
+      return this;
+    }
+
+    public Builder resetReplicas(List<Integer> value) {
+      resetReplicas = value;
+      return this;
+    }
+
+    public Builder lossAcceptedEpoch(int value) {
+      lossAcceptedEpoch = value;
+      return this;
+    }
+
+    public Builder verifiedReplicas(List<Integer> value) {
+      verifiedReplicas = value;
+      return this;
+    }
+
+    /**
+     * Replaces the assignment, and removes the nodes outside it from all other components. The
+     * placed leader and the verifications apply to the old assignment, and are cleared.
+     */
+    public Builder replicas(List<Integer> all, List<Integer> adding, List<Integer> removing) {
+      replicas = all;
+      addingReplicas = adding;
+      removingReplicas = removing;
+      leader = all.contains(leader) ? leader : NO_LEADER;
+      isr = assigned(isr);
+      elr = assigned(elr);
+      lastKnownElr = assigned(lastKnownElr);
+      offline = assigned(offline);
+      resetReplicas = assigned(resetReplicas);
+      placedLeader = NO_LEADER;
+      verifiedReplicas = List.of();
+      return this;
+    }
+
+    private List<Integer> assigned(List<Integer> nodes) {
+      return nodes.stream().filter(replicas::contains).toList();
+    }
+
+    public ReplicaSetImage build() {
+      return new ReplicaSetImage(
+          id,
+          replicas,
+          addingReplicas,
+          removingReplicas,
+          leader,
+          leaderEpoch,
+          isr,
+          elr,
+          lastKnownElr,
+          partitionEpoch,
+          detached,
+          offline,
+          placedLeader,
+          resetReplicas,
+          lossAcceptedEpoch,
+          verifiedReplicas);
+    }
   }
 }

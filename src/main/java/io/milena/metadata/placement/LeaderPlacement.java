@@ -3,7 +3,6 @@ package io.milena.metadata.placement;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -25,9 +24,8 @@ public final class LeaderPlacement {
 
   /**
    * Returns the first live ISR member, considering the placed leader first and then the assignment
-   * order. If there is none, returns the first live ELR member (KIP-966). If the machines of all
-   * replicas with the committed records have crashed, the last known ELR is used, because no other
-   * replica has more data. Returns empty if none of these replicas can lead.
+   * order. If there is none, returns the first live ELR member (KIP-966). Returns empty if none of
+   * these replicas can lead.
    *
    * @param canLead tests whether a node is live
    */
@@ -42,10 +40,8 @@ public final class LeaderPlacement {
     if (inSync.isPresent()) {
       return inSync;
     }
-    List<Integer> eligible =
-        set.isr().isEmpty() && set.elr().isEmpty() ? set.lastKnownElr() : set.elr();
     return set.leaderOrder().stream()
-        .filter(eligible::contains)
+        .filter(set.elr()::contains)
         .filter(node -> !set.offline().contains(node))
         .mapToInt(Integer::intValue)
         .filter(canLead)

@@ -136,12 +136,12 @@ class BalancePlannerTest {
   }
 
   @Test
-  void manualPlacementsAndLongJobsStayUntilTheirNodeLeaves() {
+  void manualPlacementsAndLongLocksStayUntilTheirNodeLeaves() {
     SimulatedBalancing cluster = SimulatedBalancing.withNodes(1, 1, DISK);
     cluster.create(
         MetadataFixture.topic("explicit", Map.of(0, List.of(0), 1, List.of(0))), () -> GIB);
     cluster.create("jobs", 1, 1, () -> GIB);
-    cluster.runLongJobs("jobs", 0);
+    cluster.runLongLocks("jobs", 0);
     cluster.join(1, "rack0", DISK, 0);
     cluster.settle();
     assertThat(cluster.started).isEmpty();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.metadata.Decision;
 import io.milena.metadata.DecisionContext;
+import io.milena.metadata.HealthyNodes;
 import io.milena.metadata.MetadataCore;
 import io.milena.metadata.MetadataFixture;
 import io.milena.metadata.command.MetadataCommand;
@@ -56,7 +57,7 @@ final class SimulatedBalancing {
   private final Map<Integer, Long> diskBytes = new HashMap<>();
   private final Map<Integer, Long> foreignBytes = new HashMap<>();
   private final Map<String, long[]> sizes = new HashMap<>();
-  private final Set<TopicPartition> withLongJobs = new HashSet<>();
+  private final Set<TopicPartition> withLongLocks = new HashSet<>();
   private final BalanceObserver observer = new BalanceObserver();
   private MetadataImage image = MetadataImage.EMPTY;
   private long nowMs;
@@ -91,6 +92,7 @@ final class SimulatedBalancing {
     Decision<?> decision = MetadataCore.decide(image, command, context);
     image = decision.image();
     observer.onImage(image, nowMs);
+    HealthyNodes.nextCommand(image).ifPresent(this::submit);
     return (R) decision.reply();
   }
 
@@ -156,8 +158,8 @@ final class SimulatedBalancing {
     foreignBytes.put(id, bytes);
   }
 
-  void runLongJobs(String topic, int partition) {
-    withLongJobs.add(new TopicPartition(topic, partition));
+  void runLongLocks(String topic, int partition) {
+    withLongLocks.add(new TopicPartition(topic, partition));
   }
 
   void create(String name, int partitions, int factor, LongSupplier size) {
@@ -202,10 +204,10 @@ final class SimulatedBalancing {
       for (PartitionImage partition : topic.partitions()) {
         int index = partition.partition();
         bytesBySet.merge(partition.replicaSetId(), ofTopic[index], Long::sum);
-        boolean hasLongJobs =
-            !withLongJobs.isEmpty()
-                && withLongJobs.contains(new TopicPartition(topic.name(), index));
-        usage.addReplica(-1, topic.id(), index, ofTopic[index], hasLongJobs);
+        boolean hasLongLocks =
+            !withLongLocks.isEmpty()
+                && withLongLocks.contains(new TopicPartition(topic.name(), index));
+        usage.addReplica(-1, topic.id(), index, ofTopic[index], hasLongLocks);
       }
     }
     Map<Integer, Long> used = new HashMap<>(foreignBytes);

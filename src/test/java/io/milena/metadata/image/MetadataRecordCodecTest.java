@@ -125,6 +125,8 @@ class MetadataRecordCodecTest {
               false,
               List.of(),
               200,
+              List.of(),
+              -1,
               List.of()));
 
   /** A record with a reset replica, which version 7 cannot represent. */
@@ -144,7 +146,9 @@ class MetadataRecordCodecTest {
               false,
               List.of(),
               -1,
-              List.of(200)));
+              List.of(200),
+              -1,
+              List.of()));
 
   /** A record that version 4 cannot represent. */
   private static final MetadataRecord SINCE_VERSION_5 =
@@ -358,9 +362,9 @@ class MetadataRecordCodecTest {
     bytes[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decode(bytes))
         .isInstanceOf(UnsupportedFormatException.class)
-        .hasMessageContaining("milena.formats.version 9 (this release supports up to 8)");
+        .hasMessageContaining("milena.formats.version 10 (this release supports up to 9)");
     byte[] image = MetadataRecordCodec.encodeImage(MetadataImage.EMPTY);
-    image[0] = 9;
+    image[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decodeImage(image))
         .isInstanceOf(UnsupportedFormatException.class);
   }

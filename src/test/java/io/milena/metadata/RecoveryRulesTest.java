@@ -1,0 +1,186 @@
+package io.milena.metadata;
+
+import static io.milena.metadata.image.ReplicaSetImage.NO_LEADER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders;
+import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders.Winner;
+import io.milena.metadata.command.TopicPartitions;
+import io.milena.metadata.image.ReplicaSetImage;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+
+class RecoveryRulesTest {
+
+  private final MetadataFixture group =
+      MetadataFixture.withNodes(3, Map.of("min.insync.replicas", "2")).withPassiveNodes();
+  private final List<Integer> replicas = List.of(0, 1, 2);
+  private final Uuid topicId;
+
+  RecoveryRulesTest() {
+    group.create(MetadataFixture.topic("t", Map.of(0, replicas, 1, replicas)));
+    topicId = group.image().topic("t").id();
+  }
+
+  private ReplicaSetImage set(int partition) {
+    return group.setOf("t", partition);
+  }
+
+  private long epochOf(int node) {
+    return group.image().nodes().get(node).nodeEpoch();
+  }
+
+  private List<TopicPartitions> partition(int index) {
+    return List.of(new TopicPartitions(topicId, List.of(index)));
+  }
+
+  private void restartAll() {
+    replicas.forEach(group::fence);
+    replicas.forEach(node -> group.start(node, Optional.empty()));
+  }
+
+  private Errors elect(ReplicaSetImage set, Winner... winners) {
+    return group
+        .submit(new ElectComparedLeaders(set.id(), set.partitionEpoch(), List.of(winners)))
+        .error();
+  }
+
+  private void reassign(Integer... target) {
+    var reassignment =
+        new MetadataCommand.Reassignment(new TopicPartition("t", 0), Optional.of(List.of(target)));
+    group.submit(new MetadataCommand.AlterReassignments(List.of(reassignment), true));
+  }
+
+  private void verify(int node) {
+    group.submit(new MetadataCommand.ReportVerified(node, epochOf(node), set(0).id()));
+  }
+
+  @Test
+  void restartedReplicaLeadsOnlyAfterAComparison() {
+    restartAll();
+    assertThat(set(0).leader()).isEqualTo(NO_LEADER);
+    assertThat(set(0).lastKnownElr()).containsExactly(1, 2);
+    assertThat(
+            group
+                .submit(
+                    new MetadataCommand.ClaimLeadership(
+                        set(0).id(), 1, epochOf(1), set(0).leaderEpoch()))
+                .error())
+        .isEqualTo(Errors.INELIGIBLE_REPLICA);
+
+    assertThat(elect(set(0), new Winner(2, false, List.of()))).isEqualTo(Errors.NONE);
+    assertThat(set(0).isr()).containsExactly(2);
+    assertThat(set(0).lastKnownElr()).as("nothing is committed without it yet").containsExactly(1);
+    assertThat(set(0).lossAcceptedEpoch()).isEqualTo(ReplicaSetImage.NO_EPOCH);
+  }
+
+  @Test
+  void fencedReplicaThatHasNotRestartedLeadsAtOnce() {
+    replicas.forEach(group::fence);
+    group.unfence(1);
+    assertThat(set(0).leader()).isEqualTo(1);
+  }
+
+  @Test
+  void comparisonIsRejectedIfANodeHasRestartedSince() {
+    restartAll();
+    ReplicaSetImage compared = set(0);
+    group.start(2, Optional.empty());
+    assertThat(elect(compared, new Winner(2, false, List.of())))
+        .isEqualTo(Errors.INVALID_UPDATE_VERSION);
+  }
+
+  @Test
+  void partitionsWithDifferentWinnersGetDifferentSets() {
+    restartAll();
+    elect(set(0), new Winner(2, false, partition(0)), new Winner(1, true, partition(1)));
+    assertThat(set(0).leader()).isEqualTo(2);
+    assertThat(set(0).lossAcceptedEpoch()).isEqualTo(ReplicaSetImage.NO_EPOCH);
+    assertThat(set(1).leader()).isEqualTo(1);
+    assertThat(set(1).lossAcceptedEpoch()).isEqualTo(set(1).leaderEpoch());
+  }
+
+  @Test
+  void onlyMachineCrashWithoutFsyncMarksAnEligibleReplicaAsReset() {
+    replicas.forEach(group::fence);
+    group.start(1, Optional.empty());
+    group.registerAfterCrash(2);
+    assertThat(set(0).lastKnownElr()).containsExactly(1, 2);
+    assertThat(set(0).resetReplicas()).containsExactly(2);
+  }
+
+  @Test
+  void disputeOfTheCurrentLeaderEndsItsEpoch() {
+    ReplicaSetImage led = set(0);
+    assertThat(
+            group
+                .submit(
+                    new MetadataCommand.DisputeLeader(
+                        2, epochOf(2), led.id(), led.leaderEpoch() - 1))
+                .error())
+        .isEqualTo(Errors.FENCED_LEADER_EPOCH);
+    group.submit(new MetadataCommand.DisputeLeader(2, epochOf(2), led.id(), led.leaderEpoch()));
+    assertThat(set(0).leader()).isEqualTo(NO_LEADER);
+    assertThat(set(0).resetReplicas()).containsExactlyElementsOf(led.isr());
+  }
+
+  @Test
+  void partitionThatAFollowerCannotCopyLeavesItsSet() {
+    group.fence(2);
+    group.unfence(2);
+    group.submit(new MetadataCommand.DetachPartitions(0, epochOf(0), partition(1)));
+    group.catchUp(set(0), 2);
+    assertThat(set(0).isr()).containsExactlyInAnyOrder(0, 1, 2);
+    assertThat(set(1).isr()).containsExactlyInAnyOrder(0, 1);
+  }
+
+  @Test
+  void repeatedCancellationRestoresTheOriginalReplicas() {
+    group.start(3, Optional.empty());
+    reassign(0, 1, 3);
+    group.catchUp(set(0), 3);
+    var cancel = new MetadataCommand.Reassignment(new TopicPartition("t", 0), Optional.empty());
+    group.submit(new MetadataCommand.AlterReassignments(List.of(cancel), true));
+    group.submit(new MetadataCommand.AlterReassignments(List.of(cancel), true));
+    assertThat(set(0).removingReplicas()).containsExactly(3);
+
+    replicas.forEach(this::verify);
+    assertThat(set(0).replicas()).isEqualTo(replicas);
+  }
+
+  @Test
+  void lossThatOnePartitionHasAcceptedDoesNotApplyToItsSetAfterAMerge() {
+    restartAll();
+    elect(set(0), new Winner(0, true, partition(0)), new Winner(0, false, partition(1)));
+    assertThat(set(0).lossAcceptedEpoch()).isEqualTo(set(0).leaderEpoch());
+
+    group.catchUp(set(1), 1, 2);
+    group.catchUp(set(0), 1, 2);
+
+    assertThat(set(0)).isEqualTo(set(1));
+    assertThat(set(1).lossAcceptedEpoch()).isEqualTo(ReplicaSetImage.NO_EPOCH);
+  }
+
+  @Test
+  void copyIsRemovedOnlyWhenTheOthersAreInSyncAndVerified() {
+    group.fence(1);
+    reassign(0, 1);
+    verify(0);
+    group.start(1, Optional.empty());
+    verify(1);
+    assertThat(set(0).replicas()).as("node 1 is not in sync").contains(2);
+
+    group.start(1, Optional.empty());
+    group.catchUp(set(0), 1);
+    assertThat(set(0).replicas()).as("node 1 has restarted since it verified its log").contains(2);
+
+    verify(1);
+    assertThat(set(0).replicas()).containsExactly(0, 1);
+  }
+}

@@ -1,0 +1,169 @@
+package io.milena.metadata.placement;
+
+import static io.milena.metadata.placement.LogComparison.Undecided.AWAITS_REPLICAS;
+import static io.milena.metadata.placement.LogComparison.Undecided.LACKS_RECORDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.placement.LogComparison.Elected;
+import io.milena.metadata.placement.LogSummary.Condition;
+import io.milena.metadata.placement.LogSummary.Position;
+import io.milena.storage.segment.LeaderEpochHistory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class LogComparisonTest {
+
+  private static final ReplicaSetImage LEADERLESS =
+      new ReplicaSetImage(
+          0,
+          List.of(1, 2, 3),
+          List.of(),
+          List.of(),
+          -1,
+          9,
+          List.of(),
+          List.of(),
+          List.of(),
+          0,
+          false);
+
+  /** Nodes 1 and 3 had all committed records, and both have restarted. */
+  private static final ReplicaSetImage RESTARTED =
+      LEADERLESS.next().lastKnownElr(List.of(1, 3)).build();
+
+  /** Node 1 alone had all committed records. Node 3 has not restarted, and is down. */
+  private static final ReplicaSetImage ONE_DOWN =
+      LEADERLESS.next().lastKnownElr(List.of(1)).elr(List.of(3)).build();
+
+  /**
+   * Returns a log with one record per digit, which is its leader epoch. Those before "|" are
+   * committed.
+   */
+  private static LogSummary log(String records) {
+    String epochs = records.replace("|", "");
+    List<LeaderEpochHistory.Entry> entries = new ArrayList<>();
+    for (int offset = 0; offset < epochs.length(); offset++) {
+      if (offset == 0 || epochs.charAt(offset) != epochs.charAt(offset - 1)) {
+        entries.add(new LeaderEpochHistory.Entry(epochs.charAt(offset) - '0', offset));
+      }
+    }
+    int committed = records.indexOf('|');
+    return new LogSummary(
+        0,
+        epochs.length(),
+        entries,
+        committed <= 0
+            ? Position.NONE
+            : new Position(committed, epochs.charAt(committed - 1) - '0'),
+        Condition.VALID);
+  }
+
+  private static LogSummary with(LogSummary log, Position committed, Condition condition) {
+    return new LogSummary(
+        log.logStartOffset(), log.logEndOffset(), log.epochs(), committed, condition);
+  }
+
+  private static LogComparison.Outcome decide(
+      ReplicaSetImage set, Map<Integer, LogSummary> logs, boolean hasTimedOut) {
+    return LogComparison.decide(
+        set, new LogComparison.Responses(logs, Set.of(), logs.keySet(), hasTimedOut));
+  }
+
+  private static Elected clean(Integer... candidates) {
+    return new Elected(List.of(candidates), false);
+  }
+
+  @Test
+  void twoWitnessesDecideAtOnce() {
+    assertThat(decide(RESTARTED, Map.of(1, log("11|"), 3, log("11|22")), false))
+        .isEqualTo(clean(3));
+    assertThat(decide(RESTARTED, Map.of(1, log("11|"), 3, log("1|1")), false))
+        .isEqualTo(clean(1, 3));
+  }
+
+  @Test
+  void noReplicaLeadsIfAllEligibleOnesHaveLostTheirLogs() {
+    LogSummary lost = LogSummary.ofLostLog();
+    assertThat(decide(RESTARTED, Map.of(1, lost, 2, log("1|"), 3, lost), true))
+        .isEqualTo(LogComparison.Undecided.LACKS_RECORDS);
+    assertThat(decide(RESTARTED, Map.of(1, lost, 2, log("1|"), 3, log("11|")), false))
+        .isEqualTo(clean(3));
+  }
+
+  @Test
+  void oneWitnessWaitsForAbsentReplicaUntilTheTimeout() {
+    var logs = Map.of(1, log("111|"), 2, log("1|"));
+    assertThat(decide(ONE_DOWN, logs, false)).isEqualTo(AWAITS_REPLICAS);
+    assertThat(decide(ONE_DOWN, logs, true)).isEqualTo(clean(1));
+  }
+
+  @Test
+  void replicaThatKnowsOfItsLossIsNoWitnessEvenAfterTheTimeout() {
+    ReplicaSetImage set = ONE_DOWN.next().resetReplicas(List.of(1)).build();
+    assertThat(decide(set, Map.of(1, log("111|"), 2, log("1|")), true)).isEqualTo(AWAITS_REPLICAS);
+  }
+
+  @Test
+  void replicaThatExtendsAWitnessWinsWithoutBeingEligible() {
+    assertThat(decide(ONE_DOWN, Map.of(1, log("11|"), 2, log("1|12")), true)).isEqualTo(clean(2));
+  }
+
+  @Test
+  void uncommittedRecordsOfALaterEpochDoNotWin() {
+    var logs = Map.of(1, log("1|22"), 2, log("1|3"), 3, log("1|22"));
+    assertThat(decide(RESTARTED, logs, false)).isEqualTo(clean(1, 3));
+    assertThat(decide(RESTARTED, Map.of(1, log("1|3"), 3, log("122|")), false)).isEqualTo(clean(3));
+  }
+
+  @Test
+  void faultyReplicaCannotBlockTwoWitnesses() {
+    var logs = Map.of(1, log("11|"), 2, log("1555|"), 3, log("11|"));
+    assertThat(decide(RESTARTED, logs, false)).isEqualTo(clean(1, 3));
+  }
+
+  @Test
+  void longestLogLeadsAfterAllMachinesHaveCrashed() {
+    ReplicaSetImage set = RESTARTED.next().resetReplicas(List.of(1, 3)).build();
+    assertThat(decide(set, Map.of(1, log("1|"), 2, log("1|11"), 3, log("11|")), false))
+        .isEqualTo(new Elected(List.of(2), true));
+  }
+
+  @Test
+  void knownLossNeedsAnUncleanElectionWhichChoosesTheBestLog() {
+    ReplicaSetImage set =
+        LEADERLESS.next().lastKnownElr(List.of(1)).resetReplicas(List.of(1)).build();
+    var logs =
+        Map.of(
+            1, with(log("1"), new Position(5, 1), Condition.VALID), 2, log("11|"), 3, log("111|"));
+    assertThat(decide(set, logs, true)).isEqualTo(LACKS_RECORDS);
+    assertThat(decide(set.next().lossAcceptedEpoch(10).build(), logs, false))
+        .isEqualTo(new Elected(List.of(3), true));
+  }
+
+  @Test
+  void logWithoutItsStartLosesAgainstAShorterOneWithAllCommittedRecords() {
+    ReplicaSetImage set =
+        LEADERLESS.next().lastKnownElr(List.of(1)).resetReplicas(List.of(1)).build();
+    var logs =
+        Map.of(
+            1,
+            with(log("1111"), new Position(3, 1), Condition.INCOMPLETE),
+            2,
+            log("11|"),
+            3,
+            log("1|11"));
+    assertThat(decide(set, logs, false)).isEqualTo(new Elected(List.of(3), true));
+  }
+
+  @Test
+  void forkKeepsTheEligibleHistoryWithoutAcceptingALoss() {
+    ReplicaSetImage set =
+        LEADERLESS.next().lastKnownElr(List.of(1, 2)).resetReplicas(List.of(1, 2)).build();
+    assertThat(decide(set, Map.of(1, log("13|"), 2, log("13|"), 3, log("111|")), false))
+        .isEqualTo(clean(1, 2));
+  }
+}
