@@ -2,17 +2,15 @@ package io.milena.replication;
 
 import io.milena.storage.batch.AppendOutcome;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The appends that are in the leader's log but not yet durable enough to be acknowledged. Appends
- * with acks=all wait for the high watermark. The others wait only with {@code fsync} durability,
- * for this node's flush. The network layer bounds their number, because each pending append holds a
- * request buffer from its budget.
+ * with acks=all wait for the high watermark. The others wait only for a flush on this node, if they
+ * require one. The network layer bounds their number, because each pending append holds a request
+ * buffer from its budget.
  */
 final class Acknowledgements {
 
@@ -114,18 +112,6 @@ final class Acknowledgements {
       shortest = Math.min(shortest, waiting.deadlineNanos() - nowNanos);
     }
     return shortest;
-  }
-
-  /** Removes and returns all pending replies, which the caller must complete. */
-  List<CompletableFuture<AppendOutcome>> takeAll() {
-    List<CompletableFuture<AppendOutcome>> replies =
-        Stream.of(forHighWatermark, forFlush)
-            .flatMap(ArrayDeque::stream)
-            .map(PendingAppend::reply)
-            .toList();
-    forHighWatermark = NONE;
-    forFlush = NONE;
-    return replies;
   }
 
   /** Fails the appends that wait for other replicas. */

@@ -20,10 +20,23 @@ public sealed interface FollowerAppendResult {
    *
    * @param fromOffset the log end offset before the truncation
    * @param toOffset the log end offset after the truncation
-   * @param highWatermark the previous high watermark, which only exceeds {@code toOffset} if an
-   *     unclean election lost records
+   * @param highWatermark the previous high watermark, which only exceeds {@code toOffset} if their
+   *     loss was accepted
    */
   record Truncated(long fromOffset, long toOffset, long highWatermark)
+      implements FollowerAppendResult {}
+
+  /**
+   * The leader lacks records that this replica knows to be committed, and no election has accepted
+   * their loss. The log is unchanged.
+   *
+   * @param leaderEpoch the epoch of that leader
+   * @param firstOffset the first offset that the leader lacks
+   * @param highWatermark the exclusive end of this replica's committed records
+   * @param hasForked whether the leader has committed other records at those offsets, so that
+   *     electing this replica would lose records too
+   */
+  record Disputed(int leaderEpoch, long firstOffset, long highWatermark, boolean hasForked)
       implements FollowerAppendResult {}
 
   /**

@@ -1,5 +1,6 @@
 package io.milena.replication;
 
+import io.milena.replication.JoiningReplica.Phase;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -41,7 +42,11 @@ final class IsrState {
       // Nothing that was proposed before can be accepted any more.
       inFlight = NO_PROPOSAL;
       paused = false;
-      outside.values().forEach(replica -> replica.proposed = false);
+      for (JoiningReplica replica : outside.values()) {
+        if (replica.phase == Phase.PROPOSED) {
+          replica.phase = Phase.JOINING;
+        }
+      }
     }
     lagging.retainAll(next.isr());
     outside.keySet().removeAll(next.isr());
@@ -49,7 +54,7 @@ final class IsrState {
     for (JoiningReplica replica : outside.values()) {
       replica.caughtUp.retainAll(next.partitions());
       replica.joined.retainAll(next.partitions());
-      if (replica.joining && !next.isLive(replica.nodeId, replica.nodeEpoch)) {
+      if (replica.isJoining() && !next.isLive(replica.nodeId, replica.nodeEpoch)) {
         // That incarnation of the node has ended and can no longer be accepted into the ISR.
         withdraw(replica, effects);
       }
@@ -62,7 +67,7 @@ final class IsrState {
     if (replica != null) {
       replica.caughtUp.add(partition);
       replica.joined.remove(partition);
-      if (replica.joining) {
+      if (replica.isJoining()) {
         effects.join(partition, set.leaderEpoch(), node, nodeEpoch);
       }
     }
@@ -72,7 +77,7 @@ final class IsrState {
     JoiningReplica replica = outside.get(node);
     if (replica != null
         && replica.nodeEpoch == nodeEpoch
-        && replica.joining
+        && replica.isJoining()
         && set.partitions().contains(partition)) {
       replica.joined.add(partition);
     }
@@ -109,7 +114,7 @@ final class IsrState {
       return null;
     }
     if (known == null || known.nodeEpoch < nodeEpoch) {
-      if (known != null && known.joining) {
+      if (known != null && known.isJoining()) {
         withdraw(known, effects);
       }
       known = new JoiningReplica(node, nodeEpoch);
@@ -122,19 +127,17 @@ final class IsrState {
   void expireJoins(
       long nowNanos, long joiningMaxNanos, long pauseNanos, IsrManager.Effects effects) {
     for (JoiningReplica replica : outside.values()) {
-      if (replica.joining
-          && !replica.proposed
+      if (replica.phase == Phase.JOINING
           && nowNanos - replica.joiningSinceNanos > joiningMaxNanos) {
         withdraw(replica, effects);
-        replica.delayed = true;
+        replica.phase = Phase.DELAYED;
         replica.notBeforeNanos = nowNanos + pauseNanos;
       }
     }
   }
 
   private void withdraw(JoiningReplica replica, IsrManager.Effects effects) {
-    replica.joining = false;
-    replica.proposed = false;
+    replica.phase = Phase.CATCHING_UP;
     replica.joined.clear();
     // The partitions in which the replica is still caught up report that again.
     replica.caughtUp.clear();
@@ -152,13 +155,13 @@ final class IsrState {
       joinEmptySet();
     }
     for (JoiningReplica replica : outside.values()) {
-      if (replica.delayed && nowNanos - replica.notBeforeNanos >= 0) {
-        replica.delayed = false;
+      if (replica.phase == Phase.DELAYED && nowNanos - replica.notBeforeNanos >= 0) {
+        replica.phase = Phase.CATCHING_UP;
       }
       if (couldJoin(replica)
-          && !replica.delayed
+          && replica.phase != Phase.DELAYED
           && set.settlingNanos(replica.nodeId, nowNanos) == 0) {
-        replica.joining = true;
+        replica.phase = Phase.JOINING;
         replica.joiningSinceNanos = nowNanos;
         for (TopicIdPartition partition : set.partitions()) {
           effects.join(partition, set.leaderEpoch(), replica.nodeId, replica.nodeEpoch);
@@ -168,7 +171,7 @@ final class IsrState {
   }
 
   private boolean couldJoin(JoiningReplica replica) {
-    return !replica.joining
+    return !replica.isJoining()
         && set.isLive(replica.nodeId, replica.nodeEpoch)
         && replica.caughtUp.size() == set.partitions().size();
   }
@@ -201,7 +204,7 @@ final class IsrState {
     isr.removeAll(lagging);
     for (JoiningReplica replica : outside.values()) {
       if (hasJoined(replica)) {
-        replica.proposed = true;
+        replica.phase = Phase.PROPOSED;
         isr.add(replica.nodeId);
       }
     }
@@ -218,7 +221,7 @@ final class IsrState {
   }
 
   private boolean hasJoined(JoiningReplica replica) {
-    return replica.joining
+    return replica.isJoining()
         && set.isLive(replica.nodeId, replica.nodeEpoch)
         && replica.joined.size() == set.partitions().size();
   }
@@ -237,14 +240,14 @@ final class IsrState {
   long nanosToNext(long nowNanos, long joiningMaxNanos) {
     long shortest = paused ? Math.max(0, pausedUntilNanos - nowNanos) : NEVER_NANOS;
     for (JoiningReplica replica : outside.values()) {
-      if (replica.delayed) {
+      if (replica.phase == Phase.DELAYED) {
         shortest = Math.min(shortest, Math.max(0, replica.notBeforeNanos - nowNanos));
       }
       if (couldJoin(replica)) {
         long settling = set.settlingNanos(replica.nodeId, nowNanos);
         shortest = settling > 0 ? Math.min(shortest, settling) : shortest;
       }
-      if (replica.joining && !replica.proposed) {
+      if (replica.phase == Phase.JOINING) {
         long left = joiningMaxNanos - (nowNanos - replica.joiningSinceNanos);
         shortest = Math.min(shortest, Math.max(0, left + 1));
       }

@@ -10,6 +10,21 @@ import org.apache.kafka.common.TopicIdPartition;
  */
 final class JoiningReplica {
 
+  /** The steps by which a replica enters the ISR. */
+  enum Phase {
+    /** The replica joins as soon as it has caught up in every partition. */
+    CATCHING_UP,
+    /** A join has timed out, and the next attempt waits until {@code notBeforeNanos}. */
+    DELAYED,
+    /** Every partition has received the request to count the replica for its high watermark. */
+    JOINING,
+    /**
+     * The joining replica was proposed in the set's current partition epoch. Regardless of the
+     * response, the metadata quorum may still accept an earlier copy of the request.
+     */
+    PROPOSED
+  }
+
   final int nodeId;
   final long nodeEpoch;
 
@@ -19,24 +34,20 @@ final class JoiningReplica {
   /** The partitions in which the replica has reached the high watermark and counts for it. */
   final Set<TopicIdPartition> joined = new HashSet<>();
 
-  /** Whether every partition has been asked to count the replica for its high watermark. */
-  boolean joining;
-
-  /**
-   * Whether the replica was proposed in the set's current partition epoch. Regardless of the
-   * response, the metadata quorum may still accept an earlier copy of the request.
-   */
-  boolean proposed;
+  Phase phase = Phase.CATCHING_UP;
 
   long joiningSinceNanos;
 
   /** The earliest time of the next attempt after a join has timed out. */
   long notBeforeNanos;
 
-  boolean delayed;
-
   JoiningReplica(int nodeId, long nodeEpoch) {
     this.nodeId = nodeId;
     this.nodeEpoch = nodeEpoch;
+  }
+
+  /** Returns whether the partitions count the replica, which they also do after its proposal. */
+  boolean isJoining() {
+    return phase == Phase.JOINING || phase == Phase.PROPOSED;
   }
 }

@@ -114,7 +114,8 @@ public interface Replica {
    * replica leaves the ISR even if that then has fewer than {@code min.insync.replicas} members.
    * This method never blocks.
    *
-   * @return a stage that never completes exceptionally
+   * @return a stage that never completes exceptionally. Its result is {@code UNREPAIRABLE} only if
+   *     every other replica has responded (see {@link RepairOutcome#awaiting}).
    */
   default CompletionStage<RepairOutcome> repair(long offset) {
     return CompletableFuture.completedStage(RepairOutcome.UNREPAIRABLE);

@@ -23,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaCore {
 
+  /**
+   * The value for {@link #onLossAccepted} in a cluster whose format level does not record it. A
+   * follower then believes its leader, because it does not know how the leader was elected.
+   */
+  public static final int LOSS_UNKNOWN = Integer.MAX_VALUE;
+
   private final int nodeId;
   private final TopicPartition partition;
   private final ReplicatedLog log;
@@ -40,6 +46,7 @@ public final class ReplicaCore {
 
   private @Nullable LeaderProgress progress;
   private long highWatermark;
+  private int lossAcceptedEpoch = LOSS_UNKNOWN;
 
   /**
    * Creates an idle replica.
@@ -162,6 +169,14 @@ public final class ReplicaCore {
     if (become(ReplicaRole.FOLLOWER, epoch, leader)) {
       isDeposed = led;
     }
+  }
+
+  /**
+   * Sets the latest leader epoch whose leader was allowed to lack committed records. As a follower,
+   * this replica discards committed records only if they are from an earlier epoch.
+   */
+  public void onLossAccepted(int epoch) {
+    lossAcceptedEpoch = epoch;
   }
 
   /**
@@ -512,6 +527,7 @@ public final class ReplicaCore {
   /**
    * Truncates to the smaller end offset of the largest epoch that both logs have (KIP-279). Earlier
    * records may still differ in an epoch that only one log has, which the next fetch detects.
+   * Committed records are never truncated at the leader's word alone.
    */
   private FollowerAppendResult truncate(DivergingEpoch diverging, LeaderResponse response) {
     long end = log.logEndOffset();
@@ -525,8 +541,18 @@ public final class ReplicaCore {
       throw new IllegalStateException(
           "the leader of "
               + partition
-              + " has records but no leader epochs, so its log cannot be"
-              + " compared with this one. Run 'bin/milena log repair' on the stopped leader");
+              + " has records but no leader epochs, so its log cannot be compared with this one");
+    }
+    // Records below the leader's log start offset have been deleted, not lost.
+    boolean losesCommitted = target < before && response.logStartOffset() < before;
+    boolean isLossAccepted = lossAcceptedEpoch > log.view().latestLeaderEpoch();
+    if (losesCommitted && !isLossAccepted && !config.allowsUncleanElection()) {
+      return new FollowerAppendResult.Disputed(
+          leaderEpoch, target, before, response.highWatermark() > target);
+    }
+    // The high watermark of a follower lags, so later records may have been committed too.
+    if (losesCommitted || (isLossAccepted && lossAcceptedEpoch != LOSS_UNKNOWN)) {
+      log.quarantineFrom(target);
     }
     if (isLeadersEmpty || log.logStartOffset() == end) {
       // If the leader's log is empty, its earlier records were deleted. Restart at its end, as

@@ -29,11 +29,11 @@ public final class ServedLoad {
   static final long READ_BYTE_NANOS = 1;
 
   /** The number of load checks for which a long job counts as recent: a minute by default. */
-  private static final int LONG_JOB_CHECKS = 6;
+  private static final int LONG_LOCK_CHECKS = 6;
 
   private final LongAdder nanos = new LongAdder();
-  private final AtomicBoolean hasLongJob = new AtomicBoolean();
-  private volatile int longJobChecksLeft;
+  private final AtomicBoolean hasLongLock = new AtomicBoolean();
+  private volatile int longLockChecksLeft;
   private long taken;
 
   /** Records an append by a client. */
@@ -61,20 +61,20 @@ public final class ServedLoad {
   }
 
   /** Records that a share group runs a long job, which would run again after a leader change. */
-  public void longJob() {
-    hasLongJob.set(true);
+  public void longLock() {
+    hasLongLock.set(true);
   }
 
   /** Returns whether a long job was recorded since the previous call. */
-  public boolean takeLongJob() {
-    boolean hadLongJob = hasLongJob.getAndSet(false);
-    int left = longJobChecksLeft;
-    longJobChecksLeft = hadLongJob ? LONG_JOB_CHECKS : Math.max(0, left - 1);
-    return hadLongJob;
+  public boolean takeLongLock() {
+    boolean hadLongLock = hasLongLock.getAndSet(false);
+    int left = longLockChecksLeft;
+    longLockChecksLeft = hadLongLock ? LONG_LOCK_CHECKS : Math.max(0, left - 1);
+    return hadLongLock;
   }
 
-  /** Returns whether a long job was recorded during the last few calls of {@link #takeLongJob}. */
-  public boolean hasRecentLongJob() {
-    return hasLongJob.get() || longJobChecksLeft > 0;
+  /** Returns whether a long job was recorded during the last few calls of {@link #takeLongLock}. */
+  public boolean hasRecentLongLock() {
+    return hasLongLock.get() || longLockChecksLeft > 0;
   }
 }

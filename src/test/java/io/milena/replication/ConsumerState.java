@@ -17,10 +17,11 @@ import org.apache.kafka.common.record.internal.RecordBatch;
  * @param table the newest committed value of each key that is not deleted
  * @param openTransactions the first offset of each producer's open transaction
  */
-record ConsumerState(Map<Byte, Long> table, Map<Long, Long> openTransactions) {
+public record ConsumerState(Map<Byte, Long> table, Map<Long, Long> openTransactions) {
 
   /** Derives the state from the records between two offsets, of which the second is exclusive. */
-  static ConsumerState of(List<? extends RecordBatch> log, long startOffset, long endOffset) {
+  public static ConsumerState of(
+      List<? extends RecordBatch> log, long startOffset, long endOffset) {
     List<? extends RecordBatch> batches =
         log.stream()
             .filter(batch -> batch.lastOffset() >= startOffset && batch.baseOffset() < endOffset)
@@ -52,10 +53,10 @@ record ConsumerState(Map<Byte, Long> table, Map<Long, Long> openTransactions) {
    * @param unusedMarkers the offsets of the markers that complete no batch of the sequence
    * @param firstOpenOffsets the first offset of each producer's open transaction
    */
-  record Transactions(
+  public record Transactions(
       Set<Long> committed, Set<Long> unusedMarkers, Map<Long, Long> firstOpenOffsets) {
 
-    static Transactions of(List<? extends RecordBatch> batches) {
+    public static Transactions of(List<? extends RecordBatch> batches) {
       Transactions found = new Transactions(new HashSet<>(), new HashSet<>(), new TreeMap<>());
       Map<Long, List<Long>> open = new HashMap<>();
       for (RecordBatch batch : batches) {
@@ -76,7 +77,7 @@ record ConsumerState(Map<Byte, Long> table, Map<Long, Long> openTransactions) {
       return found;
     }
 
-    boolean isVisible(RecordBatch batch) {
+    public boolean isVisible(RecordBatch batch) {
       return !batch.isTransactional() || committed.contains(batch.baseOffset());
     }
   }

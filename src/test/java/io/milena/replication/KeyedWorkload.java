@@ -9,7 +9,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** Generates the batches of a compacted topic: updates, tombstones, transactions and markers. */
-final class KeyedWorkload {
+public final class KeyedWorkload {
 
   private static final int KEYS = 10;
   private static final int PRODUCERS = 2;
@@ -21,7 +21,8 @@ final class KeyedWorkload {
    *
    * @param values one value of eight bytes for each record, unless the batch is a marker
    */
-  static MemoryRecords nextBatch(RandomGenerator random, long offset, int epoch, byte[]... values) {
+  public static MemoryRecords nextBatch(
+      RandomGenerator random, long offset, int epoch, byte[]... values) {
     long producerId = random.nextInt(PRODUCERS);
     int kind = random.nextInt(10);
     if (kind < 3) {

@@ -14,8 +14,8 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 
 /**
- * Compacts a {@link ModelLog} by the rules of {@link io.milena.storage.compaction.LogCompactor}. {@link
- * CompactedCopyTest} runs the real cleaner instead, with fewer faults.
+ * Compacts a {@link ModelLog} by the rules of {@link io.milena.storage.compaction.LogCompactor}.
+ * {@link CompactedCopyTest} runs the real cleaner instead, with fewer faults.
  */
 final class ModelCleaner extends RecordFilter {
 

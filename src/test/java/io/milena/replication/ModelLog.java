@@ -23,10 +23,13 @@ import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * An in-memory log that follows the rules of {@link io.milena.storage.PartitionLog}. It tracks which
- * data is flushed and can lose the rest. It serves as its own view, which is always current.
+ * An in-memory log that follows the rules of {@link io.milena.storage.PartitionLog}. It tracks
+ * which data is flushed and can lose the rest. It serves as its own view, which is always current.
  */
 final class ModelLog implements ReplicatedLog, LogView {
+
+  /** The argument of the last call of {@link #quarantineFrom}, or -1. */
+  long quarantinedFrom = -1;
 
   /** One batch as it is stored. */
   record Batch(long baseOffset, long lastOffset, int epoch, byte[] bytes) {
@@ -298,5 +301,10 @@ final class ModelLog implements ReplicatedLog, LogView {
   @Override
   public List<AbortedTransaction> abortedTransactions(long startOffset, long upperBoundOffset) {
     return List.of();
+  }
+
+  @Override
+  public void quarantineFrom(long offset) {
+    quarantinedFrom = offset;
   }
 }

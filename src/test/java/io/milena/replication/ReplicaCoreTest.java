@@ -233,6 +233,34 @@ class ReplicaCoreTest {
     followUntilEqual(4, 10);
   }
 
+  /** Follows a leader that has only the first two of four committed records. */
+  private void followLeaderWithoutCommittedRecords(int lossAcceptedEpoch) {
+    append(log, 1, 4);
+    append(leaderLog, 1, 2);
+    append(leaderLog, 4, 1);
+    core = core(Map.of(), 4);
+    core.onLossAccepted(lossAcceptedEpoch);
+    core.follow(4, 2);
+  }
+
+  @Test
+  void followerDisputesLeaderThatLacksCommittedRecords() {
+    followLeaderWithoutCommittedRecords(1);
+    assertThat(core.onLeaderResponse(response(4, 2), 0))
+        .isEqualTo(new FollowerAppendResult.Disputed(4, 2, 4, false));
+    assertThat(core.onLeaderResponse(response(4, 3), 0))
+        .isEqualTo(new FollowerAppendResult.Disputed(4, 2, 4, true));
+    assertThat(log.logEndOffset()).isEqualTo(4);
+  }
+
+  @Test
+  void followerQuarantinesCommittedRecordsWhoseLossWasAccepted() {
+    followLeaderWithoutCommittedRecords(2);
+    assertThat(core.onLeaderResponse(response(4, 3), 0))
+        .isEqualTo(new FollowerAppendResult.Truncated(4, 2, 4));
+    assertThat(log.quarantinedFrom).isEqualTo(2);
+  }
+
   @Test
   void aFollowerFindsTheCommonEndThroughSeveralEpochsOfBoth() {
     // KIP-279: several leaders failed in quick succession, and each log has some of their records.

@@ -13,7 +13,7 @@ enum ReplicationFault {
   /** A follower with a diverging log continues from its own log end. */
   NEITHER_COMPARES_NOR_TRUNCATES,
   /** A leader accepts follower positions from any epoch. */
-  EPOCH_OF_POSITIONS_IGNORED(2480),
+  EPOCH_OF_POSITIONS_IGNORED(6132),
   /** A follower accepts responses from former leaders. */
   RESPONSE_EPOCH_IGNORED,
   /** A leader credits a node with the progress of its previous incarnation. */
@@ -34,21 +34,20 @@ enum ReplicationFault {
   /** Commits while the ISR is below the minimum size, which the ELR relies on. */
   MINIMUM_IGNORED,
   /** With {@code fsync}: acknowledges what is written but not flushed. */
-  WRITTEN_COUNTS_AS_DURABLE,
+  WRITTEN_COUNTS_AS_DURABLE(189),
   /** A replica that leaves the ISR remains eligible while others commit without it. */
   ALL_REMAIN_ELIGIBLE,
   /** A node acts on an image that names its previous incarnation as the leader. */
   LEADS_FOR_AN_EARLIER_INCARNATION,
   /** A machine that crashed comes back as if only its process had been killed. */
   CRASH_TAKEN_FOR_A_KILL,
-  /** A replica truncates its corrupt log while it still counts as having all committed records. */
-  CUTS_WHILE_IT_COUNTS,
+
   /** A leader purges tombstones and markers by its clock and does not notify its followers. */
   PURGES_NOT_REPORTED,
   /** A node forgets at a restart which records compaction has purged. */
   PURGES_FORGOTTEN_AT_RESTART,
   /** A rebuild continues although the leader has purged more records since it started. */
-  PURGE_DURING_REBUILD_IGNORED,
+  PURGE_DURING_REBUILD_IGNORED(139),
   /** Retention deletes records that are not committed yet. */
   RETENTION_PASSES_HIGH_WATERMARK;
 

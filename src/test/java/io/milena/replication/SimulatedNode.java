@@ -1,7 +1,6 @@
 package io.milena.replication;
 
 import io.milena.metadata.command.MetadataCommand;
-import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
@@ -9,7 +8,6 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.IsrSufficiency;
 import io.milena.metadata.placement.NodeUptimeTracker;
-import io.milena.metadata.placement.RepairSource;
 import io.milena.storage.segment.CompactionState;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -120,7 +118,7 @@ final class SimulatedNode {
   }
 
   boolean hasDead() {
-    return replicas.values().stream().anyMatch(SimulatedReplica::isDead);
+    return replicas.values().stream().anyMatch(SimulatedReplica::isOffline);
   }
 
   long nowNanos() {
@@ -332,73 +330,8 @@ final class SimulatedNode {
     later(1 + world.random.nextInt(CLEANUP_MS), this::cleanUp);
   }
 
-  // ---- corrupt logs: mirrors ReplicaRepairs and OfflineReports
-
-  /** Simulates the detection of corrupt records in a replica. */
-  void corrupt(SimulatedReplica replica, long fromOffset) {
-    replica.lose(fromOffset);
-    if (world.fault == ReplicationFault.CUTS_WHILE_IT_COUNTS) {
-      replica.log.truncateTo(fromOffset);
-      world.onTruncated(replica);
-    }
-    report(replica, true);
-  }
-
-  private void report(SimulatedReplica replica, boolean offline) {
-    if (replicas.get(replica.key) != replica) {
-      return;
-    }
-    var partitions =
-        List.of(new TopicPartitions(replica.key.topicId(), List.of(replica.key.partition())));
-    world.submit(
-        this,
-        offline
-            ? new MetadataCommand.ReportOffline(id, nodeEpoch, partitions, true)
-            : new MetadataCommand.ReportUsable(id, nodeEpoch, partitions),
-        PROPOSAL_TIMEOUT_MS,
-        () -> {},
-        reply -> {
-          if (reply == null || reply.error() != Errors.NONE) {
-            report(replica, offline);
-          }
-        });
-  }
-
-  private void repair(SimulatedReplica replica, ReplicaSetImage set) {
-    RepairSource source = RepairSource.of(set, id);
-    if (replica.firstLostOffset == Long.MAX_VALUE || source == RepairSource.AWAITED) {
-      return;
-    }
-    if (source == RepairSource.LEADER) {
-      replica.log.truncateTo(Math.max(replica.firstLostOffset, replica.log.logStartOffset()));
-      world.onTruncated(replica);
-    }
-    SimulatedReplica repaired =
-        new SimulatedReplica(
-            this,
-            replica.key,
-            set.id(),
-            replica.log,
-            world.config(image),
-            replica.core.highWatermark());
-    replicas.put(replica.key, repaired);
-    repaired.core.stepDown(set.leaderEpoch());
-    report(repaired, false);
-  }
-
   private void assign(SimulatedReplica replica, ReplicaSetImage set, boolean mayLead) {
-    if (registered && set.offline().contains(id)) {
-      if (replica.isOffline()) {
-        repair(replica, set);
-      } else {
-        report(replica, false); // An older report arrived after the newest one.
-      }
-      return;
-    }
     if (replica.isOffline()) {
-      if (registered && !replica.isDead()) {
-        report(replica, true);
-      }
       return;
     }
     if (set.leader() == id && mayLead) {

@@ -25,9 +25,6 @@ final class SimulatedReplica implements IsrListener {
   private long flushTarget;
   private boolean offline;
 
-  /** The first corrupt offset, or {@code Long.MAX_VALUE} if there is none. */
-  long firstLostOffset = Long.MAX_VALUE;
-
   SimulatedReplica(
       SimulatedNode node,
       TopicIdPartition key,
@@ -59,19 +56,6 @@ final class SimulatedReplica implements IsrListener {
   void fail() {
     offline = true;
     core.end(org.apache.kafka.common.protocol.Errors.KAFKA_STORAGE_ERROR, "the disk failed");
-  }
-
-  /**
-   * Marks the records from an offset on as corrupt. The replica is repaired without a node restart.
-   */
-  void lose(long fromOffset) {
-    fail();
-    firstLostOffset = fromOffset;
-  }
-
-  /** Returns whether only a node restart can bring this replica back online. */
-  boolean isDead() {
-    return offline && firstLostOffset == Long.MAX_VALUE;
   }
 
   /** Publishes the replica's new state, and then notifies the waiters. */

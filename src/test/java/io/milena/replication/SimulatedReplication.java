@@ -40,6 +40,11 @@ import org.jspecify.annotations.Nullable;
  * spurious fencing, elections, added and moved partitions, and changes of the minimum ISR size. In
  * some runs every node also compacts its logs, purges tombstones and markers, and applies
  * retention.
+ *
+ * <p>This simulation checks the protocol between the pure cores over model logs, which makes it
+ * fast enough for races that need thousands of seeds. Its cluster stays at the format level of
+ * release 0.2.0, as one does during an upgrade. Files, repairs and the elections that compare logs
+ * are left to {@code io.milena.simulation.ClusterSimulation}.
  */
 final class SimulatedReplication {
 
@@ -132,12 +137,6 @@ final class SimulatedReplication {
   private final Rates rates;
   private final boolean fsync;
 
-  /**
-   * Whether logs become corrupt instead of failing. Only some runs do this, so the others are
-   * unaffected.
-   */
-  private final boolean corruptions;
-
   private final int minInSyncReplicas;
   private final LogConfig logConfig;
   private long now;
@@ -153,14 +152,13 @@ final class SimulatedReplication {
   private long purges;
   private long rebuilds;
   private boolean healed;
-  private boolean isCorrupt;
+
   private boolean lossAllowed;
   private @Nullable AssertionError broken;
 
   SimulatedReplication(long seed, ReplicationFault fault) {
     this.fault = fault;
     random = new SplittableRandom(seed);
-    corruptions = seed % 4 == 0 || fault == ReplicationFault.CUTS_WHILE_IT_COUNTS;
     if (fault.needsCleanup() || (fault == ReplicationFault.NONE && seed % 7 == 0)) {
       cleanup = random.nextBoolean() ? Cleanup.COMPACT : Cleanup.COMPACT_AND_DELETE;
     } else {
@@ -489,7 +487,7 @@ final class SimulatedReplication {
       }
       if (set.isr().isEmpty() && set.elr().isEmpty()) {
         // Every machine with all committed records crashed, so data may be lost from here on.
-        if (fsync && !isCorrupt) {
+        if (fsync) {
           throw new AssertionError(
               "no replica has all records, although no crash lost data: " + set);
         }
@@ -607,16 +605,9 @@ final class SimulatedReplication {
     if (chance(15) && !node.replicas().isEmpty()) {
       SimulatedReplica replica =
           List.copyOf(node.replicas()).get(random.nextInt(node.replicas().size()));
-      if (corruptions && node.isUp() && !replica.isOffline() && replica.log.logEndOffset() > 0) {
-        long from = random.nextInt((int) replica.log.logEndOffset());
-        trace("corrupted", node.id, replica.key, from);
-        isCorrupt = true;
-        node.corrupt(replica, from);
-      } else {
-        trace("disk fails", node.id, replica.key);
-        replica.fail();
-        later(50 + random.nextInt(300), () -> restartIfOffline(node));
-      }
+      trace("disk fails", node.id, replica.key);
+      replica.fail();
+      later(50 + random.nextInt(300), () -> restartIfOffline(node));
     }
     if (chance(rates.cut)) {
       Link link = new Link(random.nextInt(nodes.size() + 1), random.nextInt(nodes.size() + 1));

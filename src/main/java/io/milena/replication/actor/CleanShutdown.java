@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import io.milena.common.Clock;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
@@ -11,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +29,7 @@ final class CleanShutdown {
   private final Collection<ReplicaHandle> replicas;
   private final LogDirectories directories;
   private final ReplicaCheckpoints checkpoints;
+  private final Clock clock;
 
   /** The directories with a log that needs recovery at the next startup. */
   private final Set<LogDirectory> unclean = new HashSet<>();
@@ -34,7 +37,9 @@ final class CleanShutdown {
   CleanShutdown(
       Collection<ReplicaHandle> replicas,
       LogDirectories directories,
-      ReplicaCheckpoints checkpoints) {
+      ReplicaCheckpoints checkpoints,
+      Clock clock) {
+    this.clock = clock;
     this.replicas = replicas;
     this.directories = directories;
     this.checkpoints = checkpoints;
@@ -74,8 +79,11 @@ final class CleanShutdown {
     int closed = 0;
     for (Map.Entry<ReplicaHandle, CompletableFuture<Void>> entry : closing.entrySet()) {
       try {
-        entry.getValue().join();
-      } catch (RuntimeException failure) {
+        clock.await(entry.getValue());
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+        noteUnclean(entry.getKey());
+      } catch (ExecutionException failure) {
         noteUnclean(entry.getKey());
         if (entry.getKey().view().role() != ReplicaRole.OFFLINE) {
           LOG.error("Failed to close a log cleanly: {}", failure.getMessage());

@@ -181,6 +181,11 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
       }
     }
     led = now;
+    if (delta.nodes().stream().anyMatch(image::canLead)) {
+      // A follower keeps fetching while it is fenced, so it may have reported its catch-up too
+      // early.
+      onReview(nowNanos);
+    }
   }
 
   private static Map<Integer, Set<TopicIdPartition>> partitionsOfIncomplete(

@@ -6,7 +6,10 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.MetadataService.MetadataListener;
+import io.milena.metadata.command.TopicPartitions;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
@@ -17,14 +20,19 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
+import io.milena.replication.actor.election.ElectionContext;
+import io.milena.replication.actor.election.LogElections;
+import io.milena.replication.actor.election.LogSummaries;
 import io.milena.replication.actor.replica.DiskSpace;
 import io.milena.replication.actor.replica.ReplicaActor;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.scrub.CorruptionRepairs;
+import io.milena.replication.actor.scrub.ReplicaVerifications;
 import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.replication.actor.scrub.Scrubber;
 import io.milena.storage.LogDirectory;
+import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.scrub.VerifiedBatches;
 import java.io.IOException;
 import java.time.Duration;
@@ -35,8 +43,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -82,12 +91,13 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private final Intervals intervals;
   private final Clock clock;
   private final Executor io;
-  private final FlushRounds flusher;
+  private final ReplicaThreads threads;
   private final AssignedReplicas assigned = new AssignedReplicas();
   private final ReplicaCheckpoints checkpoints;
   private final StrayLogs strays;
   private final LogCleaner cleaner;
   private final LogMoves moves;
+  private final ReplicaRepairs repairs;
   private final LostLogs lost;
   private final LogFailures failures;
   private final ReplicaRemoval removal;
@@ -97,6 +107,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private @Nullable ActorRef<IsrActor.Command> inSync;
   private volatile @Nullable CorruptionRepairs corruptions;
   private volatile @Nullable Scrubber scrubber;
+  private volatile @Nullable ReplicaVerifications verifications;
+  private volatile @Nullable LogElections elections;
+  private volatile Supplier<MetadataImage> images = () -> MetadataImage.EMPTY;
 
   /**
    * Whether an image has contained the registration of this incarnation of the node. Earlier images
@@ -112,9 +125,6 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    *     another incarnation are ignored
    * @param directories the log directories, which also hold the checkpoints
    * @param moveBytesPerSecond {@code replica.alter.log.dirs.io.max.bytes.per.second}
-   * @param openers opens and recovers logs, one per thread
-   * @param io runs background flushes, checkpoints and file deletions
-   * @param flusher runs the flushes of fsync mode; see {@link FlushRounds}
    */
   public LocalReplicas(
       int nodeId,
@@ -125,28 +135,34 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
       CleanerSettings cleaning,
       long moveBytesPerSecond,
       Clock clock,
-      ExecutorService openers,
-      Executor io,
-      Executor flusher) {
+      ReplicaThreads threads) {
     this.nodeId = nodeId;
     this.directories = directories;
     this.configs = configs;
     this.intervals = intervals;
     this.clock = clock;
-    this.io = io;
-    this.flusher = new FlushRounds(flusher, clock);
+    this.threads = threads;
+    this.io = threads.io();
     this.checkpoints = new ReplicaCheckpoints(directories, assigned::all, clock, io);
     this.strays = new StrayLogs(nodeId, directories, assigned);
     this.cleaner = new LogCleaner(assigned::all, cleaning, clock);
     this.moves = new LogMoves(checkpoints, clock, io, moveBytesPerSecond);
-    ReplicaRepairs repairs = new ReplicaRepairs(nodeId);
+    this.repairs = new ReplicaRepairs(nodeId);
     this.lost = new LostLogs(nodeId, directories);
-    this.failures = new LogFailures(assigned, directories, repairs, io);
+    this.failures = new LogFailures(assigned, directories, repairs, clock, io);
     this.removal =
-        new ReplicaRemoval(assigned, directories, checkpoints, strays, moves, repairs, io);
+        new ReplicaRemoval(assigned, directories, checkpoints, strays, moves, repairs, clock, io);
     this.opener =
         new LogOpener(
-            assigned, directories, strays, removal, repairs, lost, failures, clock, openers);
+            assigned,
+            directories,
+            strays,
+            removal,
+            repairs,
+            lost,
+            failures,
+            clock,
+            threads.openers());
     this.roles =
         new ReplicaRoles(nodeId, incarnation, assigned, configs, repairs, lost, failures, opener);
     this.maintenance = new ReplicaMaintenance(assigned, directories, checkpoints);
@@ -158,17 +174,54 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    *
    * @param spawner spawns the top-level actors
    */
-  public void start(Spawner spawner, IsrProposalContext proposals, ScrubContext scrubbing) {
-    CorruptionRepairs repairs =
+  public void start(
+      Spawner spawner,
+      IsrProposalContext proposals,
+      ScrubContext scrubbing,
+      ElectionContext electing) {
+    MetadataService metadata = proposals.metadata();
+    images = metadata::image;
+    LogReports reports = LogReports.create(nodeId, proposals, clock, io);
+    Consumer<ReplicaHandle> detach =
+        handle -> {
+          if (ClusterFeatures.comparesLogs(metadata.image())) {
+            reports.uncopied().add(handle);
+          }
+        };
+    CorruptionRepairs corruptionRepairs =
         new CorruptionRepairs(
-            nodeId, proposals.metadata()::image, scrubbing.peers(), cleaner::resume, clock);
-    corruptions = repairs;
+            nodeId,
+            metadata::image,
+            scrubbing.peers(),
+            cleaner::resume,
+            detach,
+            clock,
+            threads.repairs());
+    corruptions = corruptionRepairs;
     scrubber =
-        new Scrubber(assigned::all, repairs, scrubbing.settings(), scrubbing.cursorFile(), clock);
+        new Scrubber(
+            assigned::all, corruptionRepairs, scrubbing.settings(), scrubbing.cursorFile(), clock);
+    verifications =
+        new ReplicaVerifications(
+            nodeId,
+            metadata,
+            proposals.nodeEpoch(),
+            assigned::all,
+            corruptionRepairs,
+            clock,
+            threads.repairs());
+    elections =
+        new LogElections(
+            nodeId,
+            metadata,
+            (_, epoch, partitions) -> summarize(epoch, partitions),
+            electing,
+            clock,
+            threads.elections());
     ActorRef<IsrActor.Command> isrManager =
         spawner.spawn(IsrActor.create(nodeId, assigned, proposals, clock), "in-sync");
     inSync = isrManager;
-    failures.reportBy(LogReports.create(nodeId, proposals, io));
+    failures.reportBy(reports, roles::review);
     DiskSpace diskSpace =
         new DiskSpace(
             () ->
@@ -182,15 +235,16 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             nodeId,
             clock,
             io,
-            flusher::forReplica,
+            threads.flushers(),
             checkpoints::writeRecoveryPointsSoon,
             diskSpace,
             failures::onOpened,
             failures::onOffline,
-            handle -> new IsrActor.Reporter(handle, isrManager));
+            handle -> new IsrActor.Reporter(handle, isrManager),
+            new LeaderDisputes(nodeId, proposals, detach)::onDisputed);
     opener.start(
         spawner.spawn(ReplicaSupervisor.create(maintenance, intervals, environment), "replicas"),
-        repairs);
+        corruptionRepairs);
   }
 
   ReplicaMaintenance maintenance() {
@@ -211,6 +265,28 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
       throw new IOException("this node has no replica of " + partition);
     }
     return requireNonNull(corruptions).readForPeer(handle, offset, withBytes);
+  }
+
+  /** Describes the local logs for an election; see {@link LogSummaries#read}. Does not block. */
+  public List<LogSummaries.Response> summarize(int leaderEpoch, List<TopicPartitions> partitions)
+      throws IOException {
+    List<LogSummaries.Response> responses = new ArrayList<>();
+    for (TopicPartitions requested : partitions) {
+      TopicImage topic = images.get().topic(requested.topicId());
+      for (int index : requested.partitions()) {
+        ReplicaHandle handle =
+            topic == null ? null : assigned.find(new TopicPartition(topic.name(), index));
+        if (handle == null || !handle.topicId().equals(requested.topicId())) {
+          throw new IOException(
+              "this node has no replica of partition "
+                  + index
+                  + " of topic "
+                  + requested.topicId());
+        }
+        responses.add(repairs.summarize(handle, leaderEpoch));
+      }
+    }
+    return responses;
   }
 
   /** Applies new log cleaner settings. */
@@ -302,6 +378,8 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
         leave(handles, image);
       }
     }
+    requireNonNull(elections).onImage(delta, image);
+    requireNonNull(verifications).onImage(image);
   }
 
   /**
@@ -360,7 +438,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
       assigned.add(handle);
       handle.config(config);
       roles.assign(handle, set, image);
-      lost.onAssigned(handle, set);
+      lost.onAssigned(handle, set, image);
       opener.open(handle, config);
     }
   }
@@ -368,7 +446,8 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private ReplicaHandle newReplica(TopicPartition partition, Uuid topicId, int setId) {
     directories.forgetOtherTopics(partition, topicId);
     ReplicaHandle handle =
-        new ReplicaHandle(partition, topicId, setId, () -> directories.offsetsAtStart(partition));
+        new ReplicaHandle(
+            partition, topicId, setId, () -> directories.offsetsAtStart(partition), clock);
     handle.repairs(requireNonNull(corruptions));
     LogDirectory noted = directories.checkpointedIn(partition);
     if (noted != null) {
@@ -468,17 +547,31 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * Marks the log directories as in use and starts background work. A crash after this point
-   * requires recovery at the next startup.
+   * Marks the log directories as in use. A crash after this point requires recovery at the next
+   * startup.
    */
   public void begin() {
     opener.summarize();
     lost.summarize();
+    if (directories.mayHaveLostRecords()) {
+      // The next start will not know about the machine crash, so it would report a high watermark
+      // beyond the end of a recovered log as corruption.
+      checkpoints.writeHighWatermarks();
+    }
     directories.begin();
     io.execute(strays::deleteFiles);
     io.execute(() -> moves.resume(directories, assigned));
+  }
+
+  /** Starts the threads that compact and scrub the logs. Must be called after {@link #begin}. */
+  public void startCleanerAndScrubber() {
     cleaner.start();
     scrubber().start();
+  }
+
+  /** Does one round of the log cleaner's work on the calling thread, as a simulation requires. */
+  public void compactNextLog() throws InterruptedException {
+    var _ = cleaner.cleanNext(CompactionThrottle.unlimited());
   }
 
   /**
@@ -529,12 +622,15 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   /** Stops the background work after a failed startup, and leaves the logs as a crash would. */
   public void abandon() {
     stopBackgroundWork();
+    checkpoints.stop();
   }
 
   private void stopBackgroundWork() {
     failures.stopReports();
     removal.leaveFiles();
     requireNonNull(corruptions).stop();
+    requireNonNull(elections).stop();
+    requireNonNull(verifications).stop();
     scrubber().stop();
     cleaner.stop();
     moves.stop();
@@ -547,6 +643,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    */
   public void close(BiConsumer<Integer, Integer> onProgress) {
     stopBackgroundWork();
-    new CleanShutdown(assigned.all(), directories, checkpoints).run(onProgress);
+    new CleanShutdown(assigned.all(), directories, checkpoints, clock).run(onProgress);
+    checkpoints.stop();
   }
 }

@@ -7,6 +7,7 @@ import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.CleanableLog;
 import io.milena.storage.SegmentSnapshot.Gap;
 import io.milena.storage.compaction.ByteRateCompactionThrottle;
+import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.scrub.LogScrub;
 import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
@@ -14,10 +15,12 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -195,8 +198,8 @@ final class LogCleaner {
   }
 
   /** Compacts the most urgent log. Returns false if no log was compacted. */
-  private boolean cleanNext(ByteRateCompactionThrottle pace) throws InterruptedException {
-    IdentityHashMap<CleanableLog, Due> due = new IdentityHashMap<>();
+  boolean cleanNext(CompactionThrottle pace) throws InterruptedException {
+    Map<CleanableLog, Due> due = new LinkedHashMap<>();
     for (ReplicaHandle handle : replicas.get()) {
       ReplicaConfig config = handle.config();
       if (config == null || !config.log().compact() || !isCandidate(handle, config)) {
@@ -281,7 +284,7 @@ final class LogCleaner {
     state.restUntilNanos = clock.monotonicNanos() + REST_NANOS;
   }
 
-  private boolean clean(Due due, ByteRateCompactionThrottle pace) throws InterruptedException {
+  private boolean clean(Due due, CompactionThrottle pace) throws InterruptedException {
     ReplicaHandle handle = due.handle();
     try {
       if (awaitsRepair(handle)) {
@@ -321,7 +324,11 @@ final class LogCleaner {
     }
     if (handle.hasOthers()) {
       // The attempt must end first, because it would not find the gap in a compacted log.
-      var _ = handle.repair(gaps.getFirst().firstOffset()).toCompletableFuture().join();
+      try {
+        var _ = clock.await(handle.repair(gaps.getFirst().firstOffset()).toCompletableFuture());
+      } catch (ExecutionException failure) {
+        throw new IOException(failure.getCause());
+      }
     }
     if (!handle.hasOthers() || gaps.stream().allMatch(gap -> othersLack(handle, gap))) {
       for (Gap gap : gaps) {

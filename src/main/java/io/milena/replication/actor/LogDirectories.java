@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -415,14 +416,14 @@ public final class LogDirectories {
   /**
    * Returns the selected offset of each partition whose log is in a directory or is moving there.
    */
-  static Map<TopicPartition, Long> offsetsIn(
+  static <T> Map<TopicPartition, T> offsetsIn(
       LogDirectory directory,
       Collection<ReplicaHandle> replicas,
-      ToLongFunction<ReplicaHandle.Offsets> offsetOf) {
-    Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
+      Function<ReplicaHandle.Offsets, T> offsetOf) {
+    Map<TopicPartition, T> offsets = new LinkedHashMap<>();
     for (ReplicaHandle handle : replicas) {
       if (directory.equals(handle.directory()) || directory.equals(handle.movingTo())) {
-        offsets.put(handle.partition(), offsetOf.applyAsLong(handle.offsets()));
+        offsets.put(handle.partition(), offsetOf.apply(handle.offsets()));
       }
     }
     return offsets;

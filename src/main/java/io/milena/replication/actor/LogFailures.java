@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import io.milena.common.Clock;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
@@ -9,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,10 +20,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogFailures {
 
+  /** The delay before a repair that has failed or lost its source is considered again. */
+  private static final long REVIEW_MS = 1_000;
+
   private final AssignedReplicas replicas;
   private final LogDirectories directories;
   private final ReplicaRepairs repairs;
+  private final Clock clock;
   private final Executor io;
+  private volatile Consumer<ReplicaHandle> review = _ -> {};
   private volatile @Nullable LogReports reports;
 
   /**
@@ -30,15 +37,25 @@ final class LogFailures {
    * @param io the executor that probes directories
    */
   LogFailures(
-      AssignedReplicas replicas, LogDirectories directories, ReplicaRepairs repairs, Executor io) {
+      AssignedReplicas replicas,
+      LogDirectories directories,
+      ReplicaRepairs repairs,
+      Clock clock,
+      Executor io) {
+    this.clock = clock;
     this.replicas = replicas;
     this.directories = directories;
     this.repairs = repairs;
     this.io = io;
   }
 
-  /** Sets the reporters. Must be called before the first log is opened. */
-  void reportBy(LogReports newReports) {
+  /**
+   * Sets the reporters. Must be called before the first log is opened.
+   *
+   * @param newReview applies the latest metadata to a replica again
+   */
+  void reportBy(LogReports newReports, Consumer<ReplicaHandle> newReview) {
+    review = newReview;
     reports = newReports;
   }
 
@@ -66,6 +83,7 @@ final class LogFailures {
    */
   void onOffline(ReplicaHandle handle, Optional<LogFailedException> failure) {
     repairs.onFailure(handle, failure);
+    reviewLater(handle);
     LogReports toGroup = reports;
     if (toGroup != null) {
       boolean isRepairable = failure.isPresent() && handle.isRepairable(failure.get());
@@ -108,6 +126,15 @@ final class LogFailures {
       io.execute(() -> toGroup.usable().add(handle));
     } else if (!reportedOffline && isCorrupt) {
       io.execute(() -> toGroup.corrupt().add(handle));
+    }
+  }
+
+  /**
+   * The metadata may list a replica as offline already, so that no image would start its repair.
+   */
+  void reviewLater(ReplicaHandle handle) {
+    if (repairs.has(handle)) {
+      clock.delayed(REVIEW_MS, io).execute(() -> review.accept(handle));
     }
   }
 

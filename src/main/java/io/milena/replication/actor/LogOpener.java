@@ -16,11 +16,9 @@ import io.milena.storage.scrub.OfflineRepair;
 import io.milena.storage.segment.LogFailedException;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -47,7 +45,7 @@ final class LogOpener {
   private final LostLogs lost;
   private final LogFailures failures;
   private final Clock clock;
-  private final ExecutorService openers;
+  private final Executor openers;
 
   /** The number of logs that are not in any usable log directory. */
   private final AtomicInteger nowhere = new AtomicInteger();
@@ -73,7 +71,7 @@ final class LogOpener {
       LostLogs lost,
       LogFailures failures,
       Clock clock,
-      ExecutorService openers) {
+      Executor openers) {
     this.replicas = replicas;
     this.directories = directories;
     this.strays = strays;
@@ -201,7 +199,9 @@ final class LogOpener {
                 handle,
                 opened.log(),
                 config,
-                ownDirectory ? repairs.highWatermark(handle, checkpoints) : 0,
+                ownDirectory
+                    ? ReplicaRepairs.highWatermark(opened.log().view(), handle.offsets())
+                    : 0,
                 ReplicaRepairs.rangesBefore(opened.log().logEndOffset(), opened)));
   }
 
@@ -225,7 +225,14 @@ final class LogOpener {
           requireNonNull(corruptions)
               .repairOffline(handle, repair)
               .whenCompleteAsync(
-                  (_, failure) -> reopen(handle, config, opened.log(), repair, failure), openers);
+                  (hasEnded, failure) ->
+                      reopen(
+                          handle,
+                          config,
+                          opened.log(),
+                          failure == null && hasEnded ? repair : null,
+                          failure),
+                  openers);
       return false;
     } catch (RuntimeException e) {
       discard(opened.log());
@@ -237,14 +244,18 @@ final class LogOpener {
       ReplicaHandle handle,
       ReplicaConfig config,
       PartitionLog log,
-      OfflineRepair repair,
+      @Nullable OfflineRepair ended,
       @Nullable Throwable failure) {
     discard(log);
-    if (failure == null) {
-      repairs.onOfflineRepair(handle, repair);
+    if (failure != null) {
+      onFailure(handle, config, failure);
+    } else if (ended != null) {
+      repairs.onOfflineRepair(handle, ended);
       openNow(handle, config);
     } else {
-      onFailure(handle, config, failure);
+      handle.fail();
+      repairs.onSourceLost(handle);
+      failures.reviewLater(handle);
     }
   }
 
@@ -291,7 +302,8 @@ final class LogOpener {
       handle.failForNow();
     }
     ReplicaConfig newest = handle.config();
-    CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, openers)
+    clock
+        .delayed(RETRY_MS, openers)
         .execute(() -> openNow(handle, newest == null ? config : newest));
   }
 

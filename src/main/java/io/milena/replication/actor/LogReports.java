@@ -1,5 +1,7 @@
 package io.milena.replication.actor;
 
+import io.milena.common.Clock;
+import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ReportOffline;
 import io.milena.metadata.command.MetadataCommand.ReportUsable;
 import java.util.concurrent.CompletableFuture;
@@ -12,17 +14,33 @@ import java.util.concurrent.Executor;
  * @param offline reports replicas whose logs are unusable
  * @param corrupt reports replicas whose logs are unusable and have lost records
  * @param usable reports replicas of either kind that have recovered
+ * @param uncopied reports partitions that a follower cannot copy
  */
-record LogReports(OfflineReports offline, OfflineReports corrupt, OfflineReports usable) {
+record LogReports(
+    OfflineReports offline,
+    OfflineReports corrupt,
+    OfflineReports usable,
+    OfflineReports uncopied) {
 
-  static LogReports create(int nodeId, IsrProposalContext group, Executor io) {
+  static LogReports create(int nodeId, IsrProposalContext group, Clock clock, Executor io) {
     return new LogReports(
         new OfflineReports(
-            (epoch, partitions) -> new ReportOffline(nodeId, epoch, partitions, false), group, io),
+            (epoch, partitions) -> new ReportOffline(nodeId, epoch, partitions, false),
+            group,
+            clock,
+            io),
         new OfflineReports(
-            (epoch, partitions) -> new ReportOffline(nodeId, epoch, partitions, true), group, io),
+            (epoch, partitions) -> new ReportOffline(nodeId, epoch, partitions, true),
+            group,
+            clock,
+            io),
         new OfflineReports(
-            (epoch, partitions) -> new ReportUsable(nodeId, epoch, partitions), group, io));
+            (epoch, partitions) -> new ReportUsable(nodeId, epoch, partitions), group, clock, io),
+        new OfflineReports(
+            (epoch, partitions) -> new MetadataCommand.DetachPartitions(nodeId, epoch, partitions),
+            group,
+            clock,
+            io));
   }
 
   /**
@@ -30,6 +48,7 @@ record LogReports(OfflineReports offline, OfflineReports corrupt, OfflineReports
    */
   CompletionStage<Void> begin() {
     var _ = usable.begin();
+    var _ = uncopied.begin();
     return CompletableFuture.allOf(
         offline.begin().toCompletableFuture(), corrupt.begin().toCompletableFuture());
   }
@@ -38,5 +57,6 @@ record LogReports(OfflineReports offline, OfflineReports corrupt, OfflineReports
     offline.stop();
     corrupt.stop();
     usable.stop();
+    uncopied.stop();
   }
 }

@@ -1,10 +1,13 @@
 package io.milena.replication.actor;
 
+import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -14,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * Keeps a replica offline if its log is missing after the loss of a log directory, and no other
  * replica can be elected. An empty log would reuse the offsets of the lost records, although the
  * disk may only have failed to mount. The metadata cannot decide this, because it does not record
- * the directory of a replica. This class is thread-safe.
+ * the directory of a replica. If other replicas can be elected, the log is created only when one of
+ * them leads, because their disks may not be mounted either. This class is thread-safe.
  */
 final class LostLogs {
 
@@ -26,8 +30,8 @@ final class LostLogs {
   private final int nodeId;
   private final LogDirectories directories;
 
-  /** The replicas that must have a log at startup. */
-  private final Set<ReplicaHandle> required = ConcurrentHashMap.newKeySet();
+  /** The replicas that must have a log at startup, and whether it is the only electable one. */
+  private final Map<ReplicaHandle, Boolean> required = new ConcurrentHashMap<>();
 
   private final Set<ReplicaHandle> lost = ConcurrentHashMap.newKeySet();
 
@@ -37,22 +41,28 @@ final class LostLogs {
   }
 
   /** Must be called for every new replica before its log is opened. */
-  void onAssigned(ReplicaHandle handle, ReplicaSetImage set) {
-    if (directories.isStarting() && !directories.lost().isEmpty() && isOnlyElectable(set)) {
-      required.add(handle);
+  void onAssigned(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
+    if (directories.isStarting()
+        && !directories.lost().isEmpty()
+        && electable(set).contains(nodeId)
+        && (isOnlyElectable(set) || ClusterFeatures.comparesLogs(image))) {
+      required.put(handle, isOnlyElectable(set));
     }
   }
 
-  private boolean isOnlyElectable(ReplicaSetImage set) {
+  private static Set<Integer> electable(ReplicaSetImage set) {
     Set<Integer> electable = new HashSet<>(set.isr());
-    electable.addAll(set.elr());
-    electable.addAll(set.lastKnownElr());
-    return electable.equals(Set.of(nodeId));
+    electable.addAll(set.eligibleReplicas());
+    return electable;
+  }
+
+  private boolean isOnlyElectable(ReplicaSetImage set) {
+    return electable(set).equals(Set.of(nodeId));
   }
 
   /** Reports that a replica has no log, and returns whether it must therefore stay offline. */
   boolean onMissing(ReplicaHandle handle) {
-    return required.remove(handle) && lost.add(handle);
+    return required.containsKey(handle) && lost.add(handle);
   }
 
   /**
@@ -68,6 +78,7 @@ final class LostLogs {
     if ((losesRecords && !isLossAccepted) || !lost.remove(handle)) {
       return false;
     }
+    required.remove(handle);
     if (losesRecords) {
       LOG.warn(
           "Partition {} has lost its records and starts again with an empty log, because"
@@ -83,8 +94,13 @@ final class LostLogs {
 
   /** Logs the replicas that stay offline. Must be called when all logs have been opened. */
   void summarize() {
+    List<String> names =
+        lost.stream()
+            .filter(each -> required.getOrDefault(each, false))
+            .map(each -> each.partition().toString())
+            .sorted()
+            .toList();
     required.clear();
-    List<String> names = lost.stream().map(each -> each.partition().toString()).sorted().toList();
     if (!names.isEmpty()) {
       LOG.error(
           "{} partition(s) stay offline, because their only copy is missing since log directories"

@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.TopicPartitions;
@@ -13,7 +14,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +40,7 @@ final class OfflineReports {
 
   private final Report report;
   private final IsrProposalContext context;
+  private final Clock clock;
   private final Executor io;
 
   /**
@@ -58,7 +59,8 @@ final class OfflineReports {
    *
    * @param io the executor for responses and retries
    */
-  OfflineReports(Report report, IsrProposalContext context, Executor io) {
+  OfflineReports(Report report, IsrProposalContext context, Clock clock, Executor io) {
+    this.clock = clock;
     this.report = report;
     this.context = context;
     this.io = io;
@@ -141,6 +143,6 @@ final class OfflineReports {
         "Failed to report the state of {} replica(s) to the metadata quorum, retrying: {}",
         reported.size(),
         reply == null ? String.valueOf(failure) : reply.message());
-    CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, io).execute(this::next);
+    clock.delayed(RETRY_MS, io).execute(this::next);
   }
 }

@@ -1,23 +1,24 @@
 package io.milena.replication.actor;
 
 import io.milena.common.Clock;
+import io.milena.metadata.placement.LogSummary;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.segment.LogFailedException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.ToLongFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,7 @@ final class ReplicaCheckpoints {
   private final Set<LogDirectory> failing = new HashSet<>();
   private final Map<LogDirectory, Map<String, Uuid>> writtenTopicIds = new HashMap<>();
   private volatile long lastNanos;
+  private boolean isStopped;
 
   ReplicaCheckpoints(
       LogDirectories directories,
@@ -67,7 +69,15 @@ final class ReplicaCheckpoints {
   }
 
   private void writeHighWatermarks(LogDirectory directory) {
-    directory.writeHighWatermarks(offsets(directory, ReplicaHandle.Offsets::highWatermark));
+    var committed = new LogDirectory.HighWatermarks(new LinkedHashMap<>(), new LinkedHashMap<>());
+    LogDirectories.offsetsIn(directory, replicas.get(), offsets -> offsets)
+        .forEach((partition, offsets) -> {
+          committed.offsets().put(partition, offsets.highWatermark());
+          if (offsets.highWatermarkEpoch() != LogSummary.UNKNOWN_EPOCH) {
+            committed.epochs().put(partition, offsets.highWatermarkEpoch());
+          }
+        });
+    directory.writeHighWatermarks(committed);
   }
 
   /**
@@ -133,11 +143,11 @@ final class ReplicaCheckpoints {
           nextWrite.set(null);
           return writeRecoveryPoints();
         },
-        CompletableFuture.delayedExecutor(pauseMs(), TimeUnit.MILLISECONDS, io));
+        clock.delayed(pauseMs(), io));
   }
 
   private Map<TopicPartition, Long> offsets(
-      LogDirectory directory, ToLongFunction<ReplicaHandle.Offsets> offsetOf) {
+      LogDirectory directory, Function<ReplicaHandle.Offsets, Long> offsetOf) {
     return LogDirectories.offsetsIn(directory, replicas.get(), offsetOf);
   }
 
@@ -149,7 +159,15 @@ final class ReplicaCheckpoints {
     return written;
   }
 
+  /** Fails all later writes, such as a delayed one, because the node releases its directories. */
+  synchronized void stop() {
+    isStopped = true;
+  }
+
   private boolean attempt(LogDirectory directory, Consumer<LogDirectory> write) {
+    if (isStopped) {
+      return false;
+    }
     try {
       write.accept(directory);
       if (failing.remove(directory)) {

@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import io.milena.common.Clock;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.LogDirectory;
@@ -14,7 +15,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,6 +61,7 @@ final class ReplicaRemoval {
   private final StrayLogs strays;
   private final LogMoves moves;
   private final ReplicaRepairs repairs;
+  private final Clock clock;
   private final Executor io;
 
   /** The removals in progress. */
@@ -97,7 +98,9 @@ final class ReplicaRemoval {
       StrayLogs strays,
       LogMoves moves,
       ReplicaRepairs repairs,
+      Clock clock,
       Executor io) {
+    this.clock = clock;
     this.replicas = replicas;
     this.directories = directories;
     this.checkpoints = checkpoints;
@@ -203,8 +206,7 @@ final class ReplicaRemoval {
   }
 
   private void later(long delayMs) {
-    CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, io)
-        .execute(this::wantCheckpoints);
+    clock.delayed(delayMs, io).execute(this::wantCheckpoints);
   }
 
   private void renameLogs(List<Removed> round) {

@@ -1,19 +1,26 @@
 package io.milena.replication.actor;
 
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.placement.LogSummary;
+import io.milena.metadata.placement.LogSummary.Condition;
+import io.milena.metadata.placement.LogSummary.Position;
 import io.milena.metadata.placement.RepairSource;
 import io.milena.replication.ReplicaConfig;
+import io.milena.replication.ReplicaRole;
+import io.milena.replication.ReplicaView;
+import io.milena.replication.actor.election.LogSummaries;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.scrub.OfflineRepair;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogView;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -28,9 +35,8 @@ import org.slf4j.LoggerFactory;
  * truncate, because the log may have the only valid copy of a later batch: an {@link OfflineRepair}
  * decides that.
  *
- * <p>If no other replica can be elected, the replica normally continues with what it has. It stays
- * offline instead if it would make the other replicas discard records that it is known to have
- * lost. This class is thread-safe.
+ * <p>While the partition has no leader, the replica takes part in the election with a summary of
+ * what it has left. It continues with that only if it wins. This class is thread-safe.
  */
 final class ReplicaRepairs {
 
@@ -39,20 +45,24 @@ final class ReplicaRepairs {
   /**
    * The repair of a replica that has lost records.
    *
+   * @param summary what is left of the log
    * @param firstLostOffset the offset from which the log is copied again, or {@code Long.MAX_VALUE}
    *     if there is none so far
-   * @param source where the lost records come from, or null until that is known
    * @param isFileMissing whether a segment file disappeared while the log was open
+   * @param source where the lost records come from, or null until that is known
+   * @param lossAcceptedEpoch see {@link ReplicaSetImage#lossAcceptedEpoch}
    * @param hasEndedOffline whether an {@link OfflineRepair} has ended
    */
   private record Repair(
+      LogSummary summary,
       long firstLostOffset,
-      @Nullable RepairSource source,
       boolean isFileMissing,
+      @Nullable RepairSource source,
+      int lossAcceptedEpoch,
       boolean hasEndedOffline) {
 
-    Repair from(RepairSource newSource) {
-      return new Repair(firstLostOffset, newSource, isFileMissing, false);
+    Repair(LogSummary summary, long firstLostOffset, boolean isFileMissing) {
+      this(summary, firstLostOffset, isFileMissing, null, ReplicaSetImage.NO_EPOCH, false);
     }
 
     /** Returns the offset at which a log is truncated if the leader is the source. */
@@ -64,15 +74,6 @@ final class ReplicaRepairs {
   private final int nodeId;
   private final Map<ReplicaHandle, Repair> repairs = new ConcurrentHashMap<>();
 
-  /**
-   * The replicas under repair that may lack the start or the end of their log for another reason
-   * than a machine crash. Followers adopt both bounds from their leader, so these must not lead.
-   */
-  private final Set<ReplicaHandle> incomplete = ConcurrentHashMap.newKeySet();
-
-  /** The incomplete replicas for which the error about the missing leader has been logged. */
-  private final Set<ReplicaHandle> explained = ConcurrentHashMap.newKeySet();
-
   ReplicaRepairs(int nodeId) {
     this.nodeId = nodeId;
   }
@@ -82,20 +83,44 @@ final class ReplicaRepairs {
    * fail.
    */
   void onFailure(ReplicaHandle handle, Optional<LogFailedException> failure) {
-    if (failure.isPresent() && handle.isRepairable(failure.get())) {
-      LogFailedException cause = failure.get();
-      if (cause.isFileMissing()) {
-        incomplete.add(handle);
-      }
-      repairs.put(handle, new Repair(cause.firstLostOffset(), null, cause.isFileMissing(), false));
-    } else {
+    if (failure.isEmpty() || !handle.isRepairable(failure.get())) {
       end(handle);
+      return;
     }
+    LogFailedException cause = failure.get();
+    Repair known = repairs.get(handle);
+    LogSummary summary =
+        known != null
+            ? known.summary()
+            : handle.lastSummary(cause.isFileMissing() ? Condition.INCOMPLETE : Condition.CORRUPT);
+    repairs.put(handle, new Repair(summary, cause.firstLostOffset(), cause.isFileMissing()));
   }
 
   /** Registers a repair for an offline replica that may replace its lost log by an empty one. */
   void onLogLost(ReplicaHandle handle) {
-    repairs.put(handle, new Repair(0, null, false, false));
+    repairs.put(handle, new Repair(LogSummary.ofLostLog(), 0, false));
+  }
+
+  /**
+   * Returns a replica's state for an election.
+   *
+   * @throws IOException if its log may still change, or is being opened
+   */
+  LogSummaries.Response summarize(ReplicaHandle handle, int leaderEpoch) throws IOException {
+    Repair repair = repairs.get(handle);
+    ReplicaView view = handle.view();
+    if (repair != null && repair.source() != RepairSource.LEADER) {
+      return new LogSummaries.Response(repair.summary());
+    }
+    if (repair == null && view.role() == ReplicaRole.OFFLINE) {
+      return new LogSummaries.Response(null);
+    }
+    if (repair != null || view.role() != ReplicaRole.IDLE || view.leaderEpoch() < leaderEpoch) {
+      throw new IOException("the replica of " + handle.partition() + " is not idle yet");
+    }
+    Condition condition = handle.hasUnrepairedCorruption() ? Condition.CORRUPT : Condition.VALID;
+    return new LogSummaries.Response(
+        LogSummary.of(view.log(), Position.of(view.log(), view.highWatermark()), condition));
   }
 
   /**
@@ -104,21 +129,36 @@ final class ReplicaRepairs {
    * @param set the replica set, which lists the replica as offline
    * @return true if the caller must reopen the log, which happens once per failure
    */
-  boolean begin(ReplicaHandle handle, ReplicaSetImage set, ReplicaConfig config) {
+  boolean begin(
+      ReplicaHandle handle, MetadataImage image, ReplicaSetImage set, ReplicaConfig config) {
     Repair repair = repairs.get(handle);
-    RepairSource source = RepairSource.of(set, nodeId);
-    if (source == RepairSource.NONE
-        && incomplete.contains(handle)
-        && !RepairSource.isLossAccepted(set, nodeId, config.allowsUncleanElection())) {
-      if (explained.add(handle)) {
-        logMissingLeader(handle.partition(), set);
-      }
+    if (repair == null || repair.source() != null) {
       return false;
     }
-    return repair != null
-        && repair.source() == null
-        && source != RepairSource.AWAITED
-        && repairs.replace(handle, repair, repair.from(source));
+    RepairSource source =
+        RepairSource.of(
+            image,
+            set,
+            nodeId,
+            !repair.summary().lacksCommittedRecords() || config.allowsUncleanElection());
+    if (source == RepairSource.AWAITED && source != RepairSource.of(image, set, nodeId, true)) {
+      LOG.error(
+          "Replica {} stays offline, because it has lost records that nodes {} may still have."
+              + " Raise milena.formats.version, so that an election can compare their logs",
+          handle.partition(),
+          set.replicas().stream().filter(node -> node != nodeId).toList());
+    }
+    return source != RepairSource.AWAITED
+        && repairs.replace(
+            handle,
+            repair,
+            new Repair(
+                repair.summary(),
+                repair.firstLostOffset(),
+                repair.isFileMissing(),
+                source,
+                set.lossAcceptedEpoch(),
+                false));
   }
 
   /**
@@ -132,17 +172,23 @@ final class ReplicaRepairs {
           last.recoveryPoint(),
           last.logStartOffset(),
           // The clean shutdown marker does not cover a log that was added since the shutdown.
-          atStart.cleanShutdown() && atStart.knows(handle.partition()) && !handle.hasHadLog());
+          atStart.wasClosed(handle.partition()) && !handle.hasHadLog(),
+          atStart.mayHaveLostUnflushed());
     }
     return new OpenState(
         Math.min(last.recoveryPoint(), repair.firstLostOffset()), last.logStartOffset(), false);
   }
 
-  /** Returns the high watermark from when the log was last open. */
-  long highWatermark(ReplicaHandle handle, StartCheckpoints atStart) {
-    return repairs.containsKey(handle)
-        ? handle.offsets().highWatermark()
-        : atStart.highWatermark(handle.partition());
+  /**
+   * Returns the end of the records in a log that are committed according to its last high
+   * watermark. The offset alone would also match the uncommitted end of an old copy of the log.
+   */
+  static long highWatermark(LogView log, ReplicaHandle.Offsets last) {
+    long offset = Math.clamp(last.highWatermark(), log.logStartOffset(), log.logEndOffset());
+    int epoch = last.highWatermarkEpoch();
+    return epoch == LogSummary.UNKNOWN_EPOCH || Position.of(log, offset).epoch() == epoch
+        ? offset
+        : log.logStartOffset();
   }
 
   /**
@@ -169,10 +215,20 @@ final class ReplicaRepairs {
         handle,
         (_, repair) ->
             new Repair(
+                repair.summary(),
                 Math.min(repair.firstLostOffset(), ended.truncationOffset()),
-                ended.lacksSource() ? RepairSource.NONE : repair.source(),
                 repair.isFileMissing(),
+                repair.source(),
+                repair.lossAcceptedEpoch(),
                 true));
+  }
+
+  /** Makes a replica wait for a source again, because its partition has lost its leader. */
+  void onSourceLost(ReplicaHandle handle) {
+    repairs.computeIfPresent(
+        handle,
+        (_, repair) ->
+            new Repair(repair.summary(), repair.firstLostOffset(), repair.isFileMissing()));
   }
 
   /** Returns the corrupt ranges that begin before an offset. */
@@ -191,81 +247,67 @@ final class ReplicaRepairs {
    */
   void settle(ReplicaHandle handle, PartitionLog.Opened opened, StartCheckpoints atStart) {
     PartitionLog log = opened.log();
-    List<RecoveryReport.CorruptRange> corruptions = opened.report().corruptRanges();
     Repair repair = repairs.get(handle);
-    OptionalLong missing = opened.report().firstMissingOffset();
     if (repair != null && repair.source() == RepairSource.LEADER) {
-      long end = log.truncateTo(repair.truncationOffset(opened));
-      rangesBefore(end, opened).forEach(range -> logCorruption(range, handle.partition()));
-      LOG.info(
-          "Repairing {} by copying its lost records from offset {} on", handle.partition(), end);
+      prepareCopy(log, repair, opened);
       return;
     }
-    boolean mayBeElsewhere = handle.hasOthers() && repair == null;
-    ReplicaHandle.Offsets known = handle.offsets();
-    long end = Math.max(known.recoveryPoint(), known.highWatermark());
-    // A machine crash explains the loss of unflushed records, and the node's registration reports
-    // it.
-    boolean lacksEnd =
-        log.logEndOffset() < (atStart.mayHaveLostUnflushed() ? known.recoveryPoint() : end);
-    boolean lacksStart = missing.orElse(Long.MAX_VALUE) < log.logStartOffset();
-    if (mayBeElsewhere && (lacksStart || lacksEnd)) {
-      incomplete.add(handle);
+    LogLoss loss =
+        LogLoss.of(opened, handle.offsets(), atStart.mayHaveLostUnflushed(), !handle.hasOthers());
+    if (loss == null) {
+      return;
     }
-    if (mayBeElsewhere && !corruptions.isEmpty()) {
-      // The repair must find these ranges again, even if it is started for a later gap.
-      OfflineRepair.requireRescan(log, corruptions.getFirst());
-    }
-    if (missing.isPresent()) {
-      long from = missing.getAsLong();
-      String loss = "records are missing at offset " + from;
-      if (mayBeElsewhere) {
-        throw LogFailedException.lostRecords(log.directory(), loss, from);
+    List<RecoveryReport.CorruptRange> ranges = opened.report().corruptRanges();
+    if (handle.hasOthers() && repair == null) {
+      if (!ranges.isEmpty()) {
+        // The repair must find these ranges again, even if it is started for a later gap.
+        OfflineRepair.requireRescan(log, ranges.getFirst());
       }
-      logLoss(handle.partition(), loss);
-    }
-    if (mayBeElsewhere && !corruptions.isEmpty()) {
+      repairs.put(handle, new Repair(loss.summary(), loss.firstLostOffset(), false));
       throw LogFailedException.lostRecords(
-          log.directory(), corruptions.getFirst().toString(), Long.MAX_VALUE);
+          log.directory(), loss.description(), loss.firstLostOffset());
     }
-    corruptions.forEach(corruption -> logCorruption(corruption, handle.partition()));
-    boolean isEmpty = log.logStartOffset() == log.logEndOffset();
-    if (log.logEndOffset() >= end) {
-      return;
+    if (loss.summary().logEndOffset() < log.logEndOffset()) {
+      log.quarantineFrom(loss.summary().logEndOffset());
+      truncate(log, loss.summary().logEndOffset());
     }
-    String description =
-        "it ends at offset " + log.logEndOffset() + ", but had records up to " + end;
-    if (mayBeElsewhere) {
-      if (isEmpty || lacksEnd) {
-        throw LogFailedException.lostRecords(log.directory(), description, log.logEndOffset());
-      }
-      return;
+    rangesBefore(log.logEndOffset(), opened)
+        .forEach(range -> logCorruption(range, handle.partition()));
+    log.acceptLoss();
+    if (loss.firstLostOffset() != Long.MAX_VALUE) {
+      LOG.error(
+          "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. If you"
+              + " have a backup, restore it while the node is stopped",
+          handle.partition(),
+          loss.description());
     }
-    logLoss(handle.partition(), description);
-    if (isEmpty) {
+    long end = Math.max(handle.offsets().recoveryPoint(), handle.offsets().highWatermark());
+    if (!handle.hasOthers()
+        && log.logStartOffset() == log.logEndOffset()
+        && log.logEndOffset() < end) {
       // Do not reuse offsets, or consumers that have read up to there would miss new records.
       log.truncateFullyAndStartAt(end);
     }
   }
 
-  private void logMissingLeader(TopicPartition partition, ReplicaSetImage set) {
-    LOG.error(
-        "Replica {} stays offline, because it has lost records that nodes {} may still have. Start"
-            + " those nodes. If the partition then has no leader, run 'bin/milena topics alter {}"
-            + " --config unclean.leader.election.enable=true' to elect one of them, which loses any"
-            + " records that were written after it left the ISR. See"
-            + " docs/operations/scrubbing.md",
-        partition,
-        set.replicas().stream().filter(node -> node != nodeId).toList(),
-        partition.topic());
+  private static void prepareCopy(PartitionLog log, Repair repair, PartitionLog.Opened opened) {
+    long offset = repair.truncationOffset(opened);
+    if (repair.lossAcceptedEpoch() > log.view().latestLeaderEpoch()) {
+      log.quarantineFrom(offset); // The leader may lack these records.
+    }
+    truncate(log, offset);
+    long end = log.logEndOffset();
+    rangesBefore(end, opened).forEach(range -> logCorruption(range, log.partition()));
+    LOG.info("Repairing {} by copying its lost records from offset {} on", log.partition(), end);
   }
 
-  private static void logLoss(TopicPartition partition, String description) {
-    LOG.error(
-        "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. If you"
-            + " have a backup, restore it while the node is stopped",
-        partition,
-        description);
+  /** The first segment may begin before the log start offset, and be damaged there too. */
+  private static void truncate(PartitionLog log, long offset) {
+    if (offset <= log.logStartOffset()) {
+      log.truncateFullyAndStartAt(offset);
+    } else {
+      log.truncateTo(offset);
+    }
   }
 
   private static void logCorruption(
@@ -286,8 +328,6 @@ final class ReplicaRepairs {
 
   /** Ends the repair of a replica. Returns false if it was not being repaired. */
   boolean end(ReplicaHandle handle) {
-    incomplete.remove(handle);
-    explained.remove(handle);
     return repairs.remove(handle) != null;
   }
 }

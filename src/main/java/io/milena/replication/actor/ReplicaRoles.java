@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -7,6 +8,7 @@ import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.ReplicaConfig;
+import io.milena.replication.ReplicaCore;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.List;
@@ -15,8 +17,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Applies the roles and configurations in metadata images to the replicas of this node. Confined to
- * the image thread.
+ * Applies the roles and configurations in metadata images to the replicas of this node. Only {@link
+ * #review} may be called outside the image thread.
  */
 final class ReplicaRoles {
 
@@ -28,6 +30,12 @@ final class ReplicaRoles {
   private final LostLogs lost;
   private final LogFailures failures;
   private final LogOpener opener;
+
+  /** Followers must learn of accepted losses as soon as the format level records them. */
+  private boolean comparesLogs;
+
+  /** The image of the last assignment. Guarded by this. */
+  private MetadataImage latest = MetadataImage.EMPTY;
 
   /**
    * Creates an instance.
@@ -60,7 +68,8 @@ final class ReplicaRoles {
    *
    * @param set the replica set of its partition
    */
-  void assign(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
+  synchronized void assign(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
+    latest = image;
     handle.hasOthers(set.replicas().size() > 1);
     if (isOfThisIncarnation(image)) {
       failures.compare(handle, set.offline().contains(nodeId));
@@ -70,7 +79,7 @@ final class ReplicaRoles {
       if (config != null && lost.release(handle, set, config)) {
         repairs.onLogLost(handle);
       }
-      if (config != null && repairs.begin(handle, set, config)) {
+      if (config != null && repairs.begin(handle, image, set, config)) {
         handle.reopen();
         opener.open(handle, config);
       }
@@ -91,9 +100,26 @@ final class ReplicaRoles {
         || !set.replicas().contains(nodeId)) {
       role = new ReplicaCommand.StepDown(set.leaderEpoch());
     } else {
-      role = new ReplicaCommand.Follow(set.leaderEpoch(), set.leader());
+      role =
+          new ReplicaCommand.Follow(
+              set.leaderEpoch(),
+              set.leader(),
+              ClusterFeatures.comparesLogs(image)
+                  ? set.lossAcceptedEpoch()
+                  : ReplicaCore.LOSS_UNKNOWN);
     }
     handle.assign(role);
+  }
+
+  /** Applies the latest image to a replica again, so that its repair can start. */
+  synchronized void review(ReplicaHandle handle) {
+    TopicImage topic = latest.topic(handle.topicId());
+    if (topic != null && replicas.has(handle) && repairs.has(handle)) {
+      assign(
+          handle,
+          latest.replicaSetOf(topic.partitions().get(handle.partition().partition())),
+          latest);
+    }
   }
 
   /**
@@ -123,7 +149,8 @@ final class ReplicaRoles {
         default -> {}
       }
     }
-    if (everyTopic) {
+    if (everyTopic || comparesLogs != ClusterFeatures.comparesLogs(image)) {
+      comparesLogs = ClusterFeatures.comparesLogs(image);
       image.topicsByName().values().forEach(topic -> reconfigure(image, topic));
     }
   }

@@ -97,7 +97,7 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
         ReplicaActor.create(
             handle, start.log(), start.config(), start.highWatermark(), environment);
     started++;
-    handle.recoveryPoint(start.log()::recoveryPoint);
+    handle.onLogOpened(start.log(), start.highWatermark());
     handle.attach(getContext().spawn(actor, handle.partition() + "-" + started, ON_DISPATCHER));
     if (handle.hasOthers()) {
       for (CorruptRange range : start.corruptRanges()) {

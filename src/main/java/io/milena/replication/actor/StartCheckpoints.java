@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import io.milena.metadata.placement.LogSummary;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.LogDirectory;
 import java.util.Map;
@@ -21,6 +22,7 @@ final class StartCheckpoints {
   private final Map<TopicPartition, Long> recoveryPoints;
   private final Map<TopicPartition, Long> logStartOffsets;
   private final Map<TopicPartition, Long> highWatermarks;
+  private final Map<TopicPartition, Integer> highWatermarkEpochs;
   private final Map<String, Uuid> topicIds;
 
   private StartCheckpoints() {
@@ -29,6 +31,7 @@ final class StartCheckpoints {
     this.recoveryPoints = new ConcurrentHashMap<>();
     this.logStartOffsets = new ConcurrentHashMap<>();
     this.highWatermarks = new ConcurrentHashMap<>();
+    this.highWatermarkEpochs = new ConcurrentHashMap<>();
     this.topicIds = new ConcurrentHashMap<>();
   }
 
@@ -37,7 +40,9 @@ final class StartCheckpoints {
     this.mayHaveLostUnflushed = directory.mayHaveLostRecords();
     this.recoveryPoints = new ConcurrentHashMap<>(directory.recoveryPoints());
     this.logStartOffsets = new ConcurrentHashMap<>(directory.logStartOffsets());
-    this.highWatermarks = new ConcurrentHashMap<>(directory.highWatermarks());
+    LogDirectory.HighWatermarks committed = directory.highWatermarks();
+    this.highWatermarks = new ConcurrentHashMap<>(committed.offsets());
+    this.highWatermarkEpochs = new ConcurrentHashMap<>(committed.epochs());
     this.topicIds = new ConcurrentHashMap<>(directory.checkpointedTopicIds());
   }
 
@@ -57,6 +62,11 @@ final class StartCheckpoints {
     return cleanShutdown;
   }
 
+  /** Returns whether the last run closed a log and stored its end. */
+  boolean wasClosed(TopicPartition partition) {
+    return cleanShutdown && recoveryPoints.containsKey(partition);
+  }
+
   /** Returns whether the last run may have ended in a machine crash. */
   boolean mayHaveLostUnflushed() {
     return mayHaveLostUnflushed;
@@ -69,11 +79,8 @@ final class StartCheckpoints {
     return new ReplicaHandle.Offsets(
         recoveryPoints.getOrDefault(partition, 0L),
         logStartOffsets.getOrDefault(partition, 0L),
-        highWatermark(partition));
-  }
-
-  long highWatermark(TopicPartition partition) {
-    return highWatermarks.getOrDefault(partition, 0L);
+        highWatermarks.getOrDefault(partition, 0L),
+        highWatermarkEpochs.getOrDefault(partition, LogSummary.UNKNOWN_EPOCH));
   }
 
   /**
@@ -83,6 +90,7 @@ final class StartCheckpoints {
     recoveryPoints.clear();
     logStartOffsets.clear();
     highWatermarks.clear();
+    highWatermarkEpochs.clear();
     topicIds.clear();
   }
 
@@ -93,6 +101,7 @@ final class StartCheckpoints {
     recoveryPoints.remove(partition);
     logStartOffsets.remove(partition);
     highWatermarks.remove(partition);
+    highWatermarkEpochs.remove(partition);
   }
 
   /** Discards the offsets of a partition if they were written for another topic of that name. */

@@ -41,8 +41,11 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
   /** While replicas hold this many bytes of copied records, the link sends no poll. */
   private static final long COPIED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
 
-  /** The connection is closed if the leader sends nothing for this long beyond the maximum wait. */
-  private static final long RESPONSE_GRACE_MS = 3_000;
+  /**
+   * The connection is closed if the leader sends nothing for this long beyond the maximum wait. It
+   * exceeds the default session timeout, so that a pause that fences no node closes no link.
+   */
+  private static final long RESPONSE_GRACE_MS = 4_000;
 
   /**
    * The allowance in a response, beyond the requested bytes, for the entries and one oversized
@@ -248,7 +251,7 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
     }
     helloSent = true;
     open.send(
-        poll ? PrivateApiKeys.EXCHANGE : PrivateApiKeys.EXCHANGE_UPDATE,
+        poll ? PrivateApiKeys.REPLICA_FETCH : PrivateApiKeys.REPLICA_FETCH_UPDATE,
         formatVersion,
         request.body(),
         poll);
@@ -377,7 +380,6 @@ final class FollowerLink implements ReconnectingConnection.Owner, Runnable {
     freeHandles.or(freedHandles);
     freedHandles.clear();
     reconnecting.resetBackoff();
-    links.peerActivity(leaderId);
   }
 
   private void deliver(

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -44,7 +43,6 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
   private final List<NetworkLoop> loops;
   private final ReplicaFetchSettings settings;
   private final ReplicationThrottle throttle;
-  private final IntConsumer peerActivity;
   private final Clock clock;
 
   private final Map<Integer, FollowerLink> byLeader = new ConcurrentHashMap<>();
@@ -71,7 +69,6 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
    *
    * @param nodeEpoch supplies the current epoch of this node's registration
    * @param loops the network loops over which the links are distributed
-   * @param peerActivity called with the leader's node ID for every response
    */
   public FollowerLinks(
       int nodeId,
@@ -82,7 +79,6 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
       List<NetworkLoop> loops,
       ReplicaFetchSettings settings,
       ReplicationThrottle throttle,
-      IntConsumer peerActivity,
       Clock clock) {
     this.nodeId = nodeId;
     this.clusterId = clusterId;
@@ -92,7 +88,6 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
     this.loops = List.copyOf(loops);
     this.settings = settings;
     this.throttle = throttle;
-    this.peerActivity = peerActivity;
     this.clock = clock;
   }
 
@@ -114,10 +109,6 @@ public final class FollowerLinks implements MetadataService.MetadataListener {
 
   ReplicationThrottle throttle() {
     return throttle;
-  }
-
-  void peerActivity(int leader) {
-    peerActivity.accept(leader);
   }
 
   Clock clock() {

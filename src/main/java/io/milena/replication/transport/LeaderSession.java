@@ -107,7 +107,6 @@ final class LeaderSession
     if (sessionError != Errors.NONE) {
       return CompletableFuture.completedFuture(errorResponse(sessionError));
     }
-    exchange.peerActivity(follower);
     polled = true;
     checkMarked();
     if (!pendingResponses.isEmpty() || (maxWaitMs == 0 && pendingReads.isEmpty())) {
@@ -461,7 +460,7 @@ final class LeaderSession
           .sent(replica, follower, records.sizeInBytes(), exchange.clock().monotonicNanos());
     }
     // The state must describe the log that the records were read from.
-    CompactionState compaction = (read == null ? view : read.view).log().compaction();
+    CompactionState compaction = read == null ? view.log().compaction() : read.compaction();
     boolean reportsCompaction =
         version > ReplicaFetchFormat.OLDEST_VERSION
             && partition.logEndOffset < compaction.compactedOffset();

@@ -1,6 +1,7 @@
 package io.milena.replication.transport;
 
 import io.milena.replication.ReplicaView;
+import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
@@ -26,10 +27,11 @@ final class PartitionRead implements Runnable {
   private final FailedSends.Key key;
   private final Runnable onDone;
 
+  private CompactionState compaction;
   private @Nullable BaseRecords records;
   private @Nullable Exception failure;
 
-  /** Publishes the two fields above. */
+  /** Publishes the three fields above. */
   private volatile boolean isDone;
 
   /**
@@ -46,6 +48,7 @@ final class PartitionRead implements Runnable {
       FailedSends.Key key,
       Runnable onDone) {
     this.view = view;
+    this.compaction = view.log().compaction();
     this.offset = offset;
     this.maxBytes = isDiskSlow ? Math.min(maxBytes, SLOW_DISK_BYTES_MAX) : maxBytes;
     this.isDiskSlow = isDiskSlow;
@@ -57,7 +60,11 @@ final class PartitionRead implements Runnable {
   @Override
   public void run() {
     try {
-      FileRegion region = view.log().read(offset, maxBytes, Long.MAX_VALUE, true);
+      FileRegion region =
+          offset < view.highWatermark()
+              ? view.log().readForCatchUp(offset, maxBytes)
+              : view.log().read(offset, maxBytes, Long.MAX_VALUE, true);
+      compaction = view.log().compactionFor(offset, region);
       if (!region.isEmpty()) {
         boolean isCopied =
             isDiskSlow || region.sizeInBytes() <= COPIED_BYTES_MAX || failedSends.contains(key);
@@ -83,6 +90,11 @@ final class PartitionRead implements Runnable {
     } catch (IOException e) {
       return RegionReader.read(view.log().read(offset, 1, Long.MAX_VALUE, true));
     }
+  }
+
+  /** Returns the compaction state that describes the records. */
+  CompactionState compaction() {
+    return compaction;
   }
 
   boolean isDone() {

@@ -8,10 +8,10 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  * The wire format of the fetch protocol between replicas, versions 1 and 2. Integers are
  * big-endian, and {@code uvarint} and {@code varlong} (zigzag) are encoded as in Kafka.
  *
- * <p>A follower's node has one connection to the leader's node, with one <em>poll</em> (EXCHANGE)
- * in flight at a time. The leader responds as soon as it has something to send, or after the
- * maximum wait. Meanwhile, the follower reports changes in one-way <em>updates</em>
- * (EXCHANGE_UPDATE). Both kinds of request carry entries, which are processed in order:
+ * <p>A follower's node has one connection to the leader's node, with one <em>poll</em>
+ * (REPLICA_FETCH) in flight at a time. The leader responds as soon as it has something to send, or
+ * after the maximum wait. Meanwhile, the follower reports changes in one-way <em>updates</em>
+ * (REPLICA_FETCH_UPDATE). Both kinds of request carry entries, which are processed in order:
  *
  * <pre>
  * request   byte flags                          bit 0: a hello follows

@@ -85,7 +85,9 @@ final class ReplicaFetchRequestReader {
     int key = readUnsigned(body, "an entry's handle");
     int handle = key >>> 2;
     if (handle >= ReplicaFetchFormat.HANDLES_MAX) {
-      throw new MalformedFrameException("an entry has the invalid handle " + handle);
+      throw new MalformedFrameException(
+          "a replica fetch request refers to partition handle %d, but a session has at most %d partitions"
+              .formatted(handle, ReplicaFetchFormat.HANDLES_MAX));
     }
     switch (key & 3) {
       case ReplicaFetchFormat.REMOVED -> sink.removed(handle);

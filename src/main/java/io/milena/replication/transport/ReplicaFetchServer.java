@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -40,39 +39,32 @@ public final class ReplicaFetchServer implements MetadataService.MetadataListene
   private final MetadataService metadata;
   private final ReplicaDirectory replicas;
   private final ReplicationThrottle throttle;
-  private final IntConsumer peerActivity;
   private final Clock clock;
   private final Set<LeaderSession> sessions = ConcurrentHashMap.newKeySet();
   private final FailedSends failedSends = new FailedSends();
 
-  /**
-   * Creates the leader side.
-   *
-   * @param peerActivity called with the follower's node ID for every poll
-   */
+  /** Creates the leader side. */
   public ReplicaFetchServer(
       int nodeId,
       Uuid clusterId,
       MetadataService metadata,
       ReplicaDirectory replicas,
       ReplicationThrottle throttle,
-      IntConsumer peerActivity,
       Clock clock) {
     this.nodeId = nodeId;
     this.clusterId = clusterId;
     this.metadata = metadata;
     this.replicas = replicas;
     this.throttle = throttle;
-    this.peerActivity = peerActivity;
     this.clock = clock;
   }
 
   /** Returns the APIs to serve on the Kafka listeners. */
   public List<PrivateApi> apis() {
     return List.of(
-        new SessionApi(PrivateApiKeys.EXCHANGE, "EXCHANGE", false, LeaderSession::onPoll),
+        new SessionApi(PrivateApiKeys.REPLICA_FETCH, "EXCHANGE", false, LeaderSession::onPoll),
         new SessionApi(
-            PrivateApiKeys.EXCHANGE_UPDATE,
+            PrivateApiKeys.REPLICA_FETCH_UPDATE,
             "EXCHANGE_UPDATE",
             true,
             (session, body) -> {
@@ -106,10 +98,6 @@ public final class ReplicaFetchServer implements MetadataService.MetadataListene
 
   Clock clock() {
     return clock;
-  }
-
-  void peerActivity(int follower) {
-    peerActivity.accept(follower);
   }
 
   void closed(LeaderSession session) {
@@ -200,7 +188,7 @@ public final class ReplicaFetchServer implements MetadataService.MetadataListene
 
     @Override
     public boolean isFollowerFetch() {
-      return key == PrivateApiKeys.EXCHANGE;
+      return key == PrivateApiKeys.REPLICA_FETCH;
     }
 
     @Override

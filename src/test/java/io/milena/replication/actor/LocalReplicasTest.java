@@ -23,12 +23,14 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.placement.LogSummary;
 import io.milena.node.Await;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.replication.actor.election.ElectionContext;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.scrub.PeerReader;
 import io.milena.replication.actor.scrub.ScrubContext;
@@ -36,9 +38,12 @@ import io.milena.replication.actor.scrub.ScrubSettings;
 import io.milena.replication.actor.scrub.ScrubStatus;
 import io.milena.replication.actor.scrub.Scrubber;
 import io.milena.storage.LogDirectory;
+import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.recovery.LogManifest;
+import io.milena.storage.recovery.OpenState;
 import io.milena.storage.scrub.VerifiedBatches;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.RepairOutcome;
@@ -50,6 +55,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -151,9 +157,7 @@ class LocalReplicasTest {
             new CleanerSettings(false, 1, Duration.ofHours(1), 1 << 20, 1e9),
             1_000_000_000,
             Clock.system(),
-            opener,
-            threads,
-            threads);
+            ReplicaThreads.of(opener, threads, threads, Clock.system()));
     replicas.start(
         new LocalReplicas.Spawner() {
           @Override
@@ -167,7 +171,12 @@ class LocalReplicasTest {
             new ScrubSettings(Duration.ZERO, 1L << 30),
             directory.resolve("scrub-cursor"),
             (node, topicId, partition, offset, withBytes) ->
-                peer.read(node, topicId, partition, offset, withBytes)));
+                peer.read(node, topicId, partition, offset, withBytes)),
+        new ElectionContext(
+            (_, _, _) -> {
+              throw new IOException("no other node runs");
+            },
+            Duration.ofHours(1)));
     image = MetadataImage.EMPTY;
   }
 
@@ -546,12 +555,13 @@ class LocalReplicasTest {
     bytes[bytes.length - 1] ^= 1;
     // An earlier incarnation has stopped after partition 0 in a pass that an operator requested.
     Files.writeString(directory.resolve("scrub-cursor"), "0\n5\n0\ntrue\ntrue\nt\n1\n0\n77\n0\n");
-    restart(() -> Files.write(log, bytes));
+    restart(() -> {});
     apply(
         new MetadataRecord.ReplicaSetChanged(set(0, List.of(1), 1, 5, false)),
         new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
     replicas.allOpened().toCompletableFuture().get();
     awaitTrue(() -> hasRole(ReplicaRole.LEADER, 5));
+    Files.write(log, bytes);
     Scrubber scrubber = replicas.scrubber();
     scrubber.start();
     awaitTrue(() -> !scrubber.status().running());
@@ -818,6 +828,8 @@ class LocalReplicasTest {
   @Test
   void recoveredLogOfTheLastInSyncReplicaIsRepairedWhileItLeads() throws Exception {
     byte[] original = appendFourBatches();
+    apply(new MetadataRecord.ReplicaSetChanged(withOnlyThisNodeInSync()));
+    awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 4);
     peer = corruptInThirdBatch(original);
 
     recoverCorruptLog(withOnlyThisNodeInSync());
@@ -893,7 +905,6 @@ class LocalReplicasTest {
   void replicaThatWaitsForAValidLeaderKeepsWaitingIfTheLeadersMachineCrashes() throws Exception {
     loseFirstSegmentWithCorruptLeader(false);
     ReplicaSetImage set = setOfPartition();
-    CompletableFuture<Void> retried = new CompletableFuture<>();
     apply(
         new MetadataRecord.ReplicaSetChanged(
             new ReplicaSetImage(
@@ -909,14 +920,15 @@ class LocalReplicasTest {
                 set.leaderEpoch() + 1,
                 true,
                 List.of(NODE))));
-    peer =
-        (_, _, _, _, _) -> {
-          retried.complete(null);
-          throw new IOException("node 2 is starting");
-        };
 
-    awaitTrue(retried::isDone);
+    List<TopicPartitions> partition = List.of(new TopicPartitions(TOPIC, List.of(0)));
+    LogSummary summary =
+        Await.await("the replica takes part in the election")
+            .ignoreException(IOException.class)
+            .until(() -> replicas.summarize(0, partition).getFirst().summary(), Objects::nonNull);
 
+    assertThat(summary.condition()).isEqualTo(LogSummary.Condition.INCOMPLETE);
+    assertThat(summary.logEndOffset()).isEqualTo(8);
     assertThat(setOfPartition().offline()).containsExactly(NODE);
   }
 
@@ -968,6 +980,7 @@ class LocalReplicasTest {
     awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 4);
     restart(() -> {
       Files.write(directory.resolve(LOG_FILE), new byte[0]);
+      Files.delete(directory.resolve(LOG_FILE).resolveSibling(LogManifest.NAME));
       try (LogDirectory crashed = LogDirectory.open(directory)) {
         crashed.writeRecoveryPoints(Map.of());
         crashed.markInUse();
@@ -988,6 +1001,16 @@ class LocalReplicasTest {
     awaitTrue(() -> logged.contains("t-0 stays offline, because it has lost records"));
     assertThat(setOfPartition().leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
     assertThat(setOfPartition().offline()).containsExactly(NODE);
+  }
+
+  @Test
+  void recoveryAfterAMachineCrashLowersTheHighWatermarkCheckpoint() throws Exception {
+    restartWithoutUnflushedRecords(true);
+
+    replicas.allOpened().toCompletableFuture().join();
+    replicas.begin();
+
+    assertThat(directory.resolve(LogDirectory.HIGH_WATERMARKS)).content().contains("t 0 0\n");
   }
 
   @Test
@@ -1034,7 +1057,22 @@ class LocalReplicasTest {
     }
     caughtUp(0, 2);
     awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 12);
-    restart(() -> Files.delete(LogFiles.file(directory.resolve("t-0"), 4, LogFiles.LOG)));
+    restart(() -> {
+      Path files = directory.resolve("t-0");
+      Files.delete(LogFiles.file(files, 4, LogFiles.LOG));
+      // The replica is in service with a gap only after the loss has been accepted.
+      PartitionLog log =
+          PartitionLog.open(
+                  files,
+                  PARTITION,
+                  Optional.empty(),
+                  LogConfig.of(Map.of()),
+                  Clock.system(),
+                  new OpenState(12, 0, true))
+              .log();
+      log.acceptLoss();
+      log.close();
+    });
     ByteBuffer none = ByteBuffer.allocate(0);
     peer =
         (node, _, _, offset, _) ->

@@ -2,6 +2,7 @@ package io.milena.replication.actor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
@@ -29,7 +30,11 @@ class OfflineReportsTest implements MetadataService {
 
   private final List<Request> requests = new CopyOnWriteArrayList<>();
   private final OfflineReports reports =
-      LogReports.create(1, new IsrProposalContext(this, () -> 1, Duration.ZERO), Runnable::run)
+      LogReports.create(
+              1,
+              new IsrProposalContext(this, () -> 1, Duration.ZERO),
+              Clock.system(),
+              Runnable::run)
           .usable();
 
   @Test
@@ -63,7 +68,11 @@ class OfflineReportsTest implements MetadataService {
 
   private static ReplicaHandle replica(int partition) {
     return new ReplicaHandle(
-        new TopicPartition("t", partition), TOPIC, 0, () -> new ReplicaHandle.Offsets(0, 0, 0));
+        new TopicPartition("t", partition),
+        TOPIC,
+        0,
+        () -> ReplicaHandle.Offsets.NONE,
+        Clock.system());
   }
 
   private static MetadataCommand.ReportUsable reportOf(Integer... partitions) {

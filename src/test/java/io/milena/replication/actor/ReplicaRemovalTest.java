@@ -45,6 +45,7 @@ class ReplicaRemovalTest {
             new StrayLogs(1, directories, replicas),
             new LogMoves(checkpoints, Clock.system(), io::add, 1),
             new ReplicaRepairs(1),
+            Clock.system(),
             io::add);
   }
 
@@ -101,7 +102,8 @@ class ReplicaRemovalTest {
                     new TopicPartition("t", i),
                     new Uuid(1, 1),
                     0,
-                    () -> new ReplicaHandle.Offsets(0, 0, 0)))
+                    () -> ReplicaHandle.Offsets.NONE,
+                    Clock.system()))
             .toList();
     for (ReplicaHandle handle : handles) {
       Path log = Files.createDirectory(directory.logPath(handle.partition()));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.network.WireServer;
 import io.milena.network.handler.PrivateApiKeys;
+import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
@@ -13,7 +14,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
@@ -31,16 +34,16 @@ class ReplicaFetchServerTest {
   private static final long FOLLOWER_EPOCH = 22;
   private static final int TIMEOUT_MS = 60_000;
 
-  private ExchangeNode leader;
+  private FetchingNode leader;
 
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
-    leader = new ExchangeNode(1, directory);
-    leader.apply(ExchangeNode.registered(1, 1, leader.port()));
+    leader = new FetchingNode(1, directory);
+    leader.apply(FetchingNode.registered(1, 1, leader.port()));
     // Node 2 is this test.
-    leader.apply(ExchangeNode.registered(2, FOLLOWER_EPOCH, 1));
+    leader.apply(FetchingNode.registered(2, FOLLOWER_EPOCH, 1));
     leader.apply(
-        ExchangeNode.led(0, List.of(1, 2), 1, 1),
+        FetchingNode.led(0, List.of(1, 2), 1, 1),
         new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0)));
   }
 
@@ -63,7 +66,7 @@ class ReplicaFetchServerTest {
     return PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
         .call(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), leader.port()),
-            PrivateApiKeys.EXCHANGE,
+            PrivateApiKeys.REPLICA_FETCH,
             ReplicaFetchFormat.VERSION,
             body,
             TIMEOUT_MS);
@@ -75,7 +78,7 @@ class ReplicaFetchServerTest {
   }
 
   private static Consumer<ReplicaFetchRequestWriter> hello() {
-    return hello(ExchangeNode.CLUSTER, 1, 2, FOLLOWER_EPOCH);
+    return hello(FetchingNode.CLUSTER, 1, 2, FOLLOWER_EPOCH);
   }
 
   private Errors responseTo(Consumer<ReplicaFetchRequestWriter> hello) throws Exception {
@@ -88,12 +91,12 @@ class ReplicaFetchServerTest {
     assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
     assertThat(responseTo(hello(new Uuid(8, 8), 1, 2, FOLLOWER_EPOCH)))
         .isEqualTo(Errors.INCONSISTENT_CLUSTER_ID);
-    assertThat(responseTo(hello(ExchangeNode.CLUSTER, 3, 2, FOLLOWER_EPOCH)))
+    assertThat(responseTo(hello(FetchingNode.CLUSTER, 3, 2, FOLLOWER_EPOCH)))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(responseTo(hello(ExchangeNode.CLUSTER, 1, 9, FOLLOWER_EPOCH)))
+    assertThat(responseTo(hello(FetchingNode.CLUSTER, 1, 9, FOLLOWER_EPOCH)))
         .isEqualTo(Errors.BROKER_ID_NOT_REGISTERED);
     for (long epoch : new long[] {FOLLOWER_EPOCH - 1, FOLLOWER_EPOCH + 1}) {
-      assertThat(responseTo(hello(ExchangeNode.CLUSTER, 1, 2, epoch)))
+      assertThat(responseTo(hello(FetchingNode.CLUSTER, 1, 2, epoch)))
           .isEqualTo(Errors.STALE_BROKER_EPOCH);
     }
   }
@@ -106,7 +109,7 @@ class ReplicaFetchServerTest {
           request.added(0, TOPIC, 0);
           request.position(0, (byte) 1, 1, 0, 0, -1, 0);
         };
-    roundTrip(hello(ExchangeNode.CLUSTER, 1, 2, FOLLOWER_EPOCH - 1), position);
+    roundTrip(hello(FetchingNode.CLUSTER, 1, 2, FOLLOWER_EPOCH - 1), position);
     assertThat(leader.replica("t", 0).positions.get()).isEqualTo(before);
     roundTrip(hello(), position);
     assertThat(leader.replica("t", 0).positions.get()).isEqualTo(before + 1);
@@ -141,17 +144,49 @@ class ReplicaFetchServerTest {
 
   @Test
   void waitsForPartitionsThatAreNotLocalYet() throws Exception {
-    roundTrip(
-        hello(),
-        request -> {
-          request.added(0, new Uuid(9, 9), 0);
-          request.position(0, (byte) 1, 1, 0, 0, -1, 0);
-          request.added(1, TOPIC, 77);
-          request.position(1, (byte) 1, 1, 0, 0, -1, 0);
-          request.added(2, TOPIC, 0);
-          request.position(2, (byte) 1, 7, 0, 0, -1, 0);
-        });
-    assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
+    Uuid later = new Uuid(9, 9);
+    ReplicaFetchRequestWriter request = new ReplicaFetchRequestWriter();
+    hello().accept(request);
+    request.poll(0, 1_000, 1_000);
+    request.added(0, later, 0);
+    request.position(0, (byte) 1, 1, 0, 0, -1, 0);
+    request.added(1, TOPIC, 77);
+    request.position(1, (byte) 1, 1, 0, 0, -1, 0);
+    request.added(2, TOPIC, 0);
+    request.position(2, (byte) 1, 7, 0, 0, -1, 0);
+    try (BlockingPeerConnection session =
+        PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
+            .connect(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), leader.port()),
+                TIMEOUT_MS)) {
+      assertThat(errors(session, request)).as("an unknown topic, partition or epoch").isEmpty();
+
+      leader.apply(new MetadataRecord.TopicCreated("later", later, false, List.of(0)));
+      ReplicaFetchRequestWriter next = new ReplicaFetchRequestWriter();
+      next.begin(FOLLOWER_EPOCH);
+      next.poll(TIMEOUT_MS / 2, 1_000, 1_000);
+      assertThat(errors(session, next)).isEqualTo(Map.of(0, Errors.NONE));
+      assertThat(leader.replica("later", 0).positions).hasValue(1);
+    }
+  }
+
+  /**
+   * Sends a request in a session, and returns the error of each entry of the response, by handle.
+   */
+  private static Map<Integer, Errors> errors(
+      BlockingPeerConnection session, ReplicaFetchRequestWriter request) throws Exception {
+    ByteBuffer response =
+        session.call(
+            PrivateApiKeys.REPLICA_FETCH,
+            ReplicaFetchFormat.VERSION,
+            request.body(),
+            BlockingPeerConnection.deadlineIn(TIMEOUT_MS));
+    Map<Integer, Errors> errors = new HashMap<>();
+    assertThat(
+            ReplicaFetchResponseReader.read(
+                response, (handle, _, _, _, _, error, _, _, _) -> errors.put(handle, error)))
+        .isEqualTo(Errors.NONE);
+    return errors;
   }
 
   @Test
@@ -177,6 +212,6 @@ class ReplicaFetchServerTest {
       }
     }
     assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
-    ExchangeNode.await("no session is left over", () -> leader.leading().sessionCount() == 0);
+    FetchingNode.await("no session is left over", () -> leader.leading().sessionCount() == 0);
   }
 }

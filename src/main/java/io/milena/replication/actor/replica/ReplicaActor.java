@@ -69,6 +69,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
    * @param onOffline is notified when a replica goes offline, with its log's failure if there is
    *     one
    * @param inSync returns the listener for a leader's reports about its followers
+   * @param onDisputed is notified each time that a follower rejects the log of its leader
    */
   public record Environment(
       int nodeId,
@@ -79,7 +80,8 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       DiskSpace diskSpace,
       Consumer<ReplicaHandle> onOpened,
       BiConsumer<ReplicaHandle, Optional<LogFailedException>> onOffline,
-      Function<ReplicaHandle, IsrListener> inSync) {}
+      Function<ReplicaHandle, IsrListener> inSync,
+      BiConsumer<ReplicaHandle, FollowerAppendResult.Disputed> onDisputed) {}
 
   /** Writes the log start offsets and recovery points of all replicas on this node. */
   public interface Checkpoints {
@@ -174,7 +176,8 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         case ReplicaCommand.LeaderResponded response -> onLeaderResponded(response);
         case ReplicaCommand.DeleteRecords delete -> onDeleteRecords(delete);
         case ReplicaCommand.Lead lead -> onLead(lead);
-        case ReplicaCommand.Follow(int epoch, int leader) -> {
+        case ReplicaCommand.Follow(int epoch, int leader, int lossAcceptedEpoch) -> {
+          core.onLossAccepted(lossAcceptedEpoch);
           LOG.debug("Replica {} follows node {} in epoch {}", handle.partition(), leader, epoch);
           core.follow(epoch, leader);
           onChange();
@@ -454,6 +457,16 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     switch (followed) {
       case FollowerAppendResult.Unchanged _ -> {}
       case FollowerAppendResult.Applied _, FollowerAppendResult.Rejected _ -> onFollowed();
+      case FollowerAppendResult.Disputed dispute -> {
+        logDispute(dispute);
+        environment.onDisputed().accept(handle, dispute);
+        // The error makes the follower back off before its next fetch.
+        response
+            .done()
+            .completeExceptionally(
+                Errors.OFFSET_OUT_OF_RANGE.exception("the leader lacks committed records"));
+        return;
+      }
       case FollowerAppendResult.Rebuilding(long fromOffset) -> {
         LOG.info(
             "Rebuilding {} from its leader. The local log ended at offset {}, and compaction has"
@@ -466,7 +479,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       case FollowerAppendResult.Truncated truncated -> {
         logTruncation(truncated, response.response());
         onFollowed();
-        if (truncated.toOffset() < recoveryPoint) {
+        if (truncated.toOffset() < Math.max(recoveryPoint, truncated.highWatermark())) {
           // Otherwise the next startup would conclude that the log has lost records.
           environment.checkpoints().writeSoon();
         }
@@ -484,10 +497,34 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     }
   }
 
-  private void logRejection(String message) {
+  private boolean isRejectionLogDue() {
     long nowNanos = environment.clock().monotonicNanos();
-    if (nowNanos - nextRejectionLogNanos >= 0) {
+    boolean isDue = nowNanos - nextRejectionLogNanos >= 0;
+    if (isDue) {
       nextRejectionLogNanos = nowNanos + REJECTION_LOG_INTERVAL.toNanos();
+    }
+    return isDue;
+  }
+
+  private void logDispute(FollowerAppendResult.Disputed dispute) {
+    if (isRejectionLogDue()) {
+      LOG.error(
+          "Follower {} keeps its committed offsets {} to {}, which the leader of epoch {} does not"
+              + " have. {}. See docs/operations/recovery.md",
+          handle.partition(),
+          dispute.firstOffset(),
+          dispute.highWatermark() - 1,
+          dispute.leaderEpoch(),
+          dispute.hasForked()
+              ? "The leader has committed other records there, so this replica stays out of the"
+                  + " ISR. Set unclean.leader.election.enable=true for the topic to quarantine"
+                  + " its records and let it continue"
+              : "It requests another election; check the disk of the leader's node");
+    }
+  }
+
+  private void logRejection(String message) {
+    if (isRejectionLogDue()) {
       LOG.warn(
           "Follower {} rejected a batch from its leader: {}. It keeps retrying, and logs this at"
               + " most every {} minutes. If this persists, check the leader's log for corruption",
@@ -507,7 +544,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     if (truncated.toOffset() < truncated.highWatermark()) {
       LOG.warn(
           "Truncating {} discards offsets {} to {}, which were committed up to {}: the leader of"
-              + " epoch {} was elected uncleanly and does not have them",
+              + " epoch {} does not have them",
           handle.partition(),
           truncated.toOffset(),
           truncated.fromOffset() - 1,
@@ -529,8 +566,6 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   private void flush() {
     if (core.isFsync() || core.awaitsFlush()) {
       flushIfAwaited();
-    } else if (log.logEndOffset() - log.recoveryPoint() >= config.log().flushMessages()) {
-      flushes.want(log.logEndOffset(), environment.io());
     } else {
       flushes.wantSealed(environment.io());
     }

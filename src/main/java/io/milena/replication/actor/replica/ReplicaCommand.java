@@ -49,7 +49,7 @@ public sealed interface ReplicaCommand {
    *
    * @param leaderId the ID of that node
    */
-  record Follow(int leaderEpoch, int leaderId) implements ReplicaCommand {}
+  record Follow(int leaderEpoch, int leaderId, int lossAcceptedEpoch) implements ReplicaCommand {}
 
   /** See {@link io.milena.replication.Replica#onFollowerPosition}. */
   record FollowerFetched(FollowerPosition position) implements ReplicaCommand {}

@@ -1,6 +1,8 @@
 package io.milena.replication.actor.replica;
 
 import akka.actor.typed.ActorRef;
+import io.milena.common.Clock;
+import io.milena.metadata.placement.LogSummary;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.Replica;
@@ -14,6 +16,7 @@ import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.producer.ActiveProducer;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -51,6 +54,7 @@ public final class ReplicaHandle implements Replica {
 
   private final TopicPartition partition;
   private final Uuid topicId;
+  private final Clock clock;
   private volatile int replicaSetId;
   private final ServedLoad served = new ServedLoad();
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
@@ -70,13 +74,22 @@ public final class ReplicaHandle implements Replica {
    * @param recoveryPoint the offset below which all records are flushed
    * @param logStartOffset the first readable offset
    * @param highWatermark the high watermark (exclusive)
+   * @param highWatermarkEpoch the leader epoch of the last record below it, or {@link
+   *     LogSummary#UNKNOWN_EPOCH}
    */
-  public record Offsets(long recoveryPoint, long logStartOffset, long highWatermark) {}
+  public record Offsets(
+      long recoveryPoint, long logStartOffset, long highWatermark, int highWatermarkEpoch) {
+    /** The offsets of a log that has never been written. */
+    public static final Offsets NONE = new Offsets(0, 0, 0, LogSummary.UNKNOWN_EPOCH);
+  }
 
   private final Supplier<Offsets> atStart;
 
   /** The offsets to keep checkpointing after the log has failed or could not be opened, or null. */
   private volatile @Nullable Offsets lastOffsets;
+
+  /** The last view before the log failed, or null. */
+  private volatile @Nullable ReplicaView lastView;
 
   private volatile boolean hasLog;
   private volatile boolean hasOthers;
@@ -99,7 +112,12 @@ public final class ReplicaHandle implements Replica {
    *     log is open
    */
   public ReplicaHandle(
-      TopicPartition partition, Uuid topicId, int replicaSetId, Supplier<Offsets> atStart) {
+      TopicPartition partition,
+      Uuid topicId,
+      int replicaSetId,
+      Supplier<Offsets> atStart,
+      Clock clock) {
+    this.clock = clock;
     this.partition = partition;
     this.topicId = topicId;
     this.replicaSetId = replicaSetId;
@@ -130,11 +148,27 @@ public final class ReplicaHandle implements Replica {
   public Offsets offsets() {
     ReplicaView current = view;
     if (hasLog && current.role() != ReplicaRole.OFFLINE) {
-      return new Offsets(
-          recoveryPoint.getAsLong(), current.log().logStartOffset(), current.highWatermark());
+      return offsetsOf(current.log(), current.highWatermark());
     }
     Offsets last = lastOffsets;
     return last == null ? atStart.get() : last;
+  }
+
+  private Offsets offsetsOf(LogView log, long highWatermark) {
+    return new Offsets(
+        recoveryPoint.getAsLong(),
+        log.logStartOffset(),
+        highWatermark,
+        LogSummary.Position.of(log, highWatermark).epoch());
+  }
+
+  /** Summarizes the log as it was before it failed, given what is wrong with it now. */
+  public LogSummary lastSummary(LogSummary.Condition condition) {
+    ReplicaView last = lastView;
+    return last == null
+        ? LogSummary.ofLostLog()
+        : LogSummary.of(
+            last.log(), LogSummary.Position.of(last.log(), last.highWatermark()), condition);
   }
 
   /** Returns whether the log has ever been open, even if it has failed since. */
@@ -152,7 +186,7 @@ public final class ReplicaHandle implements Replica {
     config = newConfig;
   }
 
-  /** Sends the replica its role if that has changed. Must be called on the image thread. */
+  /** Sends the replica its role if that has changed. Calls must not be concurrent. */
   public void assign(ReplicaCommand role) {
     if (!role.equals(assigned)) {
       assigned = role;
@@ -430,7 +464,7 @@ public final class ReplicaHandle implements Replica {
       throw new IOException(partition + " is no longer on this node");
     }
     try {
-      done.get();
+      clock.await(done);
     } catch (ExecutionException failure) {
       throw failure.getCause() instanceof LogFailedException log
               && log.getCause() instanceof IOException io
@@ -487,11 +521,12 @@ public final class ReplicaHandle implements Replica {
   }
 
   /**
-   * Sets the source of the recovery point. Must be called before the actor publishes its first
-   * view.
+   * Replaces the checkpointed offsets with those of the log that has been opened. Must be called
+   * before the actor is spawned, which may publish its first view only after {@link #opened}.
    */
-  public void recoveryPoint(LongSupplier newRecoveryPoint) {
-    recoveryPoint = newRecoveryPoint;
+  public void onLogOpened(PartitionLog log, long highWatermark) {
+    recoveryPoint = log::recoveryPoint;
+    lastOffsets = offsetsOf(log.view(), highWatermark);
   }
 
   /** Attaches the actor that owns the open log, and delivers the queued commands to it first. */
@@ -518,7 +553,7 @@ public final class ReplicaHandle implements Replica {
 
   /**
    * Prepares to reopen a failed log. Commands that expect a reply are rejected in the meantime, and
-   * the others are queued for the next actor. Must be called on the image thread.
+   * the others are queued for the next actor. Must not be concurrent with {@link #assign}.
    */
   public void reopen() {
     ActorRef<ReplicaCommand> previous;
@@ -594,6 +629,9 @@ public final class ReplicaHandle implements Replica {
   void publish(ReplicaView next) {
     if (next.role() == ReplicaRole.OFFLINE) {
       lastOffsets = offsets();
+      if (hasLog && view.role() != ReplicaRole.OFFLINE) {
+        lastView = view;
+      }
     }
     view = next;
     hasLog |= next.role() != ReplicaRole.OFFLINE;

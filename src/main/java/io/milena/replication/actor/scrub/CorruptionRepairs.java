@@ -3,8 +3,6 @@ package io.milena.replication.actor.scrub;
 import io.milena.common.Clock;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.metadata.placement.RepairSource;
-import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.compaction.CompactionThrottle;
@@ -17,14 +15,15 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -34,15 +33,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Repairs the corruption that readers report, and retries every repair that has failed, including
- * those of the {@link Scrubber}. It has threads only while there is such work. This class is
- * thread-safe.
+ * those of the {@link Scrubber}. This class is thread-safe.
  */
 public final class CorruptionRepairs implements ReplicaHandle.Repairs {
 
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionRepairs.class);
-
-  /** More than one, so that verifying a long log on another node does not delay other repairs. */
-  private static final int THREADS = 4;
 
   /**
    * The limit on tracked requests, beyond which readers must retry, and on tracked corrupt ranges,
@@ -73,10 +68,10 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   private final Supplier<MetadataImage> images;
   private final PeerReader peers;
   private final Consumer<ReplicaHandle> onRepaired;
+  private final Consumer<ReplicaHandle> onBlocked;
   private final Clock clock;
-  private final ScheduledThreadPoolExecutor threads =
-      new ScheduledThreadPoolExecutor(
-          THREADS, Thread.ofPlatform().daemon().name("milena-repair-", 0).factory());
+  private final Executor threads;
+  private volatile boolean isStopped;
 
   /** The logs that an {@link OfflineRepair} holds open. */
   private final Map<ReplicaHandle, SegmentSnapshot> offlineLogs = new ConcurrentHashMap<>();
@@ -94,21 +89,23 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
    * Creates an instance.
    *
    * @param onRepaired is notified when batches of a replica have been restored
+   * @param onBlocked is notified when a follower or a coordinator waits for corruption that remains
    */
   public CorruptionRepairs(
       int nodeId,
       Supplier<MetadataImage> images,
       PeerReader peers,
       Consumer<ReplicaHandle> onRepaired,
-      Clock clock) {
+      Consumer<ReplicaHandle> onBlocked,
+      Clock clock,
+      Executor threads) {
     this.nodeId = nodeId;
     this.images = images;
     this.peers = peers;
     this.onRepaired = onRepaired;
+    this.onBlocked = onBlocked;
     this.clock = clock;
-    threads.setKeepAliveTime(1, TimeUnit.MINUTES);
-    threads.allowCoreThreadTimeOut(true);
-    threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    this.threads = threads;
   }
 
   @Override
@@ -134,12 +131,13 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   }
 
   /**
-   * Runs the repair of a log that is not in service, and repeats it until it has ended, or until
-   * there is no replica left to wait for.
+   * Runs the repair of a log that is not in service, and repeats it until it has ended or the
+   * partition has no leader.
    *
-   * @return a stage that completes when the repair has ended, unless this instance is stopped first
+   * @return a stage that completes with whether the repair has ended, unless this instance is
+   *     stopped first
    */
-  public CompletionStage<Void> repairOffline(ReplicaHandle replica, OfflineRepair repair) {
+  public CompletionStage<Boolean> repairOffline(ReplicaHandle replica, OfflineRepair repair) {
     OfflineAttempts offline = new OfflineAttempts(replica, repair);
     offlineLogs.put(replica, repair.snapshot());
     schedule(offline, Duration.ZERO);
@@ -148,7 +146,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
 
   /** The attempts of an {@link OfflineRepair}, of which each schedules the next. */
   private final class OfflineAttempts implements Runnable {
-    final CompletableFuture<Void> done = new CompletableFuture<>();
+    final CompletableFuture<Boolean> done = new CompletableFuture<>();
 
     private final ReplicaHandle replica;
     private final OfflineRepair repair;
@@ -168,8 +166,13 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     @Override
     public void run() {
       try {
-        if (hasEnded()) {
-          done.complete(null);
+        ReplicaSetImage set = ReplicaSources.setOf(replica, images.get());
+        if (set == null
+            || !set.replicas().contains(nodeId)
+            || set.leader() == ReplicaSetImage.NO_LEADER) {
+          done.complete(false);
+        } else if (hasEnded(set)) {
+          done.complete(true);
         } else {
           schedule(this, OFFLINE_RETRY);
         }
@@ -180,11 +183,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
       }
     }
 
-    private boolean hasEnded() throws InterruptedException {
-      ReplicaSetImage set = ReplicaSources.setOf(replica, images.get());
-      if (set == null || !set.replicas().contains(nodeId) || mayContinueAlone(set)) {
-        return true;
-      }
+    private boolean hasEnded(ReplicaSetImage set) throws InterruptedException {
       if (set.equals(withoutSource) && clock.monotonicNanos() - retryAtNanos < 0) {
         return false; // An attempt can make the leader read its whole log.
       }
@@ -198,15 +197,6 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
         logDelay(outcome);
       }
       return !outcome.isUnresolved();
-    }
-
-    /** A log without some of its files would pass the loss on to the others when it leads. */
-    private boolean mayContinueAlone(ReplicaSetImage set) {
-      ReplicaConfig config = replica.config();
-      boolean allowsUncleanElection = config != null && config.allowsUncleanElection();
-      return RepairSource.of(set, nodeId) == RepairSource.NONE
-          && (!repair.lacksSource()
-              || RepairSource.isLossAccepted(set, nodeId, allowsUncleanElection));
     }
 
     /** Corruption that remains is tracked once the replica is in service. */
@@ -267,14 +257,14 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
         attempts.values().removeIf(each -> each.result.isDone());
       }
       attempt = new Attempt();
-      if (attempts.size() >= TRACKED_MAX || threads.isShutdown()) {
+      if (attempts.size() >= TRACKED_MAX || isStopped) {
         attempt.result.complete(RepairOutcome.POSTPONED);
         return attempt;
       }
       attempts.put(request, attempt);
     } else if (attempt.result.isDone()
         && clock.monotonicNanos() - attempt.retryAtNanos >= 0
-        && !threads.isShutdown()) {
+        && !isStopped) {
       attempt.result = new CompletableFuture<>();
     } else {
       return attempt;
@@ -285,7 +275,8 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   }
 
   private void serve(Request request, Attempt attempt) {
-    RepairOutcome outcome = repair(request.location(), request.isUrgent(), false);
+    Set<Integer> unavailable = new HashSet<>();
+    RepairOutcome outcome = repair(request.location(), request.isUrgent(), false, unavailable::add);
     CompletableFuture<RepairOutcome> result;
     synchronized (this) {
       result = attempt.result;
@@ -295,21 +286,29 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
         attempts.remove(request);
       }
     }
-    result.complete(outcome);
+    if (request.isUrgent() && outcome.isUnresolved()) {
+      onBlocked.accept(request.location().replica());
+    }
+    result.complete(outcome.awaiting(unavailable, images.get().nodes()::containsKey));
   }
 
   /**
    * Verifies and repairs a location.
    *
    * @param wholeSegment whether to verify the whole segment, including its transaction index
+   * @param onUnavailable receives the node ID of each replica that does not respond
    */
-  private RepairOutcome repair(Location location, boolean isUrgent, boolean wholeSegment) {
+  private RepairOutcome repair(
+      Location location, boolean isUrgent, boolean wholeSegment, IntConsumer onUnavailable) {
     ReplicaHandle replica = location.replica();
     try {
       if (!replica.isAttached()) {
         return RepairOutcome.POSTPONED;
       }
-      LogScrub scrub = scrubOf(replica, isUrgent);
+      LogScrub scrub =
+          scrubOf(
+              replica,
+              new ReplicaSources(nodeId, replica, isUrgent, images, reporting(onUnavailable)));
       if (!wholeSegment) {
         return scrub.repairAt(location.offset());
       }
@@ -326,10 +325,27 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   }
 
   /** Returns an object that verifies a replica, and reports its findings to this instance. */
-  LogScrub scrubOf(ReplicaHandle replica, boolean isUrgent) {
+  LogScrub scrubOf(ReplicaHandle replica) {
+    return scrubOf(replica, sourcesOf(replica, false));
+  }
+
+  /** Returns a scrub that also reports each corruption that remains, even if it is not tracked. */
+  LogScrub scrubOf(ReplicaHandle replica, Runnable onUnresolved) {
     return new LogScrub(
         replica::onActor,
-        sourcesOf(replica, isUrgent),
+        sourcesOf(replica, false),
+        (corruption, outcome) -> {
+          onCorruption(replica, corruption, outcome);
+          if (outcome.isUnresolved()) {
+            onUnresolved.run();
+          }
+        });
+  }
+
+  private LogScrub scrubOf(ReplicaHandle replica, ReplicaSources sources) {
+    return new LogScrub(
+        replica::onActor,
+        sources,
         (corruption, outcome) -> onCorruption(replica, corruption, outcome));
   }
 
@@ -337,10 +353,21 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     return new ReplicaSources(nodeId, replica, isUrgent, images, this::readUnlessStopped);
   }
 
+  private PeerReader reporting(IntConsumer onUnavailable) {
+    return (source, topicId, partition, offset, withBytes) -> {
+      try {
+        return readUnlessStopped(source, topicId, partition, offset, withBytes);
+      } catch (IOException unavailable) {
+        onUnavailable.accept(source);
+        throw unavailable;
+      }
+    };
+  }
+
   private VerifiedBatches readUnlessStopped(
       int source, Uuid topicId, TopicPartition partition, long offset, boolean withBytes)
       throws IOException {
-    if (threads.isShutdown()) {
+    if (isStopped) {
       throw new IOException("the node is stopping");
     }
     return peers.read(source, topicId, partition, offset, withBytes);
@@ -390,10 +417,14 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     schedule(() -> retry(location, isInIndex, delay), delay);
   }
 
-  private synchronized void schedule(Runnable task, Duration delay) {
-    if (!threads.isShutdown()) {
-      var _ = threads.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
-    }
+  private void schedule(Runnable task, Duration delay) {
+    clock
+        .delayed(delay.toMillis(), threads)
+        .execute(() -> {
+          if (!isStopped) {
+            task.run();
+          }
+        });
   }
 
   private void retry(Location location, boolean isInIndex, Duration lastDelay) {
@@ -401,7 +432,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     if (reports == 0) {
       return;
     }
-    RepairOutcome outcome = repair(location, false, isInIndex);
+    RepairOutcome outcome = repair(location, false, isInIndex, _ -> {});
     boolean isUndecided = outcome == RepairOutcome.POSTPONED && location.replica().isAttached();
     synchronized (this) {
       if (reportsOf(location) > reports || isUndecided) {
@@ -434,8 +465,8 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     return (int) unrepaired.keySet().stream().filter(each -> each.replica().isAttached()).count();
   }
 
-  /** Starts no further repairs. Threads are not interrupted, because that would close log files. */
+  /** Starts no further repairs. */
   public synchronized void stop() {
-    threads.shutdown();
+    isStopped = true;
   }
 }

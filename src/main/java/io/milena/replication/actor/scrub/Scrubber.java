@@ -285,7 +285,7 @@ public final class Scrubber {
     private Step verifySegment(ReplicaHandle replica, long offset, boolean mayRetry)
         throws InterruptedException {
       try {
-        return new Step(repairs.scrubOf(replica, false).verifySegment(offset, this::onBytes), 0);
+        return new Step(repairs.scrubOf(replica).verifySegment(offset, this::onBytes), 0);
       } catch (UnreadableSegmentException failure) {
         LOG.error(
             "Failed to scrub {}; check the disk: {}", replica.partition(), failure.getMessage());

@@ -12,6 +12,7 @@ import io.milena.node.Await;
 import io.milena.replication.IsrListener;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
+import io.milena.replication.ReplicaCore;
 import io.milena.replication.ReplicaRole;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
@@ -45,6 +46,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicaActorTest {
 
@@ -77,7 +80,7 @@ class ReplicaActorTest {
     testKit = ActorTestKit.create();
     handle =
         new ReplicaHandle(
-            PARTITION, Uuid.randomUuid(), 0, () -> new ReplicaHandle.Offsets(0, 0, 0));
+            PARTITION, Uuid.randomUuid(), 0, () -> ReplicaHandle.Offsets.NONE, Clock.system());
   }
 
   @AfterEach
@@ -102,7 +105,7 @@ class ReplicaActorTest {
                 Clock.system(),
                 OpenState.UNKNOWN)
             .log();
-    handle.recoveryPoint(log::recoveryPoint);
+    handle.onLogOpened(log, 0);
     ActorRef<ReplicaCommand> actor =
         testKit.spawn(
             ReplicaActor.create(
@@ -122,7 +125,8 @@ class ReplicaActorTest {
                     new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
                     _ -> {},
                     (_, _) -> {},
-                    _ -> IsrListener.NONE)));
+                    _ -> IsrListener.NONE,
+                    (_, _) -> {})));
     handle.attach(actor);
   }
 
@@ -203,9 +207,9 @@ class ReplicaActorTest {
     TopicPartition partition = new TopicPartition("rejecting", 0);
     handle =
         new ReplicaHandle(
-            partition, Uuid.randomUuid(), 0, () -> new ReplicaHandle.Offsets(0, 0, 0));
+            partition, Uuid.randomUuid(), 0, () -> ReplicaHandle.Offsets.NONE, Clock.system());
     open(Map.of(), 1);
-    handle.tell(new ReplicaCommand.Follow(3, 2));
+    handle.tell(new ReplicaCommand.Follow(3, 2, ReplicaCore.LOSS_UNKNOWN));
     MemoryRecords corrupt = batch("a");
     corrupt.buffer().put(corrupt.sizeInBytes() - 2, (byte) 'b');
     LeaderResponse response =
@@ -261,7 +265,7 @@ class ReplicaActorTest {
   @Test
   void batchesThatArriveBeforeLeadershipWaitBriefly() {
     open(Map.of(), 1);
-    handle.tell(new ReplicaCommand.Follow(0, 2));
+    handle.tell(new ReplicaCommand.Follow(0, 2, ReplicaCore.LOSS_UNKNOWN));
     List<CompletionStage<AppendOutcome>> early = new ArrayList<>();
     for (int sequence = 0; sequence < 5; sequence++) {
       early.add(inSequence(sequence));
@@ -271,9 +275,9 @@ class ReplicaActorTest {
       assertThat(await(early.get(i))).isEqualTo(new AppendOutcome.Appended(i, i, -1));
     }
 
-    handle.tell(new ReplicaCommand.Follow(2, 2));
+    handle.tell(new ReplicaCommand.Follow(2, 2, ReplicaCore.LOSS_UNKNOWN));
     assertRejected(await(inSequence(5)), Errors.NOT_LEADER_OR_FOLLOWER);
-    handle.tell(new ReplicaCommand.Follow(3, 3));
+    handle.tell(new ReplicaCommand.Follow(3, 3, ReplicaCore.LOSS_UNKNOWN));
     assertRejected(await(inSequence(5)), Errors.NOT_LEADER_OR_FOLLOWER);
   }
 
@@ -369,9 +373,10 @@ class ReplicaActorTest {
         Errors.REQUEST_TIMED_OUT);
   }
 
-  @Test
-  void inFsyncModeNothingIsAcknowledgedOrSeenBeforeAFlushThatCoversIt() {
-    open(Map.of("durability", "fsync"), 1);
+  @ParameterizedTest
+  @CsvSource({"durability, fsync", "flush.messages, 1"})
+  void inFsyncModeNothingIsAcknowledgedOrSeenBeforeAFlushThatCoversIt(String name, String value) {
+    open(Map.of(name, value), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     CompletionStage<AppendOutcome> first = append(ACKS_ALL, "a");
     Runnable flushOfFirst = awaitIo();
@@ -514,7 +519,7 @@ class ReplicaActorTest {
     await(handle.deleteRecords(1));
     handle.tell(new ReplicaCommand.FlushFailed(new IllegalStateException("fsync failed")));
     assertRejected(await(append(ACKS_LEADER, "c")), Errors.KAFKA_STORAGE_ERROR);
-    assertThat(handle.offsets()).isEqualTo(new ReplicaHandle.Offsets(0, 1, 2));
+    assertThat(handle.offsets()).isEqualTo(new ReplicaHandle.Offsets(0, 1, 2, 0));
   }
 
   @Test
@@ -554,13 +559,17 @@ class ReplicaActorTest {
   }
 
   @Test
-  void aFlushIsStartedEveryFlushMessages() {
+  void theAppendThatReachesFlushMessagesWaitsForAFlush() {
     open(Map.of("flush.messages", "3"), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     await(append(ACKS_LEADER, "a", "b"));
     assertThat(io).isEmpty();
-    await(append(ACKS_LEADER, "c"));
-    awaitIo().run();
+    CompletionStage<AppendOutcome> third = append(ACKS_LEADER, "c");
+    Runnable flush = awaitIo();
+    assertThat(third.toCompletableFuture()).isNotDone();
+    assertThat(handle.view().highWatermark()).isEqualTo(2);
+    flush.run();
+    await(third);
     await(append(ACKS_LEADER, "d", "e"));
     assertThat(handle.offsets().recoveryPoint()).isEqualTo(3);
     assertThat(io).isEmpty();

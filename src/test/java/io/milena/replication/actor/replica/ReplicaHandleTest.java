@@ -3,6 +3,7 @@ package io.milena.replication.actor.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.TestInbox;
+import io.milena.common.Clock;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaRole;
@@ -28,7 +29,8 @@ class ReplicaHandleTest {
           new TopicPartition("t", 0),
           Uuid.randomUuid(),
           0,
-          () -> new ReplicaHandle.Offsets(0, 0, 0));
+          () -> ReplicaHandle.Offsets.NONE,
+          Clock.system());
   private final TestInbox<ReplicaCommand> actor = TestInbox.create();
 
   /**

@@ -92,7 +92,8 @@ class ScrubRulesTest {
     Scrubber scrubber =
         new Scrubber(
             List::of,
-            new CorruptionRepairs(1, () -> MetadataImage.EMPTY, noPeers, _ -> {}, clock),
+            new CorruptionRepairs(
+                1, () -> MetadataImage.EMPTY, noPeers, _ -> {}, _ -> {}, clock, Runnable::run),
             new ScrubSettings(Duration.ofDays(14), 1 << 20),
             file,
             clock);

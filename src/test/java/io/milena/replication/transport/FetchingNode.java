@@ -31,7 +31,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -44,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * and replicas without actors. Each node has its own metadata image, so nodes can lag behind each
  * other. Replicas apply image changes immediately.
  */
-final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoCloseable {
+final class FetchingNode implements MetadataService, ReplicaDirectory, AutoCloseable {
   static final Uuid CLUSTER = new Uuid(7, 7);
   static final ReplicaFetchSettings SETTINGS = new ReplicaFetchSettings(500, 300_000, 100_000, 20);
 
@@ -67,16 +66,12 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
   /** The newest version of the replica fetch protocol that this node serves as a leader. */
   volatile short newestVersion = ReplicaFetchFormat.VERSION;
 
-  /** The nodes from which this node has received a message. */
-  final Set<Integer> contacted = ConcurrentHashMap.newKeySet();
-
-  ExchangeNode(int id, Path directory) throws IOException {
+  FetchingNode(int id, Path directory) throws IOException {
     this.id = id;
     this.directory = directory.resolve("node-" + id);
     this.nodeEpoch = id;
     this.throttle = new ReplicationThrottle(id);
-    this.leading =
-        new ReplicaFetchServer(id, CLUSTER, this, this, throttle, contacted::add, Clock.system());
+    this.leading = new ReplicaFetchServer(id, CLUSTER, this, this, throttle, Clock.system());
     this.server =
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
@@ -96,7 +91,6 @@ final class ExchangeNode implements MetadataService, ReplicaDirectory, AutoClose
             server.loops(),
             SETTINGS,
             throttle,
-            contacted::add,
             Clock.system());
     listeners.add(this::updateReplicas);
     listeners.add(throttle);

@@ -1,8 +1,8 @@
 package io.milena.replication.transport;
 
-import static io.milena.replication.transport.ExchangeNode.await;
-import static io.milena.replication.transport.ExchangeNode.led;
-import static io.milena.replication.transport.ExchangeNode.registered;
+import static io.milena.replication.transport.FetchingNode.await;
+import static io.milena.replication.transport.FetchingNode.led;
+import static io.milena.replication.transport.FetchingNode.registered;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.LogCapture;
@@ -37,7 +37,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -60,22 +59,22 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests replication between two or three nodes over real sockets and real logs. */
 @Timeout(240)
-class ExchangeTest {
+class ReplicaFetchTest {
   private static final Uuid TOPIC = new Uuid(5, 5);
   private static final int PARTITIONS = 5;
   private static final int SET = 0;
 
   @TempDir Path directory;
 
-  private final List<ExchangeNode> nodes = new ArrayList<>();
+  private final List<FetchingNode> nodes = new ArrayList<>();
   private final Random random = new Random(1);
 
   @BeforeEach
   void start() throws Exception {
     for (int id = 1; id <= 3; id++) {
-      nodes.add(new ExchangeNode(id, directory));
+      nodes.add(new FetchingNode(id, directory));
     }
-    for (ExchangeNode node : nodes) {
+    for (FetchingNode node : nodes) {
       registerAll(node);
       node.apply(
           led(SET, List.of(1, 2, 3), 1, 1),
@@ -84,20 +83,20 @@ class ExchangeTest {
     }
   }
 
-  private void registerAll(ExchangeNode node) {
-    for (ExchangeNode other : nodes) {
+  private void registerAll(FetchingNode node) {
+    for (FetchingNode other : nodes) {
       node.apply(registered(other.id, other.nodeEpoch, other.port()));
     }
   }
 
   @AfterEach
   void stop() throws Exception {
-    for (ExchangeNode node : nodes.reversed()) {
+    for (FetchingNode node : nodes.reversed()) {
       node.close();
     }
   }
 
-  private ExchangeNode node(int id) {
+  private FetchingNode node(int id) {
     return nodes.get(id - 1);
   }
 
@@ -134,7 +133,7 @@ class ExchangeTest {
   private record Newer() implements PrivateApi {
     @Override
     public short key() {
-      return PrivateApiKeys.EXCHANGE;
+      return PrivateApiKeys.REPLICA_FETCH;
     }
 
     @Override
@@ -227,7 +226,7 @@ class ExchangeTest {
   }
 
   private void throttle(String setting, String replicas) {
-    for (ExchangeNode node : nodes) {
+    for (FetchingNode node : nodes) {
       node.apply(
           new MetadataRecord.ReplicaSetChanged(
               new ReplicaSetImage(
@@ -248,7 +247,7 @@ class ExchangeTest {
     }
   }
 
-  private void assertThrottled(ExchangeNode limited) {
+  private void assertThrottled(FetchingNode limited) {
     for (int p = 0; p < PARTITIONS; p++) {
       for (int i = 0; i < 20; i++) {
         append(1, p, 10_000).outcome();
@@ -379,15 +378,6 @@ class ExchangeTest {
     assertAcknowledged(List.of(append(1, 0, 900_000)));
     awaitEqual(1, 2, 3);
     await("a session for each follower", () -> node(1).leading().sessionCount() == 2);
-  }
-
-  @Test
-  void nodesStayInContactWithoutRecords() {
-    assertAcknowledged(List.of(append(1, 0, 10)));
-    awaitEqual(1, 2, 3);
-    nodes.forEach(node -> node.contacted.clear());
-    await("its followers, at the leader", () -> node(1).contacted.equals(Set.of(2, 3)));
-    await("the leader, at a follower", () -> node(2).contacted.equals(Set.of(1)));
   }
 
   @Test
@@ -545,7 +535,7 @@ class ExchangeTest {
     for (int round = 0; round < 12; round++, epoch++) {
       int leader = 1 + epoch % 3;
       int current = epoch;
-      List<ExchangeNode> order = new ArrayList<>(nodes);
+      List<FetchingNode> order = new ArrayList<>(nodes);
       java.util.Collections.shuffle(order, random);
       order.forEach(node -> node.apply(led(SET, List.of(1, 2, 3), leader, current)));
       appended.addAll(appendMany(leader, 40));
@@ -653,7 +643,7 @@ class ExchangeTest {
   void deletingTopicStopsFetchingAndClosesLink() {
     assertAcknowledged(appendMany(1, 10));
     TestReplica gone = replica(2, 0);
-    for (ExchangeNode node : nodes) {
+    for (FetchingNode node : nodes) {
       node.apply(new MetadataRecord.TopicDeleted(TOPIC));
     }
     await("no session is left", () -> node(1).leading().sessionCount() == 0);

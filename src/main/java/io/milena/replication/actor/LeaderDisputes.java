@@ -1,0 +1,46 @@
+package io.milena.replication.actor;
+
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.replication.FollowerAppendResult;
+import io.milena.replication.actor.replica.ReplicaHandle;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * Sends the disputes of this node's followers to the metadata quorum. A follower repeats its
+ * dispute with each fetch, so a request that fails needs no retry. This class is thread-safe.
+ */
+final class LeaderDisputes {
+
+  private final int nodeId;
+  private final IsrProposalContext context;
+  private final Consumer<ReplicaHandle> detach;
+
+  /** The sets for which a request is in flight, which covers all their partitions. */
+  private final Set<Integer> inFlight = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param detach lets the node be in sync for the other partitions of a replica's set
+   */
+  LeaderDisputes(int nodeId, IsrProposalContext context, Consumer<ReplicaHandle> detach) {
+    this.nodeId = nodeId;
+    this.context = context;
+    this.detach = detach;
+  }
+
+  void onDisputed(ReplicaHandle replica, FollowerAppendResult.Disputed dispute) {
+    int setId = replica.replicaSetId();
+    if (dispute.hasForked()) {
+      detach.accept(replica);
+    } else if (inFlight.add(setId)) {
+      var _ =
+          context
+              .metadata()
+              .submit(
+                  new MetadataCommand.DisputeLeader(
+                      nodeId, context.nodeEpoch().getAsLong(), setId, dispute.leaderEpoch()))
+              .whenComplete((_, _) -> inFlight.remove(setId));
+    }
+  }
+}
