@@ -1,0 +1,216 @@
+package io.milena.simulation;
+
+import io.milena.common.files.OpenFiles;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.replication.ReplicaView;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Simulates three or four nodes that replicate a topic. One seed determines everything.
+ *
+ * <p>A run has several rounds. In each, clients work while nodes restart alone or all together,
+ * crash between any two system calls, lose power, pause, are fenced, and lose messages. The files
+ * of one node are damaged. The faults then end, and the cluster must become fully replicated and
+ * readable without an operator. {@link SafetyChecker} checks the other invariants all the time.
+ */
+final class ClusterSimulation {
+
+  private static final int ROUNDS = 3;
+  private static final int FAULTS_MS = 14_000;
+  private static final int RECOVERY_MS_MAX = 90_000;
+
+  /** The counts that show what a run has exercised. */
+  record Counts(
+      long simulatedMs, long acknowledged, long damages, long losses, long operatorActions) {
+    static final Counts NONE = new Counts(0, 0, 0, 0, 0);
+
+    Counts plus(Counts other) {
+      return new Counts(
+          simulatedMs + other.simulatedMs,
+          acknowledged + other.acknowledged,
+          damages + other.damages,
+          losses + other.losses,
+          operatorActions + other.operatorActions);
+    }
+  }
+
+  final SimulatedProcess.Actors actors = new SimulatedProcess.Actors();
+  final Timeline time;
+  final PlantedBug bug;
+  final RunSettings settings;
+  final SimulatedNetwork network;
+  final SafetyChecker checker;
+  final SimulatedQuorum quorum;
+  final Faults faults;
+  final List<SimulatedBroker> nodes = new ArrayList<>();
+  private final Clients clients;
+  private int operatorActions;
+
+  ClusterSimulation(long seed, PlantedBug bug) {
+    this.bug = bug;
+    time = new Timeline(seed);
+    settings = RunSettings.of(time.random);
+    network = new SimulatedNetwork(time);
+    checker = new SafetyChecker(this);
+    quorum = new SimulatedQuorum(this);
+    faults = new Faults(this);
+    clients = new Clients(this);
+    for (int id = 1; id <= settings.nodes(); id++) {
+      nodes.add(new SimulatedBroker(id, this));
+    }
+  }
+
+  SimulatedBroker node(int id) {
+    return nodes.get(id - 1);
+  }
+
+  ReplicaSetImage setOf(MetadataImage image, TopicPartition partition) {
+    return image.replicaSetOf(
+        image.topic(partition.topic()).partitions().get(partition.partition()));
+  }
+
+  /**
+   * Runs all rounds.
+   *
+   * @throws AssertionError if an invariant is violated; the message ends with the last events
+   */
+  Counts run() {
+    try {
+      createCluster();
+      time.every(100, clients::step);
+      time.every(400, faults::step);
+      for (int round = 0; round < ROUNDS && !checker.hasLoss(); round++) {
+        checker.beginRound();
+        faults.beginRound();
+        time.setCalm(false);
+        time.run(FAULTS_MS);
+        time.setCalm(true);
+        recover();
+      }
+      return new Counts(
+          time.nowMs(),
+          checker.acknowledged,
+          faults.damages,
+          checker.hasLoss() ? 1 : 0,
+          operatorActions);
+    } catch (RuntimeException | AssertionError failure) {
+      throw new AssertionError(
+          "%s%nDamage: %s%n%s%nLast events:%n%s"
+              .formatted(failure, faults.damage(), settings, time.trace()),
+          failure);
+    } finally {
+      OpenFiles.ofProcess().closeIdle();
+    }
+  }
+
+  private void createCluster() {
+    nodes.forEach(SimulatedBroker::start);
+    while (nodes.stream().anyMatch(node -> node.serving() == null)) {
+      time.run(500);
+    }
+    List<Integer> replicas = new ArrayList<>(nodes.stream().map(node -> node.id).toList());
+    Collections.shuffle(replicas, time.random);
+    Map<Integer, List<Integer>> assignments = new HashMap<>();
+    for (TopicPartition partition : settings.allPartitions()) {
+      assignments.put(partition.partition(), replicas.subList(0, settings.replicationFactor()));
+    }
+    quorum.decide(
+        new MetadataCommand.CreateTopics(
+            List.of(
+                new MetadataCommand.NewTopic(
+                    RunSettings.TOPIC, -1, -1, assignments, Map.of(), false)),
+            false));
+    time.run(1_000);
+  }
+
+  private void recover() {
+    time.trace("the faults end");
+    String problem = awaitReplication();
+    if (problem != null && faults.damage() != null && checker.mayHaveLostLastCopy()) {
+      // The last copy of a record may be gone. Only an operator may give that record up.
+      time.trace("the operator allows unclean elections, because {}", problem);
+      operatorActions++;
+      checker.onLossAccepted();
+      quorum.decide(allowUncleanElections());
+      problem = awaitReplication();
+      if (problem != null) {
+        time.trace("the operator deletes the records, because {}", problem);
+        settings
+            .allPartitions()
+            .forEach(partition -> nodes.forEach(node -> clients.deleteAllRecords(node, partition)));
+        problem = awaitReplication();
+      }
+    }
+    if (problem != null) {
+      throw new AssertionError("the cluster does not recover: " + problem);
+    }
+  }
+
+  private static MetadataCommand<?> allowUncleanElections() {
+    return new MetadataCommand.AlterConfigs(
+        List.of(
+            new MetadataCommand.ConfigChanges(
+                new ConfigResource(ConfigResource.Type.TOPIC, RunSettings.TOPIC),
+                List.of(
+                    new MetadataCommand.ConfigChange(
+                        TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
+                        MetadataCommand.ConfigChange.Operation.SET,
+                        Optional.of("true"))),
+                false)),
+        false);
+  }
+
+  /** Returns what is still wrong after the time for recovery, or null if nothing is. */
+  private @Nullable String awaitReplication() {
+    long deadlineMs = time.nowMs() + RECOVERY_MS_MAX;
+    boolean hasWritten = false;
+    while (true) {
+      time.run(1_000);
+      String problem = faults.haveEnded() ? problem() : "a node is down";
+      if ((problem == null && hasWritten) || time.nowMs() > deadlineMs) {
+        return problem;
+      }
+      if (problem == null) {
+        hasWritten = true;
+        settings
+            .allPartitions()
+            .forEach(partition -> nodes.forEach(node -> clients.produce(node, partition)));
+      }
+    }
+  }
+
+  private @Nullable String problem() {
+    String problem = null;
+    for (TopicPartition partition : settings.allPartitions()) {
+      ReplicaSetImage set = setOf(quorum.image(), partition);
+      Set<Long> ends = new HashSet<>();
+      for (int id : set.replicas()) {
+        // Reading every replica finds the corruption that scrubbing would find.
+        if (clients.consume(node(id), partition)) {
+          ReplicaView view = node(id).serving().replica(partition).view();
+          ends.addAll(List.of(view.highWatermark(), view.log().logEndOffset()));
+        } else {
+          problem = "node %d does not serve %s of %s".formatted(id, partition, set);
+        }
+      }
+      if (problem == null
+          && (ends.size() != 1 || set.isReassigning() || !set.isr().containsAll(set.replicas()))) {
+        problem = "the replicas of %s end at %s in %s".formatted(partition, ends, set);
+      }
+    }
+    return problem;
+  }
+}

@@ -1,0 +1,69 @@
+package io.milena.simulation;
+
+import io.milena.common.files.memory.DiskDamage;
+import io.milena.common.files.memory.MemoryDisk;
+import io.milena.metadata.image.MetadataRecordCodec;
+import io.milena.storage.CheckpointFile;
+import io.milena.storage.ForgedLogs;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.LogLoader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A fault that once spread from one node to the others. A planted bug takes the protections away
+ * again, and the simulation must detect the result, or it proves nothing. Its cluster stays at the
+ * format level of release 0.2.0, where the other replicas believe a restarted leader, and its
+ * damage passes the node's own checks. {@code RaftSimulationTest} has the bugs of the metadata
+ * journal.
+ */
+enum PlantedBug {
+  NONE,
+  /** A log with a wrong topic ID is replaced by an empty one, whose node notices no loss. */
+  WRONG_TOPIC_ID_TRUSTED,
+  /** The leader epochs of a log are believed although they are not those of the other replicas. */
+  WRONG_LEADER_EPOCH_TRUSTED,
+  /** The base offset of the last batch is believed, although no checksum covers it. */
+  WRONG_BASE_OFFSET_TRUSTED,
+  /** An old copy of a log directory leads. */
+  OLD_LOG_DIRECTORY_TRUSTED;
+
+  short formatLevel() {
+    return this == NONE ? MetadataRecordCodec.NEWEST : MetadataRecordCodec.RELEASE_0_2;
+  }
+
+  /**
+   * Damages a disk in the way that this bug overlooks. Returns null if that is not possible yet.
+   */
+  @Nullable DiskDamage inflict(MemoryDisk disk, List<MemoryDisk> backups) throws IOException {
+    Path log =
+        disk.list().stream()
+            .filter(path -> path.endsWith(RunSettings.TOPIC + "-0"))
+            .findFirst()
+            .orElse(null);
+    if (log == null || backups.isEmpty()) {
+      return null;
+    }
+    switch (this) {
+      case NONE -> throw new IllegalStateException("random damage needs no planted bug");
+      case OLD_LOG_DIRECTORY_TRUSTED -> {
+        disk.restore(log.getParent(), backups.getFirst());
+        return new DiskDamage(DiskDamage.Kind.ROLL_BACK, log.getParent(), 0);
+      }
+      case WRONG_TOPIC_ID_TRUSTED -> ForgedLogs.changeTopicId(log, new Uuid(6, 6));
+      case WRONG_LEADER_EPOCH_TRUSTED -> {
+        int epoch = CheckpointFile.readEpochs(log.resolve(LogLoader.EPOCHS_FILE)).latestEpoch();
+        ForgedLogs.changeEpoch(log, epoch, epoch + 1);
+      }
+      case WRONG_BASE_OFFSET_TRUSTED -> ForgedLogs.moveLastBatch(log, 1_024);
+    }
+    // The high watermark and its epoch would reveal the change.
+    Files.deleteIfExists(log.resolveSibling(LogDirectory.HIGH_WATERMARKS));
+    disk.flushAll();
+    return new DiskDamage(DiskDamage.Kind.FLIP, log, 0);
+  }
+}

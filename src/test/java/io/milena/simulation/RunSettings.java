@@ -1,0 +1,100 @@
+package io.milena.simulation;
+
+import io.milena.common.files.memory.MemoryDisk;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.replication.ReplicaConfig;
+import io.milena.storage.batch.LogConfig;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
+
+/**
+ * The layout and the settings of one run, which its seed chooses.
+ *
+ * @param segmentBytes so small that a log has several segments within seconds
+ * @param hasLogDirs whether the logs are in two directories outside the data directory
+ * @param hasRaft whether the nodes store the metadata themselves; see {@link SimulatedQuorum}
+ */
+record RunSettings(
+    int nodes,
+    int replicationFactor,
+    int partitions,
+    int minInSyncReplicas,
+    boolean isFsync,
+    boolean isCompacted,
+    int segmentBytes,
+    boolean hasLogDirs,
+    boolean hasRaft) {
+
+  static final String TOPIC = "t";
+
+  static RunSettings of(RandomGenerator random) {
+    return new RunSettings(
+        random.nextInt(3) == 0 ? 4 : 3,
+        random.nextInt(6) == 0 ? 2 : 3,
+        1 + random.nextInt(3),
+        random.nextInt(5) == 0 ? 1 : 2,
+        random.nextInt(4) == 0,
+        random.nextInt(3) == 0,
+        300 + random.nextInt(2_000),
+        random.nextInt(3) == 0,
+        random.nextInt(3) == 0);
+  }
+
+  Map<String, String> nodeConfig() {
+    return Map.of(
+        "min.insync.replicas",
+        Integer.toString(minInSyncReplicas),
+        "log.durability",
+        isFsync ? "fsync" : "replicated");
+  }
+
+  List<Path> logDirs(MemoryDisk disk) {
+    return hasLogDirs ? List.of(disk.root().resolve("one"), disk.root().resolve("two")) : List.of();
+  }
+
+  List<TopicPartition> allPartitions() {
+    return IntStream.range(0, partitions)
+        .mapToObj(index -> new TopicPartition(TOPIC, index))
+        .toList();
+  }
+
+  ReplicaConfig replicaConfig(MetadataImage image, String topic) {
+    return new ReplicaConfig(
+        LogConfig.of(
+            Map.of(
+                LogConfig.DURABILITY_CONFIG,
+                isFsync ? "fsync" : "replicated",
+                TopicConfig.CLEANUP_POLICY_CONFIG,
+                isCompacted ? "compact,delete" : "delete",
+                TopicConfig.SEGMENT_BYTES_CONFIG,
+                Integer.toString(segmentBytes),
+                TopicConfig.INDEX_INTERVAL_BYTES_CONFIG,
+                "200",
+                TopicConfig.RETENTION_MS_CONFIG,
+                "-1",
+                // The records have the timestamp 0.
+                LogConfig.PRODUCER_EXPIRATION_CONFIG,
+                Long.toString(Long.MAX_VALUE),
+                TopicConfig.MIN_CLEANABLE_DIRTY_RATIO_CONFIG,
+                "0.1",
+                TopicConfig.DELETE_RETENTION_MS_CONFIG,
+                "3000",
+                TopicConfig.FILE_DELETE_DELAY_MS_CONFIG,
+                "2000")),
+        minInSyncReplicas,
+        allowsUncleanElection(image));
+  }
+
+  static boolean allowsUncleanElection(MetadataImage image) {
+    return Boolean.parseBoolean(
+        image
+            .overrides(new ConfigResource(ConfigResource.Type.TOPIC, TOPIC))
+            .get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG));
+  }
+}

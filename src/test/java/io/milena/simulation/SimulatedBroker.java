@@ -1,0 +1,280 @@
+package io.milena.simulation;
+
+import akka.cluster.Member;
+import io.milena.common.files.memory.MemoryDisk;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.membership.Rejoin;
+import io.milena.node.disks.DataDirectory;
+import io.milena.node.disks.RegistrationFile;
+import io.milena.node.joining.IdentityFile;
+import io.milena.replication.Replica;
+import io.milena.replication.actor.CleanerSettings;
+import io.milena.replication.actor.IsrProposalContext;
+import io.milena.replication.actor.LocalReplicas;
+import io.milena.replication.actor.LogDirectories;
+import io.milena.replication.actor.election.ElectionContext;
+import io.milena.replication.actor.scrub.ScrubContext;
+import io.milena.replication.actor.scrub.ScrubSettings;
+import io.milena.storage.scrub.VerifiedBatches;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node with its disk. Each start creates the production components in the order of {@code
+ * NodeStarter}, from {@link DataDirectory} to the replica actors.
+ */
+final class SimulatedBroker {
+
+  private static final Uuid CLUSTER_ID = new Uuid(7, 7);
+  static final Duration ABSENT_REPLICA_WAIT = Duration.ofSeconds(12);
+  private static final Duration LAG_MAX = Duration.ofSeconds(2);
+  private static final LocalReplicas.Intervals INTERVALS =
+      new LocalReplicas.Intervals(
+          Duration.ofSeconds(3), Duration.ofSeconds(2), Duration.ofSeconds(5));
+
+  final int id;
+  final MemoryDisk disk;
+  private final ClusterSimulation cluster;
+  private final Timeline time;
+  private @Nullable Incarnation running;
+  private int starts;
+
+  SimulatedBroker(int id, ClusterSimulation cluster) {
+    this.id = id;
+    this.cluster = cluster;
+    this.time = cluster.time;
+    this.disk = new MemoryDisk(() -> SimulatedProcess.EPOCH_MS + time.nowMs());
+  }
+
+  /** Returns the running incarnation, or null if the node is down. */
+  @Nullable Incarnation running() {
+    return running;
+  }
+
+  /** Returns the running incarnation if it has started to serve requests, and otherwise null. */
+  @Nullable Incarnation serving() {
+    return running != null && running.isServing ? running : null;
+  }
+
+  void start() {
+    time.trace("node {} starts", id);
+    starts++;
+    SimulatedProcess process =
+        new SimulatedProcess(
+            time, cluster.actors, "node " + id, disk, () -> cluster.faults.crash(this));
+    process.run(() -> {
+      running = new Incarnation(process);
+      running.register();
+    });
+  }
+
+  /** Ends the process at once. Its writes remain in the page cache. */
+  void kill() {
+    if (running != null) {
+      running.process.kill();
+      running = null;
+    }
+    disk.killProcess();
+  }
+
+  /** One run of the node's process. */
+  final class Incarnation {
+    final SimulatedProcess process;
+    final SimulatedQuorum.Member metadata;
+    final LocalReplicas replicas;
+    private final Uuid incarnation = new Uuid(id, starts);
+    private final Rejoin rejoin = new Rejoin(id, incarnation);
+    private final Uuid directoryId = new Uuid(3, id);
+    private final DataDirectory data;
+    private final LogDirectories directories;
+    long nodeEpoch = -1;
+    private boolean isServing;
+    private boolean isStopping;
+
+    private Incarnation(SimulatedProcess process) {
+      this.process = process;
+      data = DataDirectory.open(disk.root().resolve("data"), cluster.settings.logDirs(disk));
+      IdentityFile identity = new IdentityFile(data);
+      try {
+        identity.restoreOwner();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      if (data.owner().isEmpty()) {
+        // A node without its data directory is replaced, which the simulation abbreviates.
+        data.mark(CLUSTER_ID.toString(), id, directoryId);
+      }
+      identity.record();
+      directories = data.logDirectories(CLUSTER_ID.toString(), id);
+      metadata = cluster.quorum.new Member(id, process, data.root(), starts == 1);
+      replicas =
+          new LocalReplicas(
+              id,
+              incarnation,
+              directories,
+              cluster.settings::replicaConfig,
+              INTERVALS,
+              new CleanerSettings(true, 1, Duration.ZERO, 1 << 12, 1e12),
+              Long.MAX_VALUE,
+              process,
+              process.threads());
+      replicas.start(
+          process,
+          new IsrProposalContext(metadata, () -> nodeEpoch, LAG_MAX),
+          new ScrubContext(
+              new ScrubSettings(Duration.ZERO, 1 << 30), data.scrubCursor(), this::readFromPeer),
+          new ElectionContext(
+              (nodeId, epoch, partitions) ->
+                  call(nodeId, peer -> peer.summarize(epoch, partitions)),
+              ABSENT_REPLICA_WAIT));
+      metadata.subscribe(replicas);
+      metadata.subscribe((_, _) -> cluster.checker.watch(id, this));
+    }
+
+    private void register() {
+      RegistrationFile history = new RegistrationFile(data.root(), directories);
+      submitUntilDecided(
+          new MetadataCommand.RegisterNode(
+              id,
+              incarnation,
+              CLUSTER_ID,
+              List.of(new NodeImage.Endpoint("PLAINTEXT", "host" + id, 9092, "PLAINTEXT")),
+              new NodeImage.ClusterAddress("host" + id, 19092),
+              Optional.empty(),
+              List.of(directoryId),
+              directories.mayHaveLostRecords(),
+              cluster.settings.isFsync(),
+              ClusterFeatures.ofThisRelease(),
+              0,
+              null,
+              history.beginAttempt(incarnation),
+              directories.hasLostDirectory()),
+          reply -> {
+            nodeEpoch = reply.nodeEpoch();
+            history.complete(nodeEpoch);
+            replicas.removeStrays();
+            then(replicas.allOpened(), this::onLogsOpened);
+          });
+    }
+
+    private void onLogsOpened() {
+      replicas.begin();
+      data.rememberLogDirectories(replicas.hasLostLogs());
+      then(
+          replicas.reportOffline(),
+          () -> submitUntilDecided(new MetadataCommand.UnfenceNode(id, nodeEpoch), _ -> serve()));
+    }
+
+    private void serve() {
+      isServing = true;
+      new SimulatedFetcher(cluster, id, this).start();
+      process.every(500, this::rejoinIfFenced);
+      process.every(3_000, this::compact);
+    }
+
+    private void rejoinIfFenced() {
+      switch (rejoin.next(metadata.image(), /* isCaughtUp= */ !isStopping)) {
+        case Rejoin.Wait _ -> {}
+        case Rejoin.Unfence(MetadataCommand.UnfenceNode command) -> {
+          var _ = metadata.submit(command);
+        }
+        // A delayed request of an earlier incarnation has replaced the registration.
+        case Rejoin.RegisterAgain _ ->
+            process.after(0, () -> cluster.faults.crash(SimulatedBroker.this));
+      }
+    }
+
+    private void compact() {
+      try {
+        if (!time.isCalm()) {
+          replicas.compactNextLog();
+        }
+      } catch (InterruptedException e) {
+        throw new AssertionError(e);
+      }
+    }
+
+    /** Transfers the node's leaderships, closes its logs, and then runs an action. */
+    void shutDown(Runnable onStopped) {
+      isStopping = true;
+      then(
+          metadata.submit(new MetadataCommand.BeginShutdown(id, nodeEpoch)),
+          () -> {
+            isServing = false;
+            replicas.close((_, _) -> {});
+            data.close();
+            onStopped.run();
+          });
+    }
+
+    /** Returns the local replica of a partition, or null. */
+    @Nullable Replica replica(TopicPartition partition) {
+      return replicas.find(partition);
+    }
+
+    private VerifiedBatches readFromPeer(
+        int nodeId, Uuid topicId, TopicPartition partition, long offset, boolean withBytes)
+        throws IOException {
+      return call(nodeId, peer -> peer.readForPeer(topicId, partition, offset, withBytes));
+    }
+
+    /** Sends a request to another node and waits for its response. */
+    private <T> T call(int nodeId, Request<T> request) throws IOException {
+      Incarnation peer = cluster.node(nodeId).serving();
+      NodeImage known = metadata.image().nodes().get(nodeId);
+      CompletableFuture<T> response = new CompletableFuture<>();
+      if (peer != null
+          && !known.fenced()
+          && peer.process.isRunning()
+          && cluster.network.connects(id, nodeId)
+          && cluster.network.connects(nodeId, id)) {
+        peer.process.run(() -> {
+          try {
+            response.complete(request.handle(peer.replicas));
+          } catch (IOException | InterruptedException failure) {
+            time.trace("node {} rejects a request of node {}: {}", nodeId, id, failure.toString());
+          }
+        });
+      }
+      if (!response.isDone()) {
+        throw new IOException("node " + nodeId + " is unavailable");
+      }
+      return response.join();
+    }
+
+    private void then(CompletionStage<?> stage, Runnable next) {
+      var _ = stage.whenComplete((_, _) -> process.execute(next));
+    }
+
+    private <R extends MetadataReply> void submitUntilDecided(
+        MetadataCommand<R> command, Consumer<R> onReply) {
+      var _ =
+          metadata
+              .submit(command)
+              .whenComplete((reply, _) ->
+                  process.execute(() -> {
+                    if (reply == null) {
+                      submitUntilDecided(command, onReply);
+                    } else {
+                      onReply.accept(reply);
+                    }
+                  }));
+    }
+  }
+
+  private interface Request<T> {
+    T handle(LocalReplicas peer) throws IOException, InterruptedException;
+  }
+}

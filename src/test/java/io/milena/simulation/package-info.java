@@ -1,0 +1,6 @@
+/**
+ * A seeded simulation of a cluster whose nodes run the production code from the metadata image down
+ * to the files: replica actors, logs, log directories, recovery, repair and the metadata rules.
+ * {@link io.milena.simulation.ClusterSimulation} is the entry point.
+ */
+package io.milena.simulation;
