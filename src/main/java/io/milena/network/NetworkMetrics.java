@@ -1,7 +1,7 @@
 package io.milena.network;
 
-import io.milena.quota.QuotaUtilization;
 import io.milena.security.quota.QuotaType;
+import io.milena.security.quota.QuotaUtilization;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;

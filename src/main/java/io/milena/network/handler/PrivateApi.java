@@ -12,11 +12,11 @@ import java.util.concurrent.CompletionStage;
  * response  int32 size | int32 correlation id | body
  * </pre>
  *
- * <p>{@code PrivateApiKeys} lists the keys, and {@code ServedVersions} defines the response to an
- * unsupported version. The size excludes the size field, and integers are big-endian. A connection
- * handles these requests one at a time, in order with its other requests; one-way requests do not
- * wait. A handler is shared by all connections and is called on the connection's network thread, so
- * it must not block.
+ * <p>An API that is not on the data path extends {@code RpcHandler}. {@code PrivateApiKeys} lists
+ * the keys, and {@code ServedVersions} defines the response to an unsupported version. The size
+ * excludes the size field, and integers are big-endian. A connection handles these requests one at
+ * a time, in order with its other requests; one-way requests do not wait. A handler is shared by
+ * all connections and is called on the connection's network thread, so it must not block.
  */
 public interface PrivateApi {
 

@@ -14,10 +14,10 @@ public final class PrivateApiKeys {
    * One round of replica fetching, requested by a follower's node; see the package {@code
    * replication.transport}.
    */
-  public static final short EXCHANGE = 0x4D01;
+  public static final short REPLICA_FETCH = 0x4D01;
 
   /** A one-way update from a follower's node between fetch rounds. */
-  public static final short EXCHANGE_UPDATE = 0x4D02;
+  public static final short REPLICA_FETCH_UPDATE = 0x4D02;
 
   /** Returns the node's advertised HTTP address, if it has one. */
   public static final short HTTP_ADDRESS = 0x4D03;
@@ -57,17 +57,17 @@ public final class PrivateApiKeys {
   /** Returns the logs that the node has quarantined. */
   public static final short QUARANTINED_LOGS = 0x4D18;
 
-  /** Reads or changes the state of share-partitions; see the package {@code api.share.state}. */
+  /** Reads or changes the state of share-partitions; see the package {@code share.state.api}. */
   public static final short SHARE_STATE = 0x4D20;
 
   /** Ends the share sessions of members whose group sessions have expired. */
   public static final short SHARE_MEMBERS_EXPIRED = 0x4D21;
 
-  /** Takes and acknowledges jobs for HTTP workers; see the package {@code api.share.jobs}. */
-  public static final short JOBS = 0x4D22;
+  /** Takes and acknowledges jobs for HTTP workers; see the package {@code share.relay}. */
+  public static final short SHARE_RELAY = 0x4D22;
 
   /** Returns the status of share-partitions that the node leads. */
-  public static final short QUEUE_STATUS = 0x4D28;
+  public static final short SHARE_STATUS = 0x4D28;
 
   /** Returns the details of a group that the node coordinates, for the CLI. */
   public static final short GROUP_REPORT = 0x4D29;
@@ -75,7 +75,7 @@ public final class PrivateApiKeys {
   /** Unblocks a key of a share-partition that the node leads, for the CLI. */
   public static final short UNBLOCK_KEY = 0x4D2A;
 
-  /** Relays HTTP requests to a SQL server that polls; see the package {@code http.sql}. */
+  /** Relays HTTP requests to a SQL server that polls; see the package {@code sql.http}. */
   public static final short SQL_RELAY = 0x4D30;
 
   /** Verifies and returns batches of a replica, for a node that is repairing its own. */
@@ -83,6 +83,9 @@ public final class PrivateApiKeys {
 
   /** Returns the progress of scrubbing on the node, and optionally starts a pass. */
   public static final short SCRUB = 0x4D41;
+
+  /** Summarizes the logs of replicas, for the node that compares them in an election. */
+  public static final short LOG_SUMMARIES = 0x4D42;
 
   /** Returns the usage of the node's disks and the sizes of its replicas. */
   public static final short REPLICA_USAGE = 0x4D50;

@@ -61,7 +61,7 @@ final class NativeEngines {
   static Optional<NativeEngines> of(DefaultSslEngineFactory read, Map<String, Object> settings)
       throws GeneralSecurityException {
     SSLEngine model = read.createServerSslEngine("", 0);
-    if (!canStandFor(model, read.keystore()) || BoringSsl.provider().isEmpty()) {
+    if (!canReplace(model, read.keystore()) || BoringSsl.provider().isEmpty()) {
       return Optional.empty();
     }
     KeyManagerFactory keys =
@@ -73,7 +73,7 @@ final class NativeEngines {
     return Optional.of(new NativeEngines(context, model));
   }
 
-  private static boolean canStandFor(SSLEngine model, KeyStore keys)
+  private static boolean canReplace(SSLEngine model, KeyStore keys)
       throws GeneralSecurityException {
     // Conscrypt does not report why it rejects a client certificate, and prints a stack trace for
     // each one.

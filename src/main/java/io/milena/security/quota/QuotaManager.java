@@ -8,7 +8,6 @@ import io.milena.metadata.command.MetadataService.MetadataListener;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.security.QuotaEntity;
-import io.milena.quota.QuotaUtilization;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -181,7 +180,7 @@ public final class QuotaManager implements MetadataListener {
     usages.forEach((key, usage) -> {
       double ratio = usage.ratio(nowMs);
       if (ratio > 0) {
-        uses.add(new QuotaUtilization(key.type().key(), key.names(), ratio));
+        uses.add(new QuotaUtilization(key.type().key(), ratio, key.names()));
       }
     });
     uses.sort(Comparator.comparingDouble(QuotaUtilization::ratio).reversed());

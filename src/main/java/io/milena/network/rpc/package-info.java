@@ -1,0 +1,9 @@
+/**
+ * Typed inter-node APIs, for everything that is not on the data path. An {@link
+ * io.milena.network.rpc.Rpc} declares an operation and calls it, and an {@link
+ * io.milena.network.rpc.RpcHandler} serves it. Their encodings are derived from records.
+ */
+@NullMarked
+package io.milena.network.rpc;
+
+import org.jspecify.annotations.NullMarked;
