@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
       "  source <(bin/milena completion)                                # this shell only",
       "  bin/milena completion > ~/.local/share/bash-completion/completions/milena"
     })
-final class CompletionCommand implements Callable<Integer> {
+public final class CompletionCommand implements Callable<Integer> {
 
   @Spec private @Nullable CommandSpec spec;
 

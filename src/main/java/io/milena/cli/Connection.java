@@ -5,7 +5,7 @@ import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.SaslConfig;
 import io.milena.network.transport.ServerCertificateChain;
 import io.milena.network.transport.TlsContext;
-import io.milena.node.certificates.ClientProperties;
+import io.milena.schema.client.RegistryClient;
 import java.io.IOException;
 import java.io.Reader;
 import java.net.InetSocketAddress;
@@ -210,7 +210,7 @@ public final class Connection {
 
   private static Map<String, String> known(Path file) {
     try {
-      return ClientProperties.known(load(file));
+      return ImplicitClientSettings.known(load(file));
     } catch (ConfigException e) {
       throw new CliException(
           ExitCode.USAGE,
@@ -238,6 +238,11 @@ public final class Connection {
   /** Returns a client for the Milena-specific APIs that standard Kafka clients do not support. */
   public PrivateClient privateClient() {
     return privateClient(userProperties());
+  }
+
+  /** Returns a client for the schema registry of the cluster. */
+  public RegistryClient registry() {
+    return new RegistryClient(addresses(), this::privateClient, (int) timeout().toMillis());
   }
 
   /** Returns a client for private APIs that authenticates with the given client properties. */

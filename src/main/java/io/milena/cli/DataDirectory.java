@@ -1,7 +1,5 @@
 package io.milena.cli;
 
-import io.milena.node.Banner;
-import io.milena.node.certificates.ClientProperties;
 import io.milena.storage.DirectoryOwnership;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,6 +37,9 @@ import java.util.stream.Collectors;
  * is therefore accepted only if its command line is that of a node on this directory.
  */
 public final class DataDirectory {
+
+  /** The prefix of the entries in {@code milena.ready} that only the banner uses. */
+  public static final String BANNER_PREFIX = "banner.";
 
   private static final String NODE_MAIN = "io.milena.node.Main";
 
@@ -95,17 +96,14 @@ public final class DataDirectory {
    * starting.
    */
   Map<String, String> readiness(ProcessHandle node) {
-    Map<String, String> entries = new LinkedHashMap<>(readStatusFile("milena.ready", node));
-    entries.keySet().removeIf(key -> key.startsWith(Banner.ENTRY_PREFIX));
+    Map<String, String> entries = new LinkedHashMap<>(readyEntries(node));
+    entries.keySet().removeIf(key -> key.startsWith(BANNER_PREFIX));
     return entries;
   }
 
-  /** Returns the node's banner, or empty unless the node is ready. */
-  public Optional<Banner> banner(ProcessHandle node) {
-    Map<String, String> entries = readStatusFile("milena.ready", node);
-    return entries.isEmpty()
-        ? Optional.empty()
-        : Optional.of(Banner.fromEntries(directory, entries));
+  /** Returns all entries of the {@code milena.ready} file, including those for the banner. */
+  public Map<String, String> readyEntries(ProcessHandle node) {
+    return readStatusFile("milena.ready", node);
   }
 
   /** Returns whether the node cannot finish its startup until other nodes are running. */
@@ -193,7 +191,7 @@ public final class DataDirectory {
   }
 
   private Path clientPropertiesFile() {
-    return directory.resolve(ClientProperties.NAME);
+    return directory.resolve(ImplicitClientSettings.FILE_NAME);
   }
 
   private static boolean isOfThisMachine(InetSocketAddress address) {

@@ -1,5 +1,6 @@
 package io.milena.cli;
 
+import io.milena.broker.operations.OperationException;
 import io.milena.common.notation.InputException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -19,6 +20,7 @@ import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.ResourceNotFoundException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
@@ -70,15 +72,17 @@ public final class Failures {
     return exitCode(unwrap(failure)) == ExitCode.NOT_FOUND;
   }
 
-  static int exitCode(Throwable failure) {
+  public static int exitCode(Throwable failure) {
     return switch (failure) {
       case CliException reported -> reported.exitCode();
       case InputException _ -> ExitCode.USAGE;
+      case OperationException e -> exitCode(e.error().exception());
       case TimeoutException e -> isUnknownTopic(e) ? ExitCode.NOT_FOUND : ExitCode.UNREACHABLE;
       case UnknownTopicOrPartitionException _ -> ExitCode.NOT_FOUND;
       case UnknownTopicIdException _ -> ExitCode.NOT_FOUND;
       case GroupIdNotFoundException _ -> ExitCode.NOT_FOUND;
       case TransactionalIdNotFoundException _ -> ExitCode.NOT_FOUND;
+      case ResourceNotFoundException _ -> ExitCode.NOT_FOUND;
       case NoSuchFileException _ -> ExitCode.NOT_FOUND;
       case AuthorizationException _ -> ExitCode.FAILURE; // extends InvalidConfigurationException
       case TopicExistsException _ -> ExitCode.CONFLICT;
@@ -95,10 +99,11 @@ public final class Failures {
     };
   }
 
-  static String reason(Throwable failure) {
+  public static String reason(Throwable failure) {
     return switch (failure) {
       case CliException reported -> message(reported);
       case InputException reported -> message(reported);
+      case OperationException reported -> message(reported);
       case TimeoutException e when isUnknownTopic(e) ->
           "the topic or partition does not exist and was not created automatically: create it with"
               + " 'bin/milena topics create'";

@@ -3,6 +3,7 @@ package io.milena.cli;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * The directory layout of Milena, which is either an unpacked release archive or a checkout that
@@ -27,6 +28,19 @@ public record Installation(Path home) {
     return Path.of(
         URI.create(
             Installation.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+  }
+
+  /**
+   * Returns {@link #classes}, followed by the jar with the classes that only one service uses. That
+   * jar is omitted if there is none, as when all classes are in the compiler's output directory.
+   *
+   * @param service the jar's classifier, {@code connect} or {@code sql}
+   */
+  public static List<Path> classesWith(String service) {
+    Path node = classes();
+    String name = String.valueOf(node.getFileName()).replaceFirst("\\.jar$", "");
+    Path jar = node.resolveSibling("services").resolve(name + "-" + service + ".jar");
+    return Files.exists(jar) ? List.of(node, jar) : List.of(node);
   }
 
   /** Returns a file in the {@code config} directory. */

@@ -84,7 +84,8 @@ public final class Output {
   }
 
   /** Prints a command's failure to standard error, in the format that its arguments specify. */
-  static void failure(PrintWriter err, List<String> arguments, String message, int exitCode) {
+  public static void failure(
+      PrintWriter err, List<String> arguments, String message, int exitCode) {
     err.println(
         isJsonRequested(arguments)
             ? object().put("error", message).put("exitCode", exitCode)
@@ -94,7 +95,7 @@ public final class Output {
   /**
    * Returns whether the arguments request JSON output. Works even if they are otherwise invalid.
    */
-  static boolean isJsonRequested(List<String> arguments) {
+  public static boolean isJsonRequested(List<String> arguments) {
     for (int i = 0; i < arguments.size(); i++) {
       String argument = arguments.get(i);
       boolean isValueNext = argument.equals("--output") || argument.equals("-O");

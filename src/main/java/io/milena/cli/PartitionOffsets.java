@@ -1,8 +1,8 @@
 package io.milena.cli;
 
+import io.milena.common.PartitionOrder;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -23,10 +23,6 @@ import org.apache.kafka.common.TopicPartition;
 public record PartitionOffsets(
     Map<TopicPartition, Long> known, SortedMap<TopicPartition, String> missing) {
 
-  /** Orders partitions by topic name, then by partition number. */
-  public static final Comparator<TopicPartition> ORDER =
-      Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
-
   /** The lookup timeout. The admin client retries an offline partition until it expires. */
   private static final Duration TIMEOUT = Duration.ofSeconds(4);
 
@@ -39,7 +35,7 @@ public record PartitionOffsets(
         admin.listOffsets(
             query, new ListOffsetsOptions().timeoutMs(Math.toIntExact(TIMEOUT.toMillis())));
     Map<TopicPartition, Long> known = HashMap.newHashMap(partitions.size());
-    SortedMap<TopicPartition, String> missing = new TreeMap<>(ORDER);
+    SortedMap<TopicPartition, String> missing = new TreeMap<>(PartitionOrder.BY_TOPIC);
     for (TopicPartition partition : query.keySet()) {
       try {
         known.put(

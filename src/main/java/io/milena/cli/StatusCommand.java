@@ -43,7 +43,7 @@ import picocli.CommandLine.Spec;
       "Exit codes: 0 running, 1 running but its HTTP server has failed, 3 not running,",
       "4 running but not responding in time."
     })
-final class StatusCommand implements Callable<Integer> {
+public final class StatusCommand implements Callable<Integer> {
 
   /** How long to wait for a local node to respond if --timeout is not specified. */
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
       "",
       "Exit codes: 0 stopped, 3 no node was running there, 4 still stopping after --wait."
     })
-final class StopCommand implements Callable<Integer> {
+public final class StopCommand implements Callable<Integer> {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
   private static final Duration NOTE_INTERVAL = Duration.ofSeconds(2);

@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
       "  bin/milena token                                  # in the cluster",
       "  MILENA_TOKEN=... bin/milena start --secure --join broker.example:9092   # new node"
     })
-final class TokenCommand implements Callable<Integer> {
+public final class TokenCommand implements Callable<Integer> {
 
   @Option(
       names = {"--valid-for", "--minutes"},

@@ -1,7 +1,7 @@
 /**
- * The {@code milena} command: a client for any Kafka-compatible server, plus commands to start,
- * stop and inspect local nodes. {@code bin/milena} launches {@link Main}, except for {@code start},
- * where it launches {@link io.milena.node.launch.Launcher}.
+ * The framework of the {@code milena} command, and its core commands: a client for any
+ * Kafka-compatible server, plus commands to stop and inspect local nodes. Features add their own
+ * commands.
  */
 @NullMarked
 package io.milena.cli;

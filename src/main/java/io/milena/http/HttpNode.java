@@ -1,8 +1,6 @@
 package io.milena.http;
 
-import io.milena.api.share.jobs.JobApi;
 import io.milena.broker.NodeIdentity;
-import io.milena.broker.balance.BalanceOperations;
 import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.broker.monitor.report.NodeReporter;
 import io.milena.broker.telemetry.ClientMetrics;
@@ -11,16 +9,12 @@ import io.milena.common.Clock;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.raft.RaftStatus;
-import io.milena.monitor.report.QueueReader;
-import io.milena.network.NetworkMetrics;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.replication.ReplicaDirectory;
-import io.milena.replication.actor.scrub.ScrubStatus;
 import io.milena.schema.store.SchemaStore;
 import io.milena.security.Authorizer;
-import io.milena.sql.http.SqlRelayApi;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -41,19 +35,13 @@ import org.jspecify.annotations.Nullable;
  * @param advertised the HOST:PORT at which clients reach this specific node; empty if it is not
  *     configured, in which case the address of the request is used
  * @param readiness the startup progress
- * @param network the metrics of the Kafka listeners
  * @param broker the figures that are also reported through JMX
  * @param clientMetrics the metrics that clients have pushed
  * @param load the load of each node
  * @param quorum queries the metadata leader for its status
  * @param schemas the schema registry, which is loaded on first use
  * @param reporter provides the monitoring reports of this node and the others
- * @param queues collects the status of share groups
  * @param nodes the client for the inter-node APIs
- * @param jobs takes and acknowledges the jobs of share groups at their leaders
- * @param sqlRelay the SQL servers that are connected to this node
- * @param scrub the progress of scrubbing
- * @param balance moves replicas between nodes
  */
 public record HttpNode(
     String clusterId,
@@ -68,19 +56,13 @@ public record HttpNode(
     boolean isAuthenticationRequired,
     Optional<String> advertised,
     Supplier<Readiness> readiness,
-    Supplier<NetworkMetrics.Snapshot> network,
     BrokerMetrics broker,
     ClientMetrics clientMetrics,
     Supplier<LoadInfo> load,
     Supplier<CompletionStage<RaftStatus>> quorum,
     Supplier<SchemaStore> schemas,
     NodeReporter reporter,
-    QueueReader queues,
     PrivateClient nodes,
-    JobApi jobs,
-    SqlRelayApi sqlRelay,
-    Supplier<ScrubStatus> scrub,
-    BalanceOperations balance,
     Clock clock) {
 
   /**

@@ -8,7 +8,7 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
-import io.milena.replication.ReplicaView;
+import io.milena.storage.segment.CorruptSegmentException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -32,7 +32,7 @@ public final class Partitions {
   /** Builds a response from a local replica. */
   @FunctionalInterface
   public interface Reading {
-    HttpResponse of(ReplicaView view) throws Exception;
+    HttpResponse of(Replica replica) throws Exception;
   }
 
   /**
@@ -45,7 +45,14 @@ public final class Partitions {
     Replica replica = node.replicas().find(new TopicPartition(topic, partition));
     String problem = replica == null ? null : unreadableReason(replica);
     if (replica != null && problem == null) {
-      return Responses.now(reading.of(replica.view()));
+      try {
+        return Responses.now(reading.of(replica));
+      } catch (CorruptSegmentException corrupt) {
+        String found = "the log of " + replica.partition() + " is corrupt: " + corrupt.getMessage();
+        throw replica.onCorruptRead(corrupt.offset())
+            ? new HttpFailure(503, 503, found + ". It is being repaired; retry the request")
+            : HttpFailure.of(Errors.CORRUPT_MESSAGE, found + ". No other replica can repair it");
+      }
     }
     List<Integer> others = others(topic, partition);
     return addresses

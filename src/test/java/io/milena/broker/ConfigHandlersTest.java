@@ -64,7 +64,7 @@ class ConfigHandlersTest {
 
   @Test
   void logLevelsAreSetAndReset() {
-    Logger logger = loggers.getLogger("io.milena.log");
+    Logger logger = loggers.getLogger("io.milena.storage");
 
     assertThat(
             change(

@@ -2,6 +2,7 @@ package io.milena.broker;
 
 import io.milena.metadata.Decision;
 import io.milena.metadata.DecisionContext;
+import io.milena.metadata.HealthyNodes;
 import io.milena.metadata.MetadataCore;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
@@ -170,6 +171,7 @@ public final class DirectMetadata implements MetadataService {
       MetadataDelta delta = applied.delta();
       listeners.forEach(listener -> listener.onImage(delta, image));
     }
+    HealthyNodes.nextCommand(image).ifPresent(this::now);
     return (R) decision.reply();
   }
 

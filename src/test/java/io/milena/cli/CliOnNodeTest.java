@@ -178,12 +178,6 @@ class CliOnNodeTest {
         .isEqualTo(ExitCode.OK);
     assertThat(err.toString())
         .contains("moved-0 has no offset 999: it holds 0 to 2; 3 is used instead");
-    out.getBuffer().setLength(0);
-    assertThat(run("groups reset-offsets mover --topic moved --shift-by -7 --output json"))
-        .isEqualTo(ExitCode.OK);
-    JsonNode row = JsonMapper.builder().build().readTree(out.toString()).get("partitions").get(0);
-    assertThat(row.get("after").asLong()).isZero();
-    assertThat(row.get("requested").asLong()).isEqualTo(-4);
   }
 
   @Test

@@ -2,7 +2,6 @@ package io.milena.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.node.certificates.ClientProperties;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +34,7 @@ class LocalCredentialsTest {
     assertThat(process.getInputStream().read()).isEqualTo('\n'); // the process has started
     Files.writeString(
         data.resolve("milena.ready"), "pid=%d\nkafka=127.0.0.1:9\n".formatted(process.pid()));
-    login = Files.createFile(data.resolve(ClientProperties.NAME));
+    login = Files.createFile(data.resolve(ImplicitClientSettings.FILE_NAME));
   }
 
   @AfterEach

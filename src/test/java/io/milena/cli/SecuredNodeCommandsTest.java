@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cli.schemas.Decoding;
 import io.milena.node.TestNode;
-import io.milena.node.certificates.ClientProperties;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
@@ -62,7 +61,7 @@ class SecuredNodeCommandsTest {
 
   private static String ofNode() {
     return " --bootstrap %s --command-config %s"
-        .formatted(node.bootstrap(), data.resolve(ClientProperties.NAME));
+        .formatted(node.bootstrap(), data.resolve(ImplicitClientSettings.FILE_NAME));
   }
 
   @Test
@@ -133,7 +132,7 @@ class SecuredNodeCommandsTest {
         CommandLine.populateCommand(
             new Connection(),
             "--bootstrap=" + node.bootstrap(),
-            "--command-config=" + data.resolve(ClientProperties.NAME),
+            "--command-config=" + data.resolve(ImplicitClientSettings.FILE_NAME),
             "-Xsasl.mechanism=SCRAM-SHA-256",
             "-Xsasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required"
                 + " username=eve password=secret;");
@@ -149,7 +148,7 @@ class SecuredNodeCommandsTest {
     Path config = directory.resolve("reader.properties");
     Files.writeString(
         config,
-        Files.readString(data.resolve(ClientProperties.NAME))
+        Files.readString(data.resolve(ImplicitClientSettings.FILE_NAME))
             + "\nsasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required"
             + " username=reader password=secret;\n");
     run(ExitCode.OK, "topics create guarded" + ofNode());

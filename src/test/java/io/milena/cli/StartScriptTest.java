@@ -30,7 +30,7 @@ class StartScriptTest {
   private static final String NODE =
       """
       #!/usr/bin/env bash
-      if [[ $* == *io.milena.cli.* ]]; then
+      if [[ $* == *io.milena.node.cli.* || $* == *io.milena.node.launch.* ]]; then
         [[ ! $* =~ -Dmilena.aot=([^ ]*) ]] || echo "${BASH_REMATCH[1]}" > prefix
         exec "$TEST_JAVA" "${@/#*milena-0.jar*/$TEST_CLASS_PATH}"
       fi

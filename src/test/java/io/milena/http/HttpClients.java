@@ -70,7 +70,8 @@ public final class HttpClients implements AutoCloseable {
     return client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
   }
 
-  HttpResponse<String> send(String method, String path, String type, String body) throws Exception {
+  public HttpResponse<String> send(String method, String path, String type, String body)
+      throws Exception {
     HttpResponse<String> response =
         client.send(
             request(path)

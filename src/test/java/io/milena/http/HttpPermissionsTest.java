@@ -118,6 +118,8 @@ class HttpPermissionsTest {
       POST /jobs:release                                      | | {"receipts": ["{receipt}"]} | READ GROUP workers, READ TOPIC
       POST /jobs:reject                                       | | {"receipts": ["{receipt}"]} | READ GROUP workers, READ TOPIC
       POST /jobs:renew                                        | | {"receipts": ["{receipt}"]} | READ GROUP workers, READ TOPIC
+      GET /jobs:blocked                                       | group=workers&topic=guarded | | READ GROUP workers, READ TOPIC
+      POST /jobs:unblock                                      | group=workers&topic=guarded | {"key": "k"} | READ GROUP workers, READ TOPIC
       POST /jobs:reply                                        | | {"receipt": "{receipt}"} | READ GROUP workers, READ TOPIC, WRITE TOPIC replies
       POST /requests                                          | topic=guarded&reply_topic=replies&timeout=1 | {"value": 1} | WRITE TOPIC, READ TOPIC replies
       GET /subjects                                           | | | DESCRIBE TOPIC -> NOTHING

@@ -2,9 +2,9 @@ package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.FreePorts;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
+import io.milena.testing.process.FreePorts;
 import java.io.RandomAccessFile;
 import java.net.ConnectException;
 import java.net.Socket;

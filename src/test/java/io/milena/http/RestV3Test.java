@@ -448,79 +448,24 @@ class RestV3Test {
   }
 
   @Test
-  void offsetsOfAGroupAreMovedAndTheGroupIsDeleted() throws Exception {
+  void deletesAGroupOnlyWithoutMembers() throws Exception {
     create("rewound", 1);
-    http.send(
-        "POST",
-        cluster + "/topics/rewound/records",
-        JSON,
-        "{\"value\":{\"type\":\"STRING\",\"data\":\"a\"}}".repeat(5));
     String group = cluster + "/consumer-groups/rewinders";
     try (var consumer = node.consumer(Map.of("group.id", "rewinders"))) {
       consumer.subscribe(List.of("rewound"));
       Await.until(
           () -> {
             consumer.poll(java.time.Duration.ofMillis(100));
-            return consumer.assignment().size() == 1
-                && consumer.position(consumer.assignment().iterator().next()) == 5;
+            return consumer.assignment().size() == 1;
           },
-          "all five records");
-      consumer.commitSync();
-      HttpResponse<String> tooEarly =
-          http.send("POST", group + "/offsets:reset", JSON, "{\"to\":\"earliest\"}");
-      assertThat(tooEarly.statusCode()).isEqualTo(409);
+          "the assignment");
+      consumer.commitSync(Map.of(new TopicPartition("rewound", 0), new OffsetAndMetadata(0)));
       assertThat(http.send("DELETE", group, JSON, "").statusCode()).isEqualTo(409);
     }
-    String moved =
-        "{\"topic_name\":\"rewound\",\"partition_id\":0,\"offset_before\":5,\"offset\":2}";
-    for (String dryRun : List.of("true", "false")) {
-      assertThat(
-              http.send(
-                      "POST",
-                      group + "/offsets:reset",
-                      JSON,
-                      "{\"to\":\"2\",\"dry_run\":%s}".formatted(dryRun))
-                  .body())
-          .contains(moved);
-    }
-    assertThat(json(http.get(group + "/lag-summary")).path("total_lag").asInt()).isEqualTo(3);
-    String shift =
-        "{\"shift_by\":%d,\"partitions\":[{\"topic_name\":\"rewound\",\"partition_id\":0}]}";
-    for (int[] shiftAndOffset : new int[][] {{1, 3}, {-100, 0}, {100, 5}, {-3, 2}}) {
-      HttpResponse<String> shifted =
-          http.send("POST", group + "/offsets:reset", JSON, shift.formatted(shiftAndOffset[0]));
-      assertThat(json(shifted).path("offsets").get(0).path("offset").asInt())
-          .isEqualTo(shiftAndOffset[1]);
-    }
-    String[][] targets = {
-      {"-2", "3"}, {"-15m", "0"}, {"-0ms", "5"}, {"timestamp:1", "0"}, {"99", "5"}, {"2", "2"}
-    };
-    for (String[] target : targets) {
-      HttpResponse<String> reset =
-          http.send("POST", group + "/offsets:reset", JSON, "{\"to\":\"" + target[0] + "\"}");
-      assertThat(json(reset).path("offsets").get(0).path("offset").asText())
-          .as(target[0])
-          .isEqualTo(target[1]);
-    }
-    assertThat(http.send("POST", group + "/offsets:reset", JSON, "{\"to\":\"soon\"}").body())
-        .contains("'soon' is not a valid start position");
     assertThat(http.send("POST", group + "/offsets:reset", JSON, "{}").statusCode()).isEqualTo(400);
     assertThat(http.send("DELETE", group, JSON, "").statusCode()).isEqualTo(204);
     assertThat(http.get(group).statusCode()).isEqualTo(404);
     assertThat(http.send("DELETE", group, JSON, "").statusCode()).isEqualTo(404);
-    // Offsets can be set for a group that does not exist yet.
-    assertThat(
-            http.send("POST", group + "/offsets:reset", JSON, "{\"to\":\"earliest\"}").statusCode())
-        .isEqualTo(404);
-    assertThat(
-            http.send(
-                    "POST",
-                    group + "/offsets:reset",
-                    JSON,
-                    "{\"to\":\"2\",\"topics\":[\"rewound\"]}")
-                .body())
-        .contains("\"offset_before\":null,\"offset\":2");
-    assertThat(json(http.get(group + "/lag-summary")).path("total_lag").asInt()).isEqualTo(3);
   }
 
   @Test

@@ -1,11 +1,13 @@
 package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.management.ThreadMXBean;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
+import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.net.Socket;
@@ -89,6 +91,37 @@ class SegmentsTest {
   private static byte[] file(String topic, JsonNode segment) throws Exception {
     String name = "%020d.log".formatted(segment.path("base_offset").asLong());
     return Files.readAllBytes(directory(topic).resolve(name));
+  }
+
+  @Test
+  void downloadFailsOnlyIfItIncludesACorruptBatch() throws Exception {
+    fill("corrupt", 400, "1048576");
+    JsonNode segments = list("corrupt").path("segments");
+    byte[] first = file("corrupt", segments.get(0));
+    byte[] second = file("corrupt", segments.get(1));
+    String name = "%020d.log".formatted(segments.get(1).path("base_offset").asLong());
+    stop();
+    second[100] ^= 1;
+    Files.write(directory("corrupt").resolve(name), second);
+    node = TestNode.start(data, Map.of("milena.http", "127.0.0.1:0"));
+    http = new HttpClients(node.http());
+    Await.until(
+        () ->
+            list("corrupt").path("high_watermark").asLong() == 400
+                && list(TOPIC).path("high_watermark").asLong() == RECORDS,
+        "the logs are open");
+
+    String batches = "/log/corrupt/0/batches";
+    assertThat(
+            http.bytes(http.request(batches).header("Range", "bytes=0-" + (first.length - 1)))
+                .body())
+        .isEqualTo(first);
+    assertThat(http.get("/log/corrupt/0/segments/" + name).statusCode())
+        .isGreaterThanOrEqualTo(500);
+    Await.until(
+        () -> metric("milena_corruptions_found_total") == 1, "the download starts a repair");
+
+    assertThatThrownBy(() -> http.bytes(http.request(batches))).isInstanceOf(IOException.class);
   }
 
   @Test

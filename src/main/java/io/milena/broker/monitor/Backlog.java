@@ -17,6 +17,9 @@ public record Backlog(long records, long oldestMs) {
   /** The timestamp that means that there is no such batch. */
   public static final long NONE = -1;
 
+  /** The backlog of a group that has consumed every record. */
+  public static final Backlog EMPTY = new Backlog(0, NONE);
+
   private static final int MARKERS_MAX = 64;
 
   /**

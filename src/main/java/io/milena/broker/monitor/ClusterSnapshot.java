@@ -131,7 +131,7 @@ public final class ClusterSnapshot {
   }
 
   /**
-   * Returns the lag of a group in some topics. For a share group, see {@link QueueReport#lag}.
+   * Returns the lag of a group in some topics. For a share group, see {@link ShareGroupReport#lag}.
    *
    * @param backlogs what leaders have reported, to recognize lag that is only transaction markers
    */
@@ -154,16 +154,16 @@ public final class ClusterSnapshot {
   public @Nullable Long lag(
       GroupStatus group, TopicPartition partition, Map<Position, Backlog> backlogs) {
     Partition led = counters.partitions().get(partition);
+    if (led == null) {
+      return null;
+    }
     CommittedOffset committed = group.committed(partition);
-    if (led == null || (committed == null && led.lag(0) > 0)) {
-      return null;
+    Long offset = committed == null ? null : committed.offset();
+    Backlog backlog = offset == null ? null : backlogs.get(new Position(partition, offset));
+    if (offset != null && offset > led.highWatermark() && offset <= led.logEndOffset()) {
+      backlog = Backlog.EMPTY; // The high watermark of a new leader can be behind a valid offset.
     }
-    Position position = new Position(partition, committed == null ? 0 : committed.offset());
-    Backlog backlog = backlogs.get(position);
-    if (backlog == null && position.committed() > led.logEndOffset()) {
-      return null;
-    }
-    return backlog != null && backlog.records() == 0 ? 0 : led.lag(position.committed());
+    return GroupLag.of(offset, led.logStartOffset(), led.highWatermark(), backlog);
   }
 
   /**

@@ -127,9 +127,9 @@ public record GroupDiagnosis(
     Map<TopicPartition, MemberStatus> readers = group.readers();
     List<Position> suspects =
         positions(group)
-            .filter(place ->
-                readers.containsKey(place.partition())
-                    && since.getOrDefault(place, Long.MAX_VALUE) <= longAgoMs)
+            .filter(position ->
+                readers.containsKey(position.partition())
+                    && since.getOrDefault(position, Long.MAX_VALUE) <= longAgoMs)
             .toList();
     // An old offset does not indicate a stall if the next record is recent.
     List<Map.Entry<Position, Backlog>> stuck =
@@ -142,11 +142,12 @@ public record GroupDiagnosis(
     if (stuck.isEmpty()) {
       return Optional.empty();
     }
-    Position place = stuck.getFirst().getKey();
-    NodeReport.Partition led = Objects.requireNonNull(led(place));
-    long sinceMs = Math.max(since.getOrDefault(place, 0L), stuck.getFirst().getValue().oldestMs());
-    String title = "is stalled in " + place.partition() + andMore(stuck.size());
-    if (place.committed() >= led.lastStableOffset()) {
+    Position position = stuck.getFirst().getKey();
+    NodeReport.Partition led = Objects.requireNonNull(led(position));
+    long sinceMs =
+        Math.max(since.getOrDefault(position, 0L), stuck.getFirst().getValue().oldestMs());
+    String title = "is stalled in " + position.partition() + andMore(stuck.size());
+    if (position.committed() >= led.lastStableOffset()) {
       return finding(
           Severity.WARNING,
           group,
@@ -161,9 +162,9 @@ public record GroupDiagnosis(
         title,
         "Member %s is alive, but has not committed beyond offset %d, with %s waiting."
             .formatted(
-                Objects.requireNonNull(readers.get(place.partition())).name(),
-                place.committed(),
-                Finding.count(led.lag(place.committed()), "record")),
+                Objects.requireNonNull(readers.get(position.partition())).name(),
+                position.committed(),
+                Finding.count(led.lag(position.committed()), "record")),
         "Check that member's log and the record at this offset. To skip the record, stop the"
             + " members and reset the offset.",
         sinceMs);
@@ -199,9 +200,9 @@ public record GroupDiagnosis(
     }
     List<Position> nearEnd =
         positions(group)
-            .filter(place -> {
-              NodeReport.Partition led = led(place);
-              return led != null && Backlog.mayBeOnlyMarkers(led.lag(place.committed()));
+            .filter(position -> {
+              NodeReport.Partition led = led(position);
+              return led != null && Backlog.mayBeOnlyMarkers(led.lag(position.committed()));
             })
             .toList();
     long lag = snapshot.lag(group, topics, backlogs.apply(nearEnd)).known();

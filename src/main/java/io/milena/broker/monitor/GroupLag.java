@@ -27,6 +27,28 @@ public record GroupLag(long known, int unknownPartitions) {
 
   public static final GroupLag ZERO = new GroupLag(0, 0);
 
+  /**
+   * Returns the lag in a partition whose leader has reported its offsets, or null if it is unknown.
+   *
+   * @param committed the committed offset, or null if the group has none
+   * @param start the log start offset
+   * @param end the high watermark
+   * @param backlog what the log holds at the group's position, or null if the log was not read or
+   *     the position is invalid
+   */
+  public static @Nullable Long of(
+      @Nullable Long committed, long start, long end, @Nullable Backlog backlog) {
+    if (backlog != null && backlog.records() == 0) {
+      return 0L;
+    }
+    if (committed == null) {
+      return end > start ? null : 0L;
+    }
+    return backlog == null && committed > end
+        ? null
+        : Math.max(0, end - Math.max(committed, start));
+  }
+
   /** Adds the lag of one partition, which is null if it is unknown. */
   public GroupLag plus(@Nullable Long lag) {
     return lag == null

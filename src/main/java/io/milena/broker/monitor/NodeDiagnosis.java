@@ -27,7 +27,8 @@ public final class NodeDiagnosis {
                 Severity.WARNING,
                 id,
                 "is unavailable",
-                "It is fenced: stopped, unreachable from the other nodes, or still starting.",
+                "It is fenced: stopped, still starting, unreachable from the other nodes, or no"
+                    + " longer applying metadata.",
                 "Restart it or check its log. If it has been removed permanently, reassign its"
                     + " partitions to other nodes.",
                 times.byNode().get(id)));

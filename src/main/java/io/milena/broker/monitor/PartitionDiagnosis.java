@@ -5,13 +5,13 @@ import io.milena.broker.monitor.Finding.Subject;
 import io.milena.broker.monitor.health.NodeState;
 import io.milena.broker.monitor.health.PartitionHealthIssue;
 import io.milena.broker.monitor.health.PartitionState;
+import io.milena.broker.monitor.health.ReplicaStallReason;
 import io.milena.broker.transaction.LongTransaction;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.monitor.health.ReplicaStallReason;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -55,18 +55,24 @@ public record PartitionDiagnosis(
       }
     }
     suspects.sort(Comparator.comparing(PartitionState::topic));
+    return PartitionHealthIssue.find(suspects, nodeStates(), minInSync, stallReasons);
+  }
+
+  /** Returns the state of each registered node, by node ID. */
+  public Map<Integer, NodeState> nodeStates() {
     Map<Integer, NodeState> nodes = new HashMap<>();
     image
         .nodes()
         .forEach((id, node) -> nodes.put(id, node.fenced() ? NodeState.FENCED : NodeState.LIVE));
-    return PartitionHealthIssue.find(suspects, nodes, minInSync, stallReasons);
+    return nodes;
   }
 
   private static boolean isHealthy(ReplicaSetImage set) {
     return set.leader() != ReplicaSetImage.NO_LEADER && set.isr().size() == set.replicas().size();
   }
 
-  private int minInSync(String topic) {
+  /** Returns the effective {@code min.insync.replicas} of a topic. */
+  public int minInSync(String topic) {
     String value =
         EffectiveConfigs.effectiveTopicValue(
             image, staticConfig, topic, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);

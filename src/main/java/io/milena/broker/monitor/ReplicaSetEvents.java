@@ -1,5 +1,6 @@
 package io.milena.broker.monitor;
 
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -80,6 +81,11 @@ public record ReplicaSetEvents(long isrShrinks, long isrExpands, long uncleanEle
    * reassignment. In that case the previous leader is still alive.
    */
   private static boolean isUnclean(ReplicaSetImage old, ReplicaSetImage set, MetadataImage image) {
+    if (ClusterFeatures.comparesLogs(image)) {
+      return set.leader() != ReplicaSetImage.NO_LEADER
+          && set.lossAcceptedEpoch() > old.leaderEpoch()
+          && set.lossAcceptedEpoch() == set.leaderEpoch();
+    }
     NodeImage previous = image.nodes().get(old.leader());
     boolean isPreviousLeaderLost =
         previous == null || previous.fenced() || set.offline().contains(old.leader());

@@ -4,9 +4,9 @@ import io.milena.cluster.ClusterInfo;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
-import java.nio.ByteBuffer;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -14,7 +14,15 @@ import java.util.concurrent.CompletionStage;
  * Handles CLUSTER_INFO, which gives a joining node the cluster's identity and the addresses of its
  * nodes.
  */
-public final class ClusterInfoApi extends SingleVersionApi {
+public final class ClusterInfoApi extends RpcHandler<Empty, ClusterInfo> {
+
+  public static final Rpc<Empty, ClusterInfo> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.CLUSTER_INFO,
+          "CLUSTER_INFO",
+          AccessLevel.JOINING_NODE,
+          Empty.class,
+          ClusterInfo.class);
 
   private final MetadataService metadata;
   private final String secret;
@@ -26,15 +34,13 @@ public final class ClusterInfoApi extends SingleVersionApi {
    *     does not disclose it
    */
   public ClusterInfoApi(MetadataService metadata, String secret) {
-    super(PrivateApiKeys.CLUSTER_INFO, "CLUSTER_INFO", (short) 0, AccessLevel.JOINING_NODE);
+    super(RPC);
     this.metadata = metadata;
     this.secret = secret;
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) {
-    return CompletableFuture.completedStage(
-        PrivateResponse.of(ClusterInfo.of(metadata.image()).withSecret(secret).encode()));
+  protected CompletionStage<ClusterInfo> respond(ConnectionContext context, Empty request) {
+    return CompletableFuture.completedStage(ClusterInfo.of(metadata.image()).withSecret(secret));
   }
 }

@@ -5,9 +5,9 @@ import io.milena.cluster.LoadInfo;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
-import java.nio.ByteBuffer;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -15,24 +15,27 @@ import java.util.concurrent.CompletionStage;
  * Handles CLUSTER_LOAD, which reports the load on each node and the leaders that were moved to
  * balance it.
  */
-public final class ClusterLoadApi extends SingleVersionApi {
+public final class ClusterLoadApi extends RpcHandler<Empty, LoadInfo> {
 
-  /** The only version. */
-  public static final short VERSION = 0;
+  public static final Rpc<Empty, LoadInfo> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.CLUSTER_LOAD,
+          "CLUSTER_LOAD",
+          AccessLevel.CLIENT,
+          Empty.class,
+          LoadInfo.class);
 
   private final MetadataService metadata;
   private final ClusterLoad load;
 
   public ClusterLoadApi(MetadataService metadata, ClusterLoad load) {
-    super(PrivateApiKeys.CLUSTER_LOAD, "CLUSTER_LOAD", VERSION, AccessLevel.CLIENT);
+    super(RPC);
     this.metadata = metadata;
     this.load = load;
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) {
-    return CompletableFuture.completedStage(
-        PrivateResponse.of(LoadInfo.of(metadata.image(), load.bySet()).encode()));
+  protected CompletionStage<LoadInfo> respond(ConnectionContext context, Empty request) {
+    return CompletableFuture.completedStage(LoadInfo.of(metadata.image(), load.bySet()));
   }
 }

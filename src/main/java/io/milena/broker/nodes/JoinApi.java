@@ -1,6 +1,5 @@
 package io.milena.broker.nodes;
 
-import io.milena.api.nodes.JoinResponse;
 import io.milena.broker.AuditLog;
 import io.milena.cluster.ClusterInfo;
 import io.milena.common.Clock;
@@ -8,15 +7,10 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.security.DelegationToken;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.security.JoinToken;
 import io.milena.security.TokenSecret;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Optional;
@@ -30,11 +24,17 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Handles JOIN, which admits a node that presents a {@link JoinToken} to a secured cluster and
- * gives it the credentials that all nodes share. A token can be used once. The request contains the
- * token's ID and secret as UTF strings. A node that was given the cluster's CA sends {@link
- * JoinToken#AUTHORITY_ID} and a secret that it derives from the CA's key instead.
+ * gives it the credentials that all nodes share. A token can be used once. A node that was given
+ * the cluster's CA sends {@link JoinToken#AUTHORITY_ID} and a secret that it derives from the CA's
+ * key instead.
  */
-public final class JoinApi extends SingleVersionApi {
+public final class JoinApi extends RpcHandler<JoinApi.Request, JoinResponse> {
+
+  public static final Rpc<Request, JoinResponse> RPC =
+      Rpc.fixed(JOIN, "JOIN", AccessLevel.UNAUTHENTICATED, Request.class, JoinResponse.class);
+
+  /** The ID and the secret of a token. */
+  public record Request(String id, String secret) {}
 
   private static final String INVALID_TOKEN_MESSAGE =
       "the token has already been used, has expired, or belongs to another cluster: create a new"
@@ -69,7 +69,7 @@ public final class JoinApi extends SingleVersionApi {
       Clock clock,
       Function<ClusterInfo, JoinResponse> joinHandler,
       Executor files) {
-    super(JOIN, "JOIN", (short) 0, AccessLevel.UNAUTHENTICATED);
+    super(RPC);
     this.metadata = metadata;
     this.tokens = tokens;
     this.authoritySecret = authoritySecret.getBytes(StandardCharsets.UTF_8);
@@ -80,23 +80,9 @@ public final class JoinApi extends SingleVersionApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    return admit(context, body).thenApply(joinHandler -> PrivateResponse.of(joinHandler.encode()));
-  }
-
-  private CompletionStage<JoinResponse> admit(ConnectionContext context, ByteBuffer body)
-      throws MalformedFrameException {
-    byte[] bytes = new byte[body.remaining()];
-    body.get(bytes);
-    String id;
-    String secret;
-    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-      id = in.readUTF();
-      secret = in.readUTF();
-    } catch (IOException wrong) {
-      throw new MalformedFrameException("the JOIN request contains no token");
-    }
+  protected CompletionStage<JoinResponse> respond(ConnectionContext context, Request request) {
+    String id = request.id();
+    String secret = request.secret();
     if (id.equals(JoinToken.AUTHORITY_ID)
         && MessageDigest.isEqual(authoritySecret, secret.getBytes(StandardCharsets.UTF_8))) {
       AuditLog.joined(context, "joined the cluster with the key of its CA");

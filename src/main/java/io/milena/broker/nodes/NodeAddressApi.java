@@ -2,12 +2,9 @@ package io.milena.broker.nodes;
 
 import io.milena.cluster.NodeAddressInfo;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
-import java.io.IOException;
-import java.nio.ByteBuffer;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
@@ -16,7 +13,15 @@ import java.util.function.UnaryOperator;
  * Handles {@link PrivateApiKeys#NODE_ADDRESS}, with which nodes exchange their identities and
  * addresses. It is also served during startup.
  */
-public final class NodeAddressApi extends SingleVersionApi {
+public final class NodeAddressApi extends RpcHandler<NodeAddressInfo, NodeAddressInfo> {
+
+  public static final Rpc<NodeAddressInfo, NodeAddressInfo> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.NODE_ADDRESS,
+          "NODE_ADDRESS",
+          AccessLevel.NODE,
+          NodeAddressInfo.class,
+          NodeAddressInfo.class);
 
   private final UnaryOperator<NodeAddressInfo> responder;
 
@@ -26,7 +31,7 @@ public final class NodeAddressApi extends SingleVersionApi {
    * @param responder records the caller's identity and returns this node's; must not block
    */
   public NodeAddressApi(UnaryOperator<NodeAddressInfo> responder) {
-    super(PrivateApiKeys.NODE_ADDRESS, "NODE_ADDRESS", NodeAddressInfo.VERSION, AccessLevel.NODE);
+    super(RPC);
     this.responder = responder;
   }
 
@@ -36,14 +41,8 @@ public final class NodeAddressApi extends SingleVersionApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    try {
-      return CompletableFuture.completedStage(
-          PrivateResponse.of(responder.apply(NodeAddressInfo.decode(body)).encode()));
-    } catch (IOException notThat) {
-      throw new MalformedFrameException(
-          "the request does not identify its sender: " + notThat.getMessage());
-    }
+  protected CompletionStage<NodeAddressInfo> respond(
+      ConnectionContext context, NodeAddressInfo request) {
+    return CompletableFuture.completedStage(responder.apply(request));
   }
 }

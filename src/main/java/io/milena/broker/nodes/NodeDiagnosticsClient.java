@@ -1,18 +1,18 @@
 package io.milena.broker.nodes;
 
 import io.milena.broker.monitor.health.QuarantinedLogs;
+import io.milena.broker.monitor.health.ReplicaStallReason;
 import io.milena.broker.transaction.LongTransaction;
 import io.milena.broker.transaction.ProducerReport;
 import io.milena.broker.transaction.api.ProducerReportApi;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
-import io.milena.monitor.health.ReplicaStallReason;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
-import io.milena.quota.QuotaUtilization;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
+import io.milena.security.quota.QuotaUtilization;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Node;
 import org.slf4j.Logger;
@@ -48,11 +49,6 @@ public final class NodeDiagnosticsClient {
       List<LongTransaction> transactions,
       Set<Integer> unresponsive) {}
 
-  /** Decodes a response. */
-  private interface Decoder<A> {
-    A decode(ByteBuffer body) throws IOException;
-  }
-
   private NodeDiagnosticsClient() {}
 
   /**
@@ -66,12 +62,7 @@ public final class NodeDiagnosticsClient {
         CompletableFuture.supplyAsync(
             () -> producers(client, nodes), task -> Thread.ofVirtual().start(task));
     Map<Integer, List<ReplicaStallReason>> reported =
-        query(
-            client,
-            nodes,
-            PrivateApiKeys.REPLICA_STALLS,
-            ReplicaStallsApi.VERSION,
-            ReplicaStallReason::decode);
+        query(client, nodes, ReplicaStallsApi.RPC, ReplicaStallsApi.Response::stalls);
     Set<Integer> unresponsive = new TreeSet<>(nodes.keySet());
     unresponsive.removeAll(reported.keySet());
     return new Diagnostics(
@@ -98,13 +89,7 @@ public final class NodeDiagnosticsClient {
   /** Returns the transactional producer reports of the nodes that respond. */
   public static Collection<ProducerReport> producers(
       PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
-    return query(
-            client,
-            nodes,
-            PrivateApiKeys.PRODUCER_REPORT,
-            ProducerReportApi.VERSION,
-            ProducerReport::decode)
-        .values();
+    return query(client, nodes, ProducerReportApi.RPC, report -> report).values();
   }
 
   /** Returns the unresolved client addresses of nodes, by node ID. */
@@ -120,34 +105,23 @@ public final class NodeDiagnosticsClient {
    */
   public static Map<Integer, List<QuotaUtilization>> quotas(
       PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
-    return query(
-        client,
-        nodes,
-        PrivateApiKeys.QUOTA_UTILIZATION,
-        QuotaUtilizationApi.VERSION,
-        QuotaUtilization::decode);
+    return query(client, nodes, QuotaUtilizationApi.RPC, QuotaUtilizationApi.Response::quotas);
   }
 
   /** Returns the quarantined logs of each node that responds, by node ID. */
   public static Map<Integer, QuarantinedLogs> quarantinedLogs(
       PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
-    return query(
-        client,
-        nodes,
-        PrivateApiKeys.QUARANTINED_LOGS,
-        QuarantinedLogsApi.VERSION,
-        QuarantinedLogs::decode);
+    return query(client, nodes, QuarantinedLogsApi.RPC, logs -> logs);
   }
 
   /**
    * Sends a request to all nodes in parallel, and returns the responses that arrive, by node ID.
    */
-  private static <A> Map<Integer, A> query(
+  private static <R, A> Map<Integer, A> query(
       PrivateClient client,
       Map<Integer, InetSocketAddress> nodes,
-      short api,
-      short version,
-      Decoder<A> decoder) {
+      Rpc<Empty, R> rpc,
+      Function<R, A> content) {
     Map<Integer, A> reports = new ConcurrentSkipListMap<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       nodes.forEach((id, node) ->
@@ -155,10 +129,7 @@ public final class NodeDiagnosticsClient {
             try {
               InetSocketAddress address =
                   new InetSocketAddress(node.getHostString(), node.getPort());
-              reports.put(
-                  id,
-                  decoder.decode(
-                      client.call(address, api, version, ByteBuffer.allocate(0), TIMEOUT_MS)));
+              reports.put(id, content.apply(rpc.call(client, address, Empty.BODY, TIMEOUT_MS)));
             } catch (IOException failure) {
               LOG.debug("Failed to get diagnostics from node {}: {}", id, failure.toString());
             }

@@ -3,9 +3,9 @@ package io.milena.broker.nodes;
 import io.milena.broker.monitor.health.QuarantinedLogs;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
-import java.nio.ByteBuffer;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,10 +14,15 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /** QUARANTINED_LOGS: lists the logs that this node has set aside for the operator. */
-public final class QuarantinedLogsApi extends SingleVersionApi {
+public final class QuarantinedLogsApi extends RpcHandler<Empty, QuarantinedLogs> {
 
-  /** The only version. */
-  public static final short VERSION = 0;
+  public static final Rpc<Empty, QuarantinedLogs> RPC =
+      Rpc.compact(
+          PrivateApiKeys.QUARANTINED_LOGS,
+          "QUARANTINED_LOGS",
+          AccessLevel.CLIENT,
+          Empty.class,
+          QuarantinedLogs.class);
 
   private final Supplier<List<Path>> quarantined;
   private final Executor io;
@@ -29,18 +34,18 @@ public final class QuarantinedLogsApi extends SingleVersionApi {
    * @param io runs the listing
    */
   public QuarantinedLogsApi(Supplier<List<Path>> quarantined, Executor io) {
-    super(PrivateApiKeys.QUARANTINED_LOGS, "QUARANTINED_LOGS", VERSION, AccessLevel.CLIENT);
+    super(RPC);
     this.quarantined = quarantined;
     this.io = io;
   }
 
   /** Concurrent requests share one listing, so that they occupy at most one I/O thread. */
   @Override
-  public synchronized CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) {
+  protected synchronized CompletionStage<QuarantinedLogs> respond(
+      ConnectionContext context, Empty request) {
     if (listing.isDone()) {
       listing = CompletableFuture.supplyAsync(() -> QuarantinedLogs.of(quarantined.get()), io);
     }
-    return listing.thenApply(logs -> PrivateResponse.of(logs.encode()));
+    return listing;
   }
 }

@@ -3,11 +3,12 @@ package io.milena.broker.nodes;
 import io.milena.common.Clock;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
-import io.milena.quota.QuotaUtilization;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.security.quota.QuotaManager;
-import java.nio.ByteBuffer;
+import io.milena.security.quota.QuotaUtilization;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -16,26 +17,30 @@ import java.util.concurrent.TimeUnit;
  * Handles {@link PrivateApiKeys#QUOTA_UTILIZATION}, which lists the clients with the highest quota
  * utilization on this node.
  */
-public final class QuotaUtilizationApi extends SingleVersionApi {
+public final class QuotaUtilizationApi extends RpcHandler<Empty, QuotaUtilizationApi.Response> {
 
-  /** The only version. */
-  public static final short VERSION = 0;
+  public static final Rpc<Empty, Response> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.QUOTA_UTILIZATION,
+          "QUOTA_UTILIZATION",
+          AccessLevel.CLIENT,
+          Empty.class,
+          Response.class);
+
+  public record Response(List<QuotaUtilization> quotas) {}
 
   private final QuotaManager quotas;
   private final Clock clock;
 
   public QuotaUtilizationApi(QuotaManager quotas, Clock clock) {
-    super(PrivateApiKeys.QUOTA_UTILIZATION, "QUOTA_UTILIZATION", VERSION, AccessLevel.CLIENT);
+    super(RPC);
     this.quotas = quotas;
     this.clock = clock;
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) {
+  protected CompletionStage<Response> respond(ConnectionContext context, Empty request) {
     return CompletableFuture.completedStage(
-        PrivateResponse.of(
-            QuotaUtilization.encode(
-                quotas.mostUsed(TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos())))));
+        new Response(quotas.mostUsed(TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos()))));
   }
 }

@@ -1,15 +1,15 @@
 package io.milena.broker.nodes;
 
-import io.milena.monitor.health.ReplicaStallReason;
+import io.milena.broker.monitor.health.ReplicaStallReason;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,10 +22,15 @@ import java.util.concurrent.CompletionStage;
  * stalled. Published replica views show which high watermarks are stalled, and only those leaders
  * are queried for the followers that they are waiting for.
  */
-public final class ReplicaStallsApi extends SingleVersionApi {
+public final class ReplicaStallsApi extends RpcHandler<Empty, ReplicaStallsApi.Response> {
 
-  /** The only version. */
-  public static final short VERSION = 0;
+  public static final Rpc<Empty, Response> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.REPLICA_STALLS,
+          "REPLICA_STALLS",
+          AccessLevel.CLIENT,
+          Empty.class,
+          Response.class);
 
   /**
    * A high watermark below the log end offset counts as stalled if it does not advance within this
@@ -33,25 +38,26 @@ public final class ReplicaStallsApi extends SingleVersionApi {
    */
   private static final long STALL_THRESHOLD_MS = 500;
 
+  public record Response(List<ReplicaStallReason> stalls) {}
+
   private final int nodeId;
   private final ReplicaDirectory replicas;
 
   public ReplicaStallsApi(int nodeId, ReplicaDirectory replicas) {
-    super(PrivateApiKeys.REPLICA_STALLS, "REPLICA_STALLS", VERSION, AccessLevel.CLIENT);
+    super(RPC);
     this.nodeId = nodeId;
     this.replicas = replicas;
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) {
+  protected CompletionStage<Response> respond(ConnectionContext context, Empty request) {
     Map<Replica, Long> behind = new LinkedHashMap<>();
     for (Replica replica : replicas.all()) {
       if (isBehind(replica.view())) {
         behind.put(replica, replica.view().highWatermark());
       }
     }
-    CompletableFuture<PrivateResponse> response = new CompletableFuture<>();
+    CompletableFuture<Response> response = new CompletableFuture<>();
     if (behind.isEmpty()) {
       response.complete(buildResponse(Map.of()));
     } else {
@@ -64,8 +70,7 @@ public final class ReplicaStallsApi extends SingleVersionApi {
     return view.role() == ReplicaRole.LEADER && view.highWatermark() < view.log().logEndOffset();
   }
 
-  private void queryLeaders(
-      Map<Replica, Long> behind, CompletableFuture<PrivateResponse> response) {
+  private void queryLeaders(Map<Replica, Long> behind, CompletableFuture<Response> response) {
     Map<Replica, CompletableFuture<List<Integer>>> requests = new LinkedHashMap<>();
     behind.forEach((replica, highWatermark) -> {
       if (isBehind(replica.view()) && replica.view().highWatermark() == highWatermark) {
@@ -83,7 +88,7 @@ public final class ReplicaStallsApi extends SingleVersionApi {
             });
   }
 
-  private PrivateResponse buildResponse(Map<Replica, CompletableFuture<List<Integer>>> waiting) {
+  private Response buildResponse(Map<Replica, CompletableFuture<List<Integer>>> waiting) {
     List<ReplicaStallReason> found = new ArrayList<>();
     for (Replica replica : replicas.all()) {
       CompletableFuture<List<Integer>> pending = waiting.get(replica);
@@ -98,6 +103,6 @@ public final class ReplicaStallsApi extends SingleVersionApi {
                 waitsFor));
       }
     }
-    return PrivateResponse.of(ReplicaStallReason.encode(found));
+    return new Response(found);
   }
 }

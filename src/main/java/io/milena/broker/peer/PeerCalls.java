@@ -7,6 +7,7 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.network.handler.Caller;
 import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Rpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
@@ -104,6 +105,17 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
         nodeId,
         timeout,
         (connection, deadlineNanos) -> connection.call(key, version, body, deadlineNanos));
+  }
+
+  /** Calls a typed inter-node API as this node. A rejection fails the stage with its exception. */
+  public <Q, R> CompletionStage<R> call(int nodeId, Rpc<Q, R> rpc, Q request, Duration timeout) {
+    return call(
+        nodeId,
+        timeout,
+        (connection, deadlineNanos) ->
+            rpc.decodeResponse(
+                connection.call(
+                    rpc.key(), rpc.version(), rpc.encodeRequest(request), deadlineNanos)));
   }
 
   /** One request and its response on a connection. */

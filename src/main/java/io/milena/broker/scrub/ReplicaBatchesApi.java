@@ -1,39 +1,43 @@
 package io.milena.broker.scrub;
 
-import io.milena.api.peer.JsonFrames;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.NodeImage;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.scrub.PeerReader;
 import io.milena.storage.scrub.VerifiedBatches;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.jspecify.annotations.Nullable;
+import org.apache.kafka.common.errors.ReplicaNotAvailableException;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * REPLICA_BATCHES: verifies batches of a local replica, whether it is the leader or not, for
- * another node that is repairing its own. A node of release 0.1.0 closes the connection instead,
- * and is then not used as a source.
+ * another node that is repairing its own.
  */
-public final class ReplicaBatchesApi extends SingleVersionApi {
+public final class ReplicaBatchesApi
+    extends RpcHandler<ReplicaBatchesApi.Request, ReplicaBatchesApi.Response> {
 
-  private static final short VERSION = 0;
+  public static final Rpc<Request, Response> RPC =
+      Rpc.json(
+              PrivateApiKeys.REPLICA_BATCHES,
+              "REPLICA_BATCHES",
+              AccessLevel.NODE,
+              Request.class,
+              Response.class)
+          .withErrorFields("errorCode", "error", Errors.REPLICA_NOT_AVAILABLE);
+
   private static final int TIMEOUT_MS = 10_000;
 
-  private record Request(
+  record Request(
       long topicIdHigh,
       long topicIdLow,
       String topic,
@@ -41,8 +45,7 @@ public final class ReplicaBatchesApi extends SingleVersionApi {
       long offset,
       boolean withBytes) {}
 
-  /** Has either the batches, or the reason why the replica is unavailable. */
-  private record Response(@Nullable VerifiedBatches batches, @Nullable String error) {}
+  record Response(VerifiedBatches batches) {}
 
   private final LocalReplicas replicas;
   private final Executor io;
@@ -53,7 +56,7 @@ public final class ReplicaBatchesApi extends SingleVersionApi {
    * @param io runs the reads
    */
   public ReplicaBatchesApi(LocalReplicas replicas, Executor io) {
-    super(PrivateApiKeys.REPLICA_BATCHES, "REPLICA_BATCHES", VERSION, AccessLevel.NODE);
+    super(RPC);
     this.replicas = replicas;
     this.io = io;
   }
@@ -61,10 +64,6 @@ public final class ReplicaBatchesApi extends SingleVersionApi {
   /** Returns a client of this API, which opens a connection for each request. */
   public static PeerReader client(PrivateClient client, Supplier<MetadataImage> images) {
     return (nodeId, topicId, partition, offset, withBytes) -> {
-      NodeImage node = images.get().nodes().get(nodeId);
-      if (node == null || node.fenced()) {
-        throw new IOException("node " + nodeId + " is not running");
-      }
       Request request =
           new Request(
               topicId.getMostSignificantBits(),
@@ -73,49 +72,28 @@ public final class ReplicaBatchesApi extends SingleVersionApi {
               partition.partition(),
               offset,
               withBytes);
-      return call(client, node.endpointForNodes(), request);
+      return RPC.call(client, images.get(), nodeId, request, TIMEOUT_MS).batches();
     };
   }
 
-  private static VerifiedBatches call(
-      PrivateClient client, NodeImage.Endpoint endpoint, Request request) throws IOException {
-    ByteBuffer body =
-        client.call(
-            new InetSocketAddress(endpoint.host(), endpoint.port()),
-            PrivateApiKeys.REPLICA_BATCHES,
-            VERSION,
-            ByteBuffer.wrap(JsonFrames.encode(request)),
-            TIMEOUT_MS);
-    Response response = JsonFrames.response(body, Response.class);
-    VerifiedBatches batches = response.batches();
-    if (batches == null) {
-      throw new IOException(response.error());
-    }
-    return batches;
-  }
-
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    Request request = JsonFrames.request(body, Request.class);
-    return CompletableFuture.supplyAsync(
-        () -> PrivateResponse.of(JsonFrames.encode(respond(request))), io);
+  protected CompletionStage<Response> respond(ConnectionContext context, Request request) {
+    return CompletableFuture.supplyAsync(() -> read(request), io);
   }
 
-  private Response respond(Request request) {
+  private Response read(Request request) {
     try {
       return new Response(
           replicas.readForPeer(
               new Uuid(request.topicIdHigh(), request.topicIdLow()),
               new TopicPartition(request.topic(), request.partition()),
               request.offset(),
-              request.withBytes()),
-          null);
+              request.withBytes()));
     } catch (IOException failure) {
-      return new Response(null, failure.toString());
+      throw new ReplicaNotAvailableException(failure.toString(), failure);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      return new Response(null, "the node is stopping");
+      throw new ReplicaNotAvailableException("the node is stopping", interrupted);
     }
   }
 }

@@ -4,6 +4,8 @@ import io.milena.broker.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
@@ -13,6 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -26,6 +30,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Handles ElectLeaders, for preferred and unclean leader elections (KIP-183, KIP-460). */
 public final class ElectLeadersHandler implements ApiHandler {
+
+  private static final Executor POLL = CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
 
   private final MetadataService metadata;
 
@@ -59,9 +65,12 @@ public final class ElectLeadersHandler implements ApiHandler {
       return CompletableFuture.completedStage(
           new ElectLeadersResponseData().setErrorCode(Errors.INVALID_REQUEST.code()));
     }
+    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.timeoutMs());
     CompletionStage<ElectLeadersResponseData> decided =
         metadata
             .submit(new MetadataCommand.ElectLeaders(type == ElectionType.UNCLEAN, named(request)))
+            .thenCompose(
+                reply -> awaitLeaders(reply.results(), deadlineNanos).thenApply(_ -> reply))
             .handle((reply, failure) ->
                 failure == null
                     ? response(reply.results())
@@ -71,6 +80,30 @@ public final class ElectLeadersHandler implements ApiHandler {
         Math.max(0, request.timeoutMs()),
         decided,
         () -> new ElectLeadersResponseData().setErrorCode(Errors.REQUEST_TIMED_OUT.code()));
+  }
+
+  /** An unclean election among several live replicas ends only when their logs are compared. */
+  private CompletionStage<Void> awaitLeaders(
+      List<ItemResult<TopicPartition>> results, long deadlineNanos) {
+    MetadataImage image = metadata.image();
+    if (results.stream()
+        .noneMatch(result -> result.error() == Errors.NONE && isPending(image, result.key()))) {
+      return CompletableFuture.completedStage(null);
+    }
+    if (System.nanoTime() - deadlineNanos >= 0) {
+      return CompletableFuture.failedStage(Errors.REQUEST_TIMED_OUT.exception());
+    }
+    return CompletableFuture.runAsync(() -> {}, POLL)
+        .thenCompose(_ -> awaitLeaders(results, deadlineNanos));
+  }
+
+  private static boolean isPending(MetadataImage image, TopicPartition partition) {
+    TopicImage topic = image.topic(partition.topic());
+    return topic != null
+        && partition.partition() < topic.partitions().size()
+        && image
+            .replicaSetOf(topic.partitions().get(partition.partition()))
+            .awaitsUncleanElection();
   }
 
   /** Returns the requested partitions, or empty if the request is for all partitions. */

@@ -1,13 +1,5 @@
 package io.milena.broker.transaction;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -85,92 +77,5 @@ public record ProducerReport(long nowMs, List<Producer> producers, List<HeldBack
   public ProducerReport {
     producers = List.copyOf(producers);
     heldBack = List.copyOf(heldBack);
-  }
-
-  /**
-   * Serializes this report as a PRODUCER_REPORT response, version 0. The fields are:
-   *
-   * <ol>
-   *   <li>the time (int64);
-   *   <li>the number of producers (int32) and, for each, the transactional ID (UTF), producer ID
-   *       (int64), state (int8), start time (int64), timeout (int32), whether the client is known
-   *       (boolean) and, if so, its ID and host (UTF);
-   *   <li>the number of partitions (int32) and, for each, the topic (UTF), partition (int32),
-   *       producer ID (int64), epoch (int16) and last timestamp (int64).
-   * </ol>
-   */
-  public byte[] encode() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeLong(nowMs);
-      out.writeInt(producers.size());
-      for (Producer producer : producers) {
-        write(producer, out);
-      }
-      out.writeInt(heldBack.size());
-      for (HeldBack each : heldBack) {
-        out.writeUTF(each.partition().topic());
-        out.writeInt(each.partition().partition());
-        out.writeLong(each.producerId());
-        out.writeShort(each.epoch());
-        out.writeLong(each.lastTimestampMs());
-      }
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
-    }
-    return bytes.toByteArray();
-  }
-
-  private static void write(Producer producer, DataOutputStream out) throws IOException {
-    out.writeUTF(producer.transactionalId());
-    out.writeLong(producer.producerId());
-    out.writeByte(producer.state().id());
-    out.writeLong(producer.sinceMs());
-    out.writeInt(producer.timeoutMs());
-    Client client = producer.client();
-    out.writeBoolean(client != null);
-    if (client != null) {
-      out.writeUTF(client.id());
-      out.writeUTF(client.host());
-    }
-  }
-
-  /**
-   * Deserializes the output of {@link #encode}.
-   *
-   * @throws IOException if the bytes are malformed
-   */
-  public static ProducerReport decode(ByteBuffer body) throws IOException {
-    byte[] bytes = new byte[body.remaining()];
-    body.get(bytes);
-    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-      long nowMs = in.readLong();
-      List<Producer> producers = new ArrayList<>();
-      for (int left = in.readInt(); left > 0; left--) {
-        producers.add(readProducer(in));
-      }
-      List<HeldBack> heldBack = new ArrayList<>();
-      for (int left = in.readInt(); left > 0; left--) {
-        heldBack.add(
-            new HeldBack(
-                new TopicPartition(in.readUTF(), in.readInt()),
-                in.readLong(),
-                in.readShort(),
-                in.readLong()));
-      }
-      return new ProducerReport(nowMs, producers, heldBack);
-    } catch (IllegalArgumentException unknownState) {
-      throw new IOException(unknownState);
-    }
-  }
-
-  private static Producer readProducer(DataInputStream in) throws IOException {
-    return new Producer(
-        in.readUTF(),
-        in.readLong(),
-        TransactionState.ofId(in.readByte()),
-        in.readLong(),
-        in.readInt(),
-        in.readBoolean() ? new Client(in.readUTF(), in.readUTF()) : null);
   }
 }

@@ -4,29 +4,36 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.broker.monitor.health.NodeState;
 import io.milena.broker.monitor.health.PartitionHealthIssue;
-import io.milena.broker.monitor.health.PartitionState;
 import io.milena.broker.nodes.NodeDiagnosticsClient;
+import io.milena.broker.operations.ClusterDiagnosis;
+import io.milena.broker.operations.ClusterDiagnosis.Roles;
 import io.milena.broker.transaction.LongTransaction;
 import io.milena.broker.transaction.ProducerReport;
+import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
+import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
 import io.milena.cluster.LoadInfo;
 import io.milena.metadata.image.NodeMode;
-import io.milena.monitor.health.ReplicaStallReason;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.function.Predicate;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.clients.admin.QuorumInfo.ReplicaState;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -66,28 +73,20 @@ public final class ClusterCommand implements Callable<Integer> {
       NodeDiagnosticsClient.Diagnostics diagnostics =
           NodeDiagnosticsClient.query(
               connection.privateClient(), NodeDiagnosticsClient.addresses(view.running()));
-      List<ReplicaStallReason> stallReasons = diagnostics.stallReasons();
-      List<PartitionHealthIssue> issues =
-          PartitionHealthIssue.find(
-              view.partitions(),
-              view.nodeStates(),
-              view.minInSync(admin, stallReasons),
-              stallReasons);
-      Map<Integer, List<String>> dead =
-          issues.isEmpty()
-              ? Map.of()
-              : DeadDirectories.of(admin, view.running().stream().map(Node::id).toList());
+      ClusterDiagnosis diagnosis =
+          ClusterDiagnosis.of(
+              view.partitions(), view.nodeStates(), diagnostics, new AdminAccess(admin));
       Optional<LoadInfo> load = ClusterLoads.fetch(connection.privateClient(), view.running());
       QuarantineReport quarantine = QuarantineReport.request(connection, view.running());
       Map<Integer, NodeMode> modes =
           new TreeMap<>(BalanceClient.modes(connection.privateClient(), view.running()));
       if (output.isJson()) {
-        ObjectNode report = json(view, issues, diagnostics.transactions(), dead, load);
+        ObjectNode report = json(view, diagnosis, load);
         ObjectNode byNode = report.putObject("modes");
         modes.forEach((node, mode) -> byNode.put(node.toString(), mode.toString()));
         output.json(quarantine.addTo(report));
       } else {
-        print(view, issues, diagnostics.transactions(), dead, load);
+        print(view, diagnosis, load);
         modes.forEach((node, mode) ->
             output.line(
                 "%s: node %d (see 'bin/milena cluster rebalance --status')".formatted(mode, node)));
@@ -97,12 +96,7 @@ public final class ClusterCommand implements Callable<Integer> {
     }
   }
 
-  private void print(
-      ClusterView view,
-      List<PartitionHealthIssue> issues,
-      List<LongTransaction> transactions,
-      Map<Integer, List<String>> dead,
-      Optional<LoadInfo> load) {
+  private void print(ClusterView view, ClusterDiagnosis diagnosis, Optional<LoadInfo> load) {
     output.line("cluster   " + view.clusterId());
     output.line("metadata  " + metadata(view));
     output.line(
@@ -126,7 +120,7 @@ public final class ClusterCommand implements Callable<Integer> {
             "REPLICAS",
             "IN SYNC");
     for (Node node : view.nodes()) {
-      NodeCounts counts = NodeCounts.of(view, node.id());
+      Roles counts = Roles.of(node.id(), view.partitions());
       nodes.row(
           node.id(),
           node.host() + ":" + node.port(),
@@ -147,26 +141,25 @@ public final class ClusterCommand implements Callable<Integer> {
     }
     nodes.lines().forEach(output::line);
     view.leaderless().ifPresent(leaderless -> leaderless.lines().forEach(output::line));
-    for (PartitionHealthIssue issue : issues) {
+    for (PartitionHealthIssue issue : diagnosis.issues()) {
       output.line(
           "%s: %s %s: %s".formatted(issue.kind(), issue.topic(), issue.ranges(), issue.reason()));
     }
-    transactions.stream()
-        .limit(LongTransaction.SHOWN_MAX)
+    diagnosis
+        .shownTransactions()
         .forEach(each -> output.line("long transaction: " + each.reason()));
-    if (transactions.size() > LongTransaction.SHOWN_MAX) {
+    if (diagnosis.transactions().size() > LongTransaction.SHOWN_MAX) {
       output.line(
           "%d more long-running transactions: 'bin/milena transactions list' shows all"
-              .formatted(transactions.size() - LongTransaction.SHOWN_MAX));
+              .formatted(diagnosis.transactions().size() - LongTransaction.SHOWN_MAX));
     }
     load.map(LoadInfo::placed)
         .ifPresent(placed -> placed.forEach(set -> output.line(ClusterLoads.reason(set))));
-    dead.forEach((node, paths) ->
-        paths.forEach(path ->
-            output.line(
-                ("log directory %s of node %d cannot be used: its replicas are offline there until"
-                        + " the disk is repaired and the node restarted")
-                    .formatted(path, node))));
+    for (ClusterDiagnosis.Directory offline : diagnosis.offlineDirectories()) {
+      output.line(
+          "log directory %s of node %d cannot be used: its replicas are offline there until the disk is repaired and the node restarted"
+              .formatted(offline.path(), offline.node()));
+    }
   }
 
   private static String metadata(ClusterView view) {
@@ -223,28 +216,8 @@ public final class ClusterCommand implements Callable<Integer> {
         .findFirst();
   }
 
-  /** The number of partitions for which a node has each role. */
-  private record NodeCounts(long leads, long preferred, long replicas, long inSync) {
-
-    static NodeCounts of(ClusterView view, int node) {
-      return new NodeCounts(
-          count(view, partition -> partition.leader() == node),
-          count(view, partition -> partition.replicas().indexOf(node) == 0),
-          count(view, partition -> partition.replicas().contains(node)),
-          count(view, partition -> partition.inSync().contains(node)));
-    }
-
-    private static long count(ClusterView view, Predicate<PartitionState> filter) {
-      return view.partitions().stream().filter(filter).count();
-    }
-  }
-
   private static ObjectNode json(
-      ClusterView view,
-      List<PartitionHealthIssue> issues,
-      List<LongTransaction> transactions,
-      Map<Integer, List<String>> dead,
-      Optional<LoadInfo> load) {
+      ClusterView view, ClusterDiagnosis diagnosis, Optional<LoadInfo> load) {
     ObjectNode report =
         Output.object().put("clusterId", view.clusterId()).put("controller", view.controller());
     view.quorum()
@@ -263,7 +236,7 @@ public final class ClusterCommand implements Callable<Integer> {
             report.putObject("metadata").put("leader", -1).put("reason", leaderless.reason()));
     ArrayNode nodes = report.putArray("nodes");
     for (Node node : view.nodes()) {
-      NodeCounts counts = NodeCounts.of(view, node.id());
+      Roles counts = Roles.of(node.id(), view.partitions());
       nodes
           .addObject()
           .put("id", node.id())
@@ -284,7 +257,7 @@ public final class ClusterCommand implements Callable<Integer> {
         .put("partitionsWithoutLeader", view.withoutLeader())
         .put("partitionsUnderReplicated", view.underReplicated());
     ArrayNode found = report.putArray("issues");
-    for (PartitionHealthIssue issue : issues) {
+    for (PartitionHealthIssue issue : diagnosis.issues()) {
       ObjectNode node =
           found.addObject().put("kind", issue.kind().toString()).put("topic", issue.topic());
       issue.partitions().forEach(node.putArray("partitions")::add);
@@ -293,9 +266,9 @@ public final class ClusterCommand implements Callable<Integer> {
       issue.state().missing().forEach(node.putArray("missing")::add);
       node.put("minInSync", issue.minInSync()).put("reason", issue.reason());
     }
-    report.put("longTransactionsCount", transactions.size());
+    report.put("longTransactionsCount", diagnosis.transactions().size());
     ArrayNode open = report.putArray("longTransactions");
-    transactions.stream().limit(LongTransaction.SHOWN_MAX).forEach(each -> open.add(json(each)));
+    diagnosis.shownTransactions().forEach(each -> open.add(json(each)));
     ArrayNode placed = report.putArray("placedByLoad");
     load.map(LoadInfo::placed)
         .ifPresent(sets ->
@@ -309,8 +282,9 @@ public final class ClusterCommand implements Callable<Integer> {
                     .put("leader", set.leader())
                     .put("loadMicros", set.load())));
     ArrayNode directories = report.putArray("deadLogDirectories");
-    dead.forEach((node, paths) ->
-        paths.forEach(path -> directories.addObject().put("node", node).put("path", path)));
+    diagnosis
+        .offlineDirectories()
+        .forEach(each -> directories.addObject().put("node", each.node()).put("path", each.path()));
     return report;
   }
 
@@ -344,5 +318,44 @@ public final class ClusterCommand implements Callable<Integer> {
 
   private static @Nullable Long orNull(OptionalLong value) {
     return value.isPresent() ? value.getAsLong() : null;
+  }
+
+  private record AdminAccess(Admin admin) implements ClusterDiagnosis.Access {
+    @Override
+    public Map<String, Integer> minInSync(Set<String> topics) {
+      Map<String, Integer> minimums = new HashMap<>();
+      admin
+          .describeConfigs(
+              topics.stream()
+                  .map(topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic))
+                  .toList())
+          .values()
+          .forEach((topic, response) -> {
+            try {
+              Config config = Failures.await(response, "read the configuration of " + topic.name());
+              minimums.put(
+                  topic.name(),
+                  Integer.parseInt(config.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG).value()));
+            } catch (CliException e) {
+              if (!Failures.isNotFound(e)) {
+                throw e;
+              }
+            }
+          });
+      return minimums;
+    }
+
+    @Override
+    public CompletionStage<List<String>> offlineDirectories(int node) {
+      return admin
+          .describeLogDirs(List.of(node))
+          .allDescriptions()
+          .toCompletionStage()
+          .thenApply(byNode ->
+              byNode.getOrDefault(node, Map.of()).entrySet().stream()
+                  .filter(directory -> directory.getValue().error() != null)
+                  .map(Map.Entry::getKey)
+                  .toList());
+    }
   }
 }

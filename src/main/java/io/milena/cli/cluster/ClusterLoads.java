@@ -2,11 +2,10 @@ package io.milena.cli.cluster;
 
 import io.milena.broker.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Empty;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -30,13 +29,8 @@ final class ClusterLoads {
     for (Node node : nodes) {
       try {
         return Optional.of(
-            LoadInfo.decode(
-                client.call(
-                    new InetSocketAddress(node.host(), node.port()),
-                    PrivateApiKeys.CLUSTER_LOAD,
-                    ClusterLoadApi.VERSION,
-                    ByteBuffer.allocate(0),
-                    TIMEOUT_MS)));
+            ClusterLoadApi.RPC.call(
+                client, new InetSocketAddress(node.host(), node.port()), Empty.BODY, TIMEOUT_MS));
       } catch (IOException other) {
         // The load column is optional, so try the next node.
       }

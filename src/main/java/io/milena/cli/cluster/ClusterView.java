@@ -2,10 +2,10 @@ package io.milena.cli.cluster;
 
 import io.milena.broker.monitor.health.NodeState;
 import io.milena.broker.monitor.health.PartitionState;
+import io.milena.broker.operations.ClusterDiagnosis;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
-import io.milena.monitor.health.ReplicaStallReason;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -16,9 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeClusterResult;
 import org.apache.kafka.clients.admin.DescribeMetadataQuorumOptions;
@@ -29,8 +27,6 @@ import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -180,12 +176,12 @@ public record ClusterView(
 
   /** Returns the number of partitions without a leader. */
   public long withoutLeader() {
-    return partitions.stream().filter(partition -> !partition.hasLeader()).count();
+    return ClusterDiagnosis.withoutLeader(partitions);
   }
 
   /** Returns how many partitions have fewer in-sync replicas than their replication factor. */
   public long underReplicated() {
-    return partitions.stream().filter(PartitionState::isUnderReplicated).count();
+    return ClusterDiagnosis.underReplicated(partitions);
   }
 
   /** Returns the nodes that are neither fenced nor known to be unresponsive. */
@@ -214,35 +210,5 @@ public record ClusterView(
         .collect(
             Collectors.toMap(
                 Node::id, node -> node.isFenced() ? NodeState.FENCED : NodeState.LIVE));
-  }
-
-  /** Returns {@code min.insync.replicas} for each topic that has a missing or stalled replica. */
-  Map<String, Integer> minInSync(Admin admin, List<ReplicaStallReason> stallReasons) {
-    List<ConfigResource> requested =
-        Stream.concat(
-                partitions.stream()
-                    .filter(partition -> !partition.missing().isEmpty())
-                    .map(PartitionState::topic),
-                stallReasons.stream().map(ReplicaStallReason::topic))
-            .distinct()
-            .map(topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic))
-            .toList();
-    Map<String, Integer> minimums = new HashMap<>();
-    admin
-        .describeConfigs(requested)
-        .values()
-        .forEach((topic, response) -> {
-          try {
-            Config config = Failures.await(response, "read the configuration of " + topic.name());
-            minimums.put(
-                topic.name(),
-                Integer.parseInt(config.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG).value()));
-          } catch (CliException e) {
-            if (!Failures.isNotFound(e)) {
-              throw e;
-            }
-          }
-        });
-    return minimums;
   }
 }

@@ -1,7 +1,7 @@
 package io.milena.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.milena.api.scrub.ScrubApi;
+import io.milena.broker.scrub.ScrubApi;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
@@ -108,7 +108,9 @@ public final class ScrubCommand implements Callable<Integer> {
     for (Node node : nodes) {
       try {
         InetSocketAddress address = new InetSocketAddress(node.host(), node.port());
-        statuses.put(node, ScrubApi.call(client, address, starts, timeoutMs));
+        statuses.put(
+            node,
+            ScrubApi.RPC.call(client, address, new ScrubApi.Request(starts), timeoutMs).status());
       } catch (IOException failure) {
         output.warning("no response from node " + node.id() + ": " + failure.getMessage());
       }

@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
           + " share.retry.backoff.ms=5s",
       "  bin/milena groups config mailer --delete-config share.filter"
     })
-final class ConfigCommand implements Callable<Integer> {
+public final class ConfigCommand implements Callable<Integer> {
 
   @Parameters(paramLabel = "GROUP", description = "The group ID.")
   private String group = "";
@@ -88,7 +88,7 @@ final class ConfigCommand implements Callable<Integer> {
     return new ConfigResource(ConfigResource.Type.GROUP, group);
   }
 
-  static Config read(Admin admin, String group) {
+  public static Config read(Admin admin, String group) {
     return Failures.await(
         admin.describeConfigs(List.of(resource(group))).values().get(resource(group)),
         "read the configuration of group '" + group + "'");

@@ -3,15 +3,15 @@ package io.milena.cli.groups;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.broker.monitor.GroupLag;
+import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.broker.monitor.report.GroupReportApi.GroupReport;
+import io.milena.broker.operations.PartitionLag;
 import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.PartitionOffsets;
 import io.milena.cli.Table;
-import io.milena.monitor.QueueReport;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -19,8 +19,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -28,9 +26,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ClassicGroupDescription;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ShareGroupDescription;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.KafkaFuture;
@@ -121,7 +117,7 @@ final class DescribeCommand implements Callable<Integer> {
   }
 
   private void describeShare(ShareGroupDescription group, GroupReport details, ObjectNode report) {
-    QueueReport queue = GroupReports.queueOf(details);
+    ShareGroupReport shareGroup = ShareGroupReport.orEmpty(details.queue());
     report
         .put("type", GroupType.SHARE.toString())
         .put("state", group.groupState().toString())
@@ -131,12 +127,12 @@ final class DescribeCommand implements Callable<Integer> {
         .put("assignmentEpoch", group.targetAssignmentEpoch());
     List<String> lines =
         new ArrayList<>(
-            QueueDescription.of(group.groupId(), group.members().size(), queue, report));
+            ShareGroupDetails.of(group.groupId(), group.members().size(), shareGroup, report));
     lines.addAll(GroupReports.membership(details, report));
     show(
         group.groupId(),
         report,
-        "share group, epoch %d, %s".formatted(group.groupEpoch(), describe(queue.lag())),
+        "share group, epoch %d, %s".formatted(group.groupEpoch(), describe(shareGroup.lag())),
         lines);
   }
 
@@ -196,8 +192,7 @@ final class DescribeCommand implements Callable<Integer> {
   }
 
   private void describe(Admin admin, ConsumerGroupDescription group, ObjectNode report) {
-    Map<TopicPartition, OffsetAndMetadata> committed =
-        GroupOffsets.committed(admin, group.groupId());
+
     Map<TopicPartition, MemberDescription> owners = new HashMap<>();
     group
         .members()
@@ -206,50 +201,32 @@ final class DescribeCommand implements Callable<Integer> {
                 .assignment()
                 .topicPartitions()
                 .forEach(partition -> owners.put(partition, member)));
-    TreeSet<TopicPartition> partitions = new TreeSet<>(PartitionOffsets.ORDER);
-    partitions.addAll(
-        GroupLag.partitions(
+    List<PartitionLag> lags =
+        PartitionLag.measure(
+            new AdminGroupAccess(connection, admin, output),
+            group.groupId(),
             group.isSimpleConsumerGroup() ? "" : ConsumerProtocol.PROTOCOL_TYPE,
-            owners.keySet(),
-            committed.keySet(),
-            topic -> partitionCount(admin, topic)));
-    PartitionOffsets ends = PartitionOffsets.fetch(admin, partitions, OffsetSpec.latest());
-    Map<TopicPartition, Long> positions =
-        new HashMap<>(
-            PartitionOffsets.fetch(admin, ends.known().keySet(), OffsetSpec.earliest()).known());
-    committed.forEach(
-        (partition, offset) -> positions.merge(partition, offset.offset(), Math::max));
-    Set<TopicPartition> drained =
-        TransactionMarkers.withoutRecords(connection, positions, ends.known());
-
-    GroupLag total = GroupLag.ZERO;
+            owners.keySet());
+    GroupLag total = PartitionLag.total(lags);
     ArrayNode rows = Output.array();
     Table table = new Table("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER", "HOST");
-    for (TopicPartition partition : partitions) {
-      OffsetAndMetadata offset = committed.get(partition);
-      Long end = ends.known().get(partition);
-      long unread =
-          end == null || drained.contains(partition)
-              ? 0
-              : Math.max(0, end - positions.getOrDefault(partition, 0L));
-      Long lag =
-          end == null || (offset == null ? unread > 0 : offset.offset() > end) ? null : unread;
-      total = total.plus(lag);
+    for (PartitionLag each : lags) {
+      TopicPartition partition = each.partition();
       MemberDescription owner = owners.get(partition);
       rows.addObject()
           .put("topic", partition.topic())
           .put("partition", partition.partition())
-          .put("committed", offset == null ? null : offset.offset())
-          .put("end", end)
-          .put("lag", lag)
+          .put("committed", each.committed())
+          .put("end", each.end())
+          .put("lag", each.lag())
           .put("member", owner == null ? null : owner.consumerId())
           .put("host", owner == null ? null : owner.host());
       table.row(
           partition.topic(),
           partition.partition(),
-          offset == null ? "-" : offset.offset(),
-          end == null ? "-" : end,
-          lag == null ? "unknown" : lag,
+          Objects.toString(each.committed(), "-"),
+          Objects.toString(each.end(), "-"),
+          Objects.toString(each.lag(), "unknown"),
           owner == null ? "-" : owner.consumerId(),
           owner == null ? "-" : owner.host());
     }
@@ -271,7 +248,6 @@ final class DescribeCommand implements Callable<Integer> {
     List<String> lines = new ArrayList<>(table.isEmpty() ? List.of() : table.lines());
     lines.addAll(membership(group.groupId(), () -> coordinator(admin, group.groupId()), report));
     show(group.groupId(), report, kind + epoch + describe(total), lines);
-    ends.warnAboutMissing(output);
   }
 
   private static String describe(GroupLag lag) {
@@ -291,14 +267,12 @@ final class DescribeCommand implements Callable<Integer> {
         .coordinator();
   }
 
-  /** Returns 0 for a topic that cannot be described; reading its offsets reports the reason. */
-  private static int partitionCount(Admin admin, String topic) {
+  /** Returns 0 for a topic that cannot be described, whose partitions are then not listed. */
+  private int partitionCount(Admin admin, String topic) {
     try {
-      var described = admin.describeTopics(List.of(topic)).topicNameValues().get(topic);
-      return Failures.await(Objects.requireNonNull(described), "describe the topic")
-          .partitions()
-          .size();
-    } catch (CliException _) {
+      return new AdminGroupAccess(connection, admin, output).partitionCount(topic);
+    } catch (CliException e) {
+      output.warning(String.valueOf(e.getMessage()));
       return 0;
     }
   }

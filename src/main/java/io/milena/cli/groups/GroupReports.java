@@ -2,6 +2,7 @@ package io.milena.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.broker.monitor.health.PartitionHealthIssue;
 import io.milena.broker.monitor.report.GroupReportApi;
 import io.milena.broker.monitor.report.GroupReportApi.GroupReport;
@@ -10,13 +11,11 @@ import io.milena.cli.Failures;
 import io.milena.cli.Table;
 import io.milena.common.notation.DurationText;
 import io.milena.common.notation.Utf8;
-import io.milena.monitor.QueueReport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -47,17 +46,22 @@ public final class GroupReports {
                 connection.privateClient(), addressOf(coordinator.get()), group, timeoutMs));
   }
 
+  /** Returns the status of a share group's partitions, or fails if there is no such group. */
+  public static ShareGroupReport shareGroup(Connection connection, Admin admin, String id) {
+    return ShareGroupReport.orEmpty(ofShareGroup(connection, admin, id).queue());
+  }
+
   static GroupReport ofShareGroup(Connection connection, Admin admin, String id) {
     return fetch(connection, id, () -> ShareGroups.require(admin, id).coordinator());
   }
 
   /** A request of one of Milena's own APIs. */
-  interface Call<T> {
+  public interface Call<T> {
     T run(int timeoutMs) throws IOException;
   }
 
   /** Repeats a call while it fails with a temporary error, until the timeout has passed. */
-  static <T> T retrying(
+  public static <T> T retrying(
       Connection connection,
       Class<? extends ApiException> temporary,
       String operation,
@@ -75,17 +79,8 @@ public final class GroupReports {
     }
   }
 
-  static InetSocketAddress addressOf(Node node) {
+  public static InetSocketAddress addressOf(Node node) {
     return new InetSocketAddress(node.host(), node.port());
-  }
-
-  /** Returns the jobs of a share group. */
-  public static QueueReport queue(Connection connection, Admin admin, String group) {
-    return queueOf(ofShareGroup(connection, admin, group));
-  }
-
-  static QueueReport queueOf(GroupReport report) {
-    return Objects.requireNonNullElse(report.queue(), new QueueReport(List.of()));
   }
 
   /** Adds the members and the recent rebalances to a JSON report, and returns them as text. */
@@ -138,7 +133,7 @@ public final class GroupReports {
   }
 
   /** Formats the time since a timestamp in whole seconds. */
-  static String age(long timestampMs) {
+  public static String age(long timestampMs) {
     return DurationText.format(Math.max(0, System.currentTimeMillis() - timestampMs) / 1000 * 1000);
   }
 }

@@ -1,8 +1,5 @@
 package io.milena.cli.groups;
 
-import io.milena.share.cli.DeadLettersCommand;
-import io.milena.share.cli.RedriveCommand;
-import io.milena.share.cli.UnblockCommand;
 import picocli.CommandLine.Command;
 
 /** The parent of the {@code groups} subcommands. */
@@ -16,10 +13,7 @@ import picocli.CommandLine.Command;
       DescribeCommand.class,
       ConfigCommand.class,
       ResetOffsetsCommand.class,
-      DeleteCommand.class,
-      DeadLettersCommand.class,
-      RedriveCommand.class,
-      UnblockCommand.class
+      DeleteCommand.class
     },
     footerHeading = "%nExamples:%n",
     footer = {

@@ -12,7 +12,7 @@ import org.apache.kafka.clients.admin.ScramMechanism;
  *
  * @param fields the values in the brackets, by name
  */
-record ScramArgument(ScramMechanism mechanism, Map<String, String> fields) {
+public record ScramArgument(ScramMechanism mechanism, Map<String, String> fields) {
 
   private static final int ITERATIONS_MIN = 4096;
   private static final int ITERATIONS_MAX = 16384;
@@ -23,7 +23,7 @@ record ScramArgument(ScramMechanism mechanism, Map<String, String> fields) {
    * @param names the allowed field names
    * @throws CliException if it is malformed
    */
-  static ScramArgument parse(String argument, Set<String> names) {
+  public static ScramArgument parse(String argument, Set<String> names) {
     String[] parts = argument.strip().split("\\s*=\\s*", 2);
     ScramMechanism mechanism = ScramMechanism.fromMechanismName(parts[0]);
     if (mechanism == ScramMechanism.UNKNOWN || parts.length == 1) {
@@ -44,7 +44,7 @@ record ScramArgument(ScramMechanism mechanism, Map<String, String> fields) {
   }
 
   /** Returns a field that must be present and not empty. */
-  String required(String name) {
+  public String required(String name) {
     String value = fields.getOrDefault(name, "");
     if (value.isEmpty()) {
       throw CliException.usage(
@@ -54,7 +54,7 @@ record ScramArgument(ScramMechanism mechanism, Map<String, String> fields) {
   }
 
   /** Returns the number of iterations, which is 4096 by default. */
-  int iterations() {
+  public int iterations() {
     String given = fields.getOrDefault("iterations", "-1");
     int iterations = given.matches("\\d{1,5}") ? Integer.parseInt(given) : 0;
     if (given.equals("-1")) {

@@ -10,7 +10,7 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
-import io.milena.quota.QuotaUtilization;
+import io.milena.security.quota.QuotaUtilization;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.concurrent.Callable;

@@ -1,13 +1,13 @@
 package io.milena.cli.records;
 
 import io.milena.broker.group.share.RecordCounts;
+import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.groups.GroupReports;
 import io.milena.common.files.OsError;
-import io.milena.monitor.QueueReport;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -72,19 +72,19 @@ record ShareLoop(
           admin.describeTopics(List.of(topic)).allTopicNames(), "consume from '" + topic + "'");
       consumer.subscribe(List.of(topic));
       long count = 0;
-      long lastJobNanos = System.nanoTime();
+      long lastRecordNanos = System.nanoTime();
       int pollsWithOnlyLocked = 0;
       while (count < countMax && pollsWithOnlyLocked < LOCKED_POLLS_MAX) {
         int taken = take(consumer.poll(POLL_TIMEOUT), countMax - count);
         count += taken;
         if (taken > 0) {
-          lastJobNanos = System.nanoTime();
+          lastRecordNanos = System.nanoTime();
         }
         Remaining remaining =
             taken > 0
                 ? Remaining.MORE
                 : remaining(
-                    admin, topic, group, Duration.ofNanos(System.nanoTime() - lastJobNanos));
+                    admin, topic, group, Duration.ofNanos(System.nanoTime() - lastRecordNanos));
         if (remaining == Remaining.NONE) {
           break;
         }
@@ -94,13 +94,13 @@ record ShareLoop(
     }
   }
 
-  private int take(ConsumerRecords<byte[], byte[]> jobs, long limit) throws IOException {
+  private int take(ConsumerRecords<byte[], byte[]> records, long limit) throws IOException {
     List<ConsumerRecord<byte[], byte[]>> printed = new ArrayList<>();
     try {
-      for (ConsumerRecord<byte[], byte[]> job : jobs) {
+      for (ConsumerRecord<byte[], byte[]> record : records) {
         if (printed.size() < limit) {
-          format.write(job, out);
-          printed.add(job);
+          format.write(record, out);
+          printed.add(record);
         }
       }
       out.flush();
@@ -132,17 +132,17 @@ record ShareLoop(
           : Remaining.MORE;
     }
     boolean isLate = idle.compareTo(connection.timeout()) >= 0;
-    QueueReport queue;
+    ShareGroupReport report;
     try {
-      queue = GroupReports.queue(connection, admin, group).within(topic::equals);
+      report = GroupReports.shareGroup(connection, admin, group).within(topic::equals);
     } catch (CliException e) {
       if (isLate) {
         throw e;
       }
       return Remaining.MORE; // The group may not have been created yet.
     }
-    RecordCounts counts = queue.counts();
-    if (queue.lag().total() != null && counts.available() == 0) {
+    RecordCounts counts = report.counts();
+    if (report.lag().total() != null && counts.available() == 0) {
       return counts.locked() == 0 ? Remaining.NONE : Remaining.LOCKED;
     }
     if (isLate) {

@@ -4,17 +4,18 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.common.notation.CsvRecord;
 import io.milena.common.notation.DataFormat;
-import io.milena.common.notation.InputException;
-import io.milena.metadata.config.SubjectStrategy;
+import io.milena.schema.RegistryException;
+import io.milena.schema.client.DataDecoder;
+import io.milena.schema.client.LoadedSchema;
+import io.milena.schema.client.RegistryClient;
+import io.milena.schema.client.SchemaCache;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
-import io.milena.schema.store.SchemaChoice;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -39,6 +40,7 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
   private static final int MISSES_MAX = 20;
 
   private final RegistryClient registry;
+  private final String topic;
   private final Consumer<String> warnings;
   private final Part keys;
   private final Part values;
@@ -61,7 +63,8 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
       Consumer<String> warnings) {
     this.keys = new Part(true, keyFormat);
     this.values = new Part(false, valueFormat);
-    this.registry = new RegistryClient(connection, topic);
+    this.registry = connection.registry();
+    this.topic = topic;
     this.warnings = warnings;
   }
 
@@ -104,11 +107,10 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
         headers);
   }
 
-  private record Decoded(String text, DataFormat format) {}
-
   private final class Part {
     private final boolean isKey;
-    private final Map<String, Codec> codecs = new HashMap<>();
+    private final DataDecoder decoder = new DataDecoder(this::find);
+    private final SchemaCache schemas = new SchemaCache();
     private final Set<String> missed = new HashSet<>();
     private final DataFormat format;
     private final Set<String> warned = new HashSet<>();
@@ -119,55 +121,35 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
     }
 
     byte @Nullable [] decode(byte @Nullable [] bytes, Header[] headers) {
-      Decoded decoded = text(bytes, headers);
-      return decoded == null ? bytes : Utils.utf8(decoded.text());
+      String text = decodeAndWarn(bytes, headers).text();
+      return text == null ? bytes : Utils.utf8(text);
     }
 
     CsvRecord.Cell cell(byte @Nullable [] bytes, Header[] headers) {
-      Decoded decoded = text(bytes, headers);
-      return decoded == null
+      DataDecoder.Decoded decoded = decodeAndWarn(bytes, headers);
+      String text = decoded.text();
+      return text == null
           ? CsvRecord.Cell.of(Utils.wrapNullable(bytes), null)
-          : new CsvRecord.Cell(decoded.text(), decoded.format().toString());
+          : new CsvRecord.Cell(text, String.valueOf(decoded.format()));
     }
 
-    private @Nullable Decoded text(byte @Nullable [] bytes, Header[] headers) {
-      if (bytes == null || format == DataFormat.STRING) {
-        return null;
-      }
-      ByteBuffer data = ByteBuffer.wrap(bytes);
-      DataFormat plain = format == DataFormat.AUTO ? DataFormat.guess(data) : format;
-      Envelope envelope =
-          format.usesSchemas() ? Envelope.of(data, headers, isKey).orElse(null) : null;
-      if (envelope != null && (envelope.guid() != null || envelope.id() > 0)) {
-        try {
-          Codec codec = codecs.computeIfAbsent(envelope.schema(), _ -> fetch(envelope));
-          if (codec != null) {
-            return new Decoded(envelope.open(codec).json(), DataFormat.SCHEMA);
-          }
-        } catch (CliException | InvalidPayloadException failure) {
-          if (plain == null || plain == DataFormat.SCHEMA) {
-            warnOnce(
-                "undecoded",
-                "that appears to use schema %s is printed undecoded (%s); --raw disables decoding"
-                    .formatted(envelope.schema(), failure.getMessage()));
-          }
-        }
-      }
-      if (plain == null) {
-        return null;
-      }
-      if (format == DataFormat.AUTO) {
+    private DataDecoder.Decoded decodeAndWarn(byte @Nullable [] bytes, Header[] headers) {
+      DataDecoder.Decoded decoded =
+          decoder.decode(Utils.wrapNullable(bytes), headers, isKey, format);
+      if (decoded.text() == null && decoded.schemaError() != null) {
+        warnOnce(
+            "undecoded",
+            "is printed undecoded, although it appears to use %s; --raw disables decoding"
+                .formatted(decoded.schemaError()));
+      } else if (decoded.error() != null) {
+        warnOnce("undecoded", "is printed undecoded: " + decoded.error());
+      } else if (format == DataFormat.AUTO && decoded.text() != null && decoded.schema() == null) {
         warnOnce(
             "guessed",
             "looks like a binary %s and is printed as a number; --%s-deserializer selects a format"
-                .formatted(plain, isKey ? "key" : "value"));
+                .formatted(decoded.format(), isKey ? "key" : "value"));
       }
-      try {
-        return new Decoded(plain.deserialize(data), plain);
-      } catch (InputException mismatch) {
-        warnOnce("undecoded", "is printed undecoded: " + mismatch.getMessage());
-        return null;
-      }
+      return decoded;
     }
 
     private void warnOnce(String kind, String message) {
@@ -176,15 +158,22 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
       }
     }
 
-    private @Nullable Codec fetch(Envelope envelope) {
-      if (missed.size() == MISSES_MAX || !missed.add(envelope.schema())) {
-        return null;
+    private Optional<DataDecoder.Schema> find(Envelope envelope) {
+      return envelope.isPlausible() && !missed.contains(envelope.schema())
+          ? Optional.of(DataDecoder.Schema.of(schemas.get(envelope, this::fetch)))
+          : Optional.empty();
+    }
+
+    private LoadedSchema fetch(Envelope envelope) {
+      if (missed.size() == MISSES_MAX) {
+        throw new InvalidPayloadException(MISSES_MAX + " other schemas were not found");
       }
-      SchemaChoice choice =
-          new SchemaChoice(isKey, null, SubjectStrategy.TOPIC_NAME, null, envelope.id(), -1, null);
-      Codec codec = RegistryClient.codec(registry.request(choice, envelope.guid())).readable();
-      missed.remove(envelope.schema());
-      return codec;
+      try {
+        return registry.of(topic, envelope).with(Codec::readable);
+      } catch (InvalidPayloadException | RegistryException | CliException failure) {
+        missed.add(envelope.schema());
+        throw new InvalidPayloadException(String.valueOf(failure.getMessage()));
+      }
     }
   }
 }

@@ -2,15 +2,18 @@ package io.milena.cli.schemas;
 
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.common.notation.DataFormat;
 import io.milena.metadata.config.SubjectStrategy;
+import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaReference;
+import io.milena.schema.client.LoadedSchema;
+import io.milena.schema.client.RegistryClient;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
-import io.milena.schema.store.SchemaApi;
 import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,7 +22,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.utils.Utils;
@@ -93,10 +98,9 @@ public final class SchemaOptions {
     if (valueSchema == null && (message != null || !references.isEmpty())) {
       throw CliException.usage("--message and --reference require --schema");
     }
-    RegistryClient registry = new RegistryClient(connection, topic);
+    RegistryClient registry = connection.registry();
     if (valueSchema == null && valueFormat == null) {
-      registry
-          .valueSchemaId()
+      valueSchemaId(registry, topic)
           .ifPresent(id ->
               warnings.accept(
                   ("the subject %s-value has a schema (ID %d), but values are sent as plain text."
@@ -107,8 +111,8 @@ public final class SchemaOptions {
     if (valueSchema == null && keySchema == null && valueFormat == null && keyFormat == null) {
       return UnaryOperator.identity();
     }
-    UnaryOperator<byte[]> keys = encoder(registry, keySchema, true);
-    UnaryOperator<byte[]> values = encoder(registry, valueSchema, false);
+    UnaryOperator<byte[]> keys = encoder(registry, topic, keySchema, true);
+    UnaryOperator<byte[]> values = encoder(registry, topic, valueSchema, false);
     return record ->
         new ProducerRecord<>(
             record.topic(),
@@ -120,7 +124,7 @@ public final class SchemaOptions {
   }
 
   private UnaryOperator<byte[]> encoder(
-      RegistryClient registry, @Nullable String schema, boolean isKey) {
+      RegistryClient registry, String topic, @Nullable String schema, boolean isKey) {
     DataFormat format = isKey ? keyFormat : valueFormat;
     if (format != null && (schema != null || format.usesSchemas())) {
       throw CliException.usage(
@@ -137,25 +141,40 @@ public final class SchemaOptions {
         id >= 0 || schema.equals("latest")
             ? null
             : read(
-                Path.of(schema), isKey ? List.of() : registerReferences(registry, Path.of(schema)));
+                Path.of(schema),
+                isKey ? List.of() : registerReferences(registry, topic, Path.of(schema)));
     String chosen = isKey ? null : message;
-    SchemaApi.SchemaResponse found =
-        registry.request(
-            new SchemaChoice(
-                isKey,
-                null,
-                isKey ? SubjectStrategy.TOPIC_NAME : strategy,
-                content,
-                id,
-                -1,
-                chosen),
-            null);
+    SchemaChoice choice =
+        new SchemaChoice(
+            isKey, null, isKey ? SubjectStrategy.TOPIC_NAME : strategy, content, id, -1, chosen);
     try {
-      Codec whole = RegistryClient.codec(found).readable();
+      LoadedSchema found = request(() -> registry.resolve(topic, choice));
+      Codec whole = found.codec().readable();
       Codec codec = chosen == null ? whole : whole.message(chosen);
       return json -> encode(found.id(), codec, json, isKey ? "key" : "value");
     } catch (InvalidPayloadException wrong) {
       throw CliException.usage(schema + ": " + wrong.getMessage());
+    }
+  }
+
+  /** Returns the latest schema ID of the subject {@code TOPIC-value}, if the user can see one. */
+  private static OptionalInt valueSchemaId(RegistryClient registry, String topic) {
+    SchemaChoice latest =
+        new SchemaChoice(false, null, SubjectStrategy.TOPIC_NAME, null, -1, -1, null);
+    try {
+      return OptionalInt.of(registry.locate(topic, latest).id());
+    } catch (RegistryException | CliException _) {
+      return OptionalInt.empty();
+    }
+  }
+
+  private static <T> T request(Supplier<T> request) {
+    try {
+      return request.get();
+    } catch (RegistryException failure) {
+      throw new CliException(
+          failure.code() == RegistryException.UNAVAILABLE ? ExitCode.UNREACHABLE : ExitCode.FAILURE,
+          String.valueOf(failure.getMessage()));
     }
   }
 
@@ -168,13 +187,15 @@ public final class SchemaOptions {
     }
   }
 
-  private List<SchemaReference> registerReferences(RegistryClient registry, Path schema) {
+  private List<SchemaReference> registerReferences(
+      RegistryClient registry, String topic, Path schema) {
     List<SchemaReference> registered = new ArrayList<>();
     for (String name : references) {
       SchemaChoice choice =
           new SchemaChoice(
               false, name, strategy, read(schema.resolveSibling(name), registered), -1, -1, null);
-      registered.add(new SchemaReference(name, name, registry.request(choice, null).version()));
+      registered.add(
+          new SchemaReference(name, name, request(() -> registry.locate(topic, choice)).version()));
     }
     return registered;
   }

@@ -20,7 +20,7 @@ public final class ProcessReplacement {
    *
    * @throws CliException if no script is waiting for a command
    */
-  static long pid() {
+  public static long pid() {
     Long pid = Long.getLong("milena.exec.pid");
     if (pid == null) {
       throw CliException.usage("only bin/milena can run a process in the foreground: add --daemon");

@@ -7,7 +7,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.PartitionOffsets;
+import io.milena.common.PartitionOrder;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -67,7 +67,7 @@ final class DescribeCommand implements Callable<Integer> {
     it.transactionStartTimeMs()
         .ifPresent(since -> report.put("since", Instant.ofEpochMilli(since).toString()));
     List<TopicPartition> partitions =
-        it.topicPartitions().stream().sorted(PartitionOffsets.ORDER).toList();
+        it.topicPartitions().stream().sorted(PartitionOrder.BY_TOPIC).toList();
     ArrayNode rows = report.putArray("partitions");
     partitions.forEach(each -> rows.add(each.toString()));
     if (!output.isJson()) {

@@ -1,7 +1,7 @@
 package io.milena.cli.transactions;
 
 import io.milena.cli.Failures;
-import io.milena.cli.PartitionOffsets;
+import io.milena.common.PartitionOrder;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -59,7 +59,7 @@ final class OpenTransactions {
             state.activeProducers().stream()
                 .filter(producer -> producer.currentTransactionStartOffset().isPresent())
                 .forEach(producer -> open.add(new Open(partition, producer))));
-    open.sort(Comparator.comparing(Open::partition, PartitionOffsets.ORDER));
+    open.sort(Comparator.comparing(Open::partition, PartitionOrder.BY_TOPIC));
     return open;
   }
 

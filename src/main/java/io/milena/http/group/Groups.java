@@ -1,8 +1,8 @@
 package io.milena.http.group;
 
+import io.milena.common.PartitionOrder;
 import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -44,10 +44,6 @@ public final class Groups {
 
   /** The generation for commits by a client that is not a group member. */
   private static final int NO_GENERATION = -1;
-
-  /** The order in which partitions are listed. */
-  public static final Comparator<TopicPartition> ORDER =
-      Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
   private final KafkaApis apis;
 
@@ -291,7 +287,7 @@ public final class Groups {
         .thenApply(response -> {
           var result = response.groups().getFirst();
           check(Errors.forCode(result.errorCode()), "");
-          Map<TopicPartition, Committed> committed = new TreeMap<>(ORDER);
+          Map<TopicPartition, Committed> committed = new TreeMap<>(PartitionOrder.BY_TOPIC);
           Set<TopicPartition> pending = new HashSet<>();
           for (var topic : result.topics()) {
             for (var each : topic.partitions()) {

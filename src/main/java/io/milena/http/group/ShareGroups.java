@@ -1,7 +1,6 @@
 package io.milena.http.group;
 
 import io.milena.http.KafkaApis;
-import io.milena.http.group.Groups.Committed;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +40,7 @@ public record ShareGroups(KafkaApis apis) {
   }
 
   /** Returns the start offset of each partition for which the group has state. */
-  public CompletionStage<Map<TopicPartition, Committed>> startOffsets(String group) {
+  public CompletionStage<Map<TopicPartition, Long>> startOffsets(String group) {
     var request =
         new DescribeShareGroupOffsetsRequestData()
             .setGroups(
@@ -56,14 +55,14 @@ public record ShareGroups(KafkaApis apis) {
             .thenApply(response -> {
               var described = response.groups().getFirst();
               Groups.check(Errors.forCode(described.errorCode()), "");
-              Map<TopicPartition, Committed> offsets = new HashMap<>();
+              Map<TopicPartition, Long> offsets = new HashMap<>();
               for (var topic : described.topics()) {
                 for (var each : topic.partitions()) {
                   Groups.check(Errors.forCode(each.errorCode()), "");
                   if (each.startOffset() >= 0) {
                     offsets.put(
                         new TopicPartition(topic.topicName(), each.partitionIndex()),
-                        new Committed(each.startOffset(), ""));
+                        each.startOffset());
                   }
                 }
               }
@@ -72,7 +71,7 @@ public record ShareGroups(KafkaApis apis) {
   }
 
   /** Replaces the state of partitions with new start offsets. The group must be empty. */
-  public CompletionStage<Void> reset(String group, Map<TopicPartition, Committed> offsets) {
+  public CompletionStage<Void> reset(String group, Map<TopicPartition, Long> offsets) {
     Map<String, AlterShareGroupOffsetsRequestTopic> topics = new HashMap<>();
     offsets.forEach((partition, start) ->
         topics
@@ -83,7 +82,7 @@ public record ShareGroups(KafkaApis apis) {
             .add(
                 new AlterShareGroupOffsetsRequestPartition()
                     .setPartitionIndex(partition.partition())
-                    .setStartOffset(start.offset())));
+                    .setStartOffset(start)));
     var request = new AlterShareGroupOffsetsRequestData().setGroupId(group);
     topics.values().forEach(request.topics()::add);
     return apis.retrying(() ->

@@ -1,5 +1,6 @@
 package io.milena.http.live;
 
+import io.milena.broker.monitor.Finding;
 import io.milena.common.HeapHeadroom;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
@@ -36,6 +37,7 @@ final class ClusterSnapshotCollector {
   }
 
   private final HttpNode node;
+  private final Function<ViewContext, List<Finding>> featureFindings;
   private final ScheduledThreadPoolExecutor thread =
       new ScheduledThreadPoolExecutor(
           1, Thread.ofPlatform().name("milena-live").daemon().factory());
@@ -45,7 +47,8 @@ final class ClusterSnapshotCollector {
   private boolean isRoundDue;
   private int idleRounds;
 
-  ClusterSnapshotCollector(HttpNode node) {
+  ClusterSnapshotCollector(HttpNode node, Function<ViewContext, List<Finding>> featureFindings) {
+    this.featureFindings = featureFindings;
     this.node = node;
     this.budget = new Budget(node.clock().monotonicNanos());
     thread.setKeepAliveTime(10, TimeUnit.SECONDS);
@@ -125,7 +128,7 @@ final class ClusterSnapshotCollector {
     }
     idleRounds = 0;
     if (observation == null) {
-      observation = new ViewContext(node);
+      observation = new ViewContext(node, featureFindings);
     } else if (observation.isStale()) {
       observation.advance();
     }

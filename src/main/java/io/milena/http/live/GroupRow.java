@@ -8,9 +8,9 @@ import io.milena.broker.monitor.Backlog;
 import io.milena.broker.monitor.Backlog.Position;
 import io.milena.broker.monitor.GroupDiagnosis;
 import io.milena.broker.monitor.GroupLag;
+import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.http.Client;
 import io.milena.http.Responses;
-import io.milena.monitor.QueueReport;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -27,22 +27,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param group the group with only the offsets of these topics
  * @param lag the lag in offsets, including transaction markers; used for sorting
- * @param queue the jobs of a share group, or null for any other group
+ * @param shareGroup the jobs of a share group, or null for any other group
  */
 record GroupRow(
-    GroupStatus group, Predicate<String> topics, GroupLag lag, @Nullable QueueReport queue) {
+    GroupStatus group,
+    Predicate<String> topics,
+    GroupLag lag,
+    @Nullable ShareGroupReport shareGroup) {
 
   private static final int TOPICS_MAX = 3;
 
   static List<GroupRow> of(
       ViewContext observation, List<GroupStatus> groups, Predicate<String> topics) {
-    observation.loadQueues(groups);
+    observation.loadShareGroups(groups);
     return groups.stream()
         .map(group -> {
-          QueueReport queue = observation.queue(group, topics);
+          ShareGroupReport shareGroup = observation.shareGroup(group, topics);
           GroupLag lag =
-              queue != null ? queue.lag() : observation.snapshot().lag(group, topics, Map.of());
-          return new GroupRow(group.within(topics), topics, lag, queue);
+              shareGroup != null
+                  ? shareGroup.lag()
+                  : observation.snapshot().lag(group, topics, Map.of());
+          return new GroupRow(group.within(topics), topics, lag, shareGroup);
         })
         .toList();
   }
@@ -68,7 +73,7 @@ record GroupRow(
   }
 
   private ObjectNode json(ViewContext observation, Map<Position, Backlog> backlogs) {
-    GroupLag exact = queue != null ? lag : observation.snapshot().lag(group, topics, backlogs);
+    GroupLag exact = shareGroup != null ? lag : observation.snapshot().lag(group, topics, backlogs);
     List<String> read =
         Stream.concat(group.offsets().keySet().stream(), partitions().map(TopicPartition::topic))
             .distinct()
@@ -87,13 +92,13 @@ record GroupRow(
             .put("unknown_lag_partitions", exact.unknownPartitions())
             .put(
                 "oldest_ms",
-                queue != null
-                    ? queue.oldestMs()
+                shareGroup != null
+                    ? shareGroup.oldestMs()
                     : oldestMs(GroupDiagnosis.positions(group), backlogs))
             .put("topics_count", read.size());
     read.stream().limit(TOPICS_MAX).forEach(json.putArray("topics")::add);
-    if (queue != null) {
-      json.set("jobs", jobs(queue));
+    if (shareGroup != null) {
+      json.set("jobs", recordCounts(shareGroup));
     }
     observation
         .finding(group, topics)
@@ -102,21 +107,21 @@ record GroupRow(
   }
 
   private Stream<TopicPartition> partitions() {
-    return queue == null
+    return shareGroup == null
         ? group.readers().keySet().stream()
-        : queue.partitions().stream().map(QueueReport.Partition::topicPartition);
+        : shareGroup.partitions().stream().map(ShareGroupReport.Partition::topicPartition);
   }
 
   /** Returns the counts of a share group or of one partition, or null if none is known. */
-  static @Nullable ObjectNode jobs(QueueReport queue) {
-    if (!queue.isKnown()) {
+  static @Nullable ObjectNode recordCounts(ShareGroupReport shareGroup) {
+    if (!shareGroup.isKnown()) {
       return null;
     }
-    RecordCounts counts = queue.counts();
-    SkipCounts skipped = queue.skipped();
+    RecordCounts counts = shareGroup.counts();
+    SkipCounts skipped = shareGroup.skipped();
     return Responses.object()
         .put("ready", counts.available())
-        .put("unexamined", queue.unexamined())
+        .put("unexamined", shareGroup.unexamined())
         .put("locked", counts.locked())
         .put("delayed", counts.delayed())
         .put("blocked", counts.blocked())
@@ -131,7 +136,7 @@ record GroupRow(
    */
   static @Nullable Long oldestMs(Stream<Position> positions, Map<Position, Backlog> backlogs) {
     return positions
-        .flatMap(place -> Stream.ofNullable(backlogs.get(place)))
+        .flatMap(position -> Stream.ofNullable(backlogs.get(position)))
         .map(Backlog::oldestMs)
         .filter(ms -> ms != Backlog.NONE)
         .min(Comparator.naturalOrder())

@@ -11,13 +11,13 @@ import io.milena.broker.monitor.Backlog.Position;
 import io.milena.broker.monitor.ClusterSnapshot;
 import io.milena.broker.monitor.GroupLag;
 import io.milena.broker.monitor.NodeReport;
+import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.broker.monitor.health.PartitionHealthIssue;
+import io.milena.common.PartitionOrder;
 import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
-import io.milena.http.group.Groups;
-import io.milena.monitor.QueueReport;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -35,23 +35,23 @@ import org.jspecify.annotations.Nullable;
 record GroupView(Client client, String name, Paging<PartitionRow> paging) implements View {
 
   private static final Comparator<PartitionRow> BY_PARTITION =
-      Comparator.comparing(PartitionRow::partition, Groups.ORDER);
+      Comparator.comparing(PartitionRow::partition, PartitionOrder.BY_TOPIC);
 
   /**
    * A partition that the group reads or has read.
    *
-   * @param queue the partition's jobs in a share group, or null in any other group
+   * @param shareGroup the partition's jobs in a share group, or null in any other group
    */
   record PartitionRow(
       TopicPartition partition,
       @Nullable CommittedOffset committed,
       NodeReport.@Nullable Partition led,
       @Nullable MemberStatus member,
-      QueueReport.@Nullable Partition queue) {
+      ShareGroupReport.@Nullable Partition shareGroup) {
 
     @Nullable Long lag() {
-      if (queue != null) {
-        return queue.lag();
+      if (shareGroup != null) {
+        return shareGroup.lag();
       }
       return committed == null || led == null ? null : led.lag(committed.offset());
     }
@@ -66,13 +66,13 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
               .put("topic", partition.topic())
               .put("partition", partition.partition())
               .put("end_offset", led == null ? null : led.highWatermark());
-      if (queue != null) {
-        SharePartitionStatus status = queue.status();
-        QueueReport report = new QueueReport(List.of(queue));
+      if (shareGroup != null) {
+        SharePartitionStatus status = shareGroup.status();
+        ShareGroupReport report = new ShareGroupReport(List.of(shareGroup));
         return json.put("offset", status == null ? null : status.startOffset())
-            .put("lag", queue.lag())
+            .put("lag", shareGroup.lag())
             .put("oldest_ms", report.oldestMs())
-            .set("jobs", GroupRow.jobs(report));
+            .set("jobs", GroupRow.recordCounts(report));
       }
       return json.put("offset", committed == null ? null : committed.offset())
           .put("committed_ms", committed == null ? null : committed.commitTimestampMs())
@@ -97,10 +97,10 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
     client.require(AclOperation.DESCRIBE, ResourceType.GROUP, name);
     ClusterSnapshot snapshot = observation.snapshot();
     GroupRow row = GroupRow.of(observation, List.of(find(snapshot)), client).getFirst();
-    QueueReport queue = row.queue();
+    ShareGroupReport shareGroup = row.shareGroup();
     GroupStatus group = row.group();
     List<PartitionRow> readings =
-        queue == null ? readings(snapshot, group) : readings(snapshot, queue);
+        shareGroup == null ? readings(snapshot, group) : readings(snapshot, shareGroup);
     Paging.Page<PartitionRow> page = paging.page(readings.stream());
     Map<Position, Backlog> backlogs =
         observation.backlogs(page.rows().stream().flatMap(PartitionRow::position).toList());
@@ -113,9 +113,9 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
     view.putArray("members").addAll(members(group, row.topics()));
     FindingsView.put(
         view,
-        queue == null
+        shareGroup == null
             ? observation.finding(group, row.topics()).stream()
-            : observation.findings(group, queue).stream());
+            : observation.findings(group, shareGroup).stream());
     ArrayNode rebalances = view.putArray("rebalances");
     group
         .rebalances()
@@ -144,7 +144,7 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
     Map<TopicPartition, MemberStatus> readers = group.readers();
     return GroupLag.partitions(group, snapshot.image()).stream()
         .filter(each -> client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, each.topic()))
-        .sorted(Groups.ORDER)
+        .sorted(PartitionOrder.BY_TOPIC)
         .map(each ->
             new PartitionRow(
                 each,
@@ -155,8 +155,9 @@ record GroupView(Client client, String name, Paging<PartitionRow> paging) implem
         .toList();
   }
 
-  private static List<PartitionRow> readings(ClusterSnapshot snapshot, QueueReport queue) {
-    return queue.partitions().stream()
+  private static List<PartitionRow> readings(
+      ClusterSnapshot snapshot, ShareGroupReport shareGroup) {
+    return shareGroup.partitions().stream()
         .map(each ->
             new PartitionRow(
                 each.topicPartition(),

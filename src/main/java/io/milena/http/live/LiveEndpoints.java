@@ -11,6 +11,7 @@ import akka.stream.javadsl.Source;
 import akka.util.ByteString;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.broker.monitor.ClusterSnapshot;
+import io.milena.broker.monitor.Finding;
 import io.milena.broker.monitor.NodeReport;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
@@ -41,8 +42,13 @@ public final class LiveEndpoints {
   private final ClusterSnapshotCollector collector;
   private final AtomicInteger open = new AtomicInteger();
 
-  public LiveEndpoints(HttpNode node) {
-    this.collector = new ClusterSnapshotCollector(node);
+  /**
+   * Creates the endpoints.
+   *
+   * @param featureFindings returns the findings that features add to the diagnostics
+   */
+  public LiveEndpoints(HttpNode node, Function<ViewContext, List<Finding>> featureFindings) {
+    this.collector = new ClusterSnapshotCollector(node, featureFindings);
   }
 
   /** Returns the endpoints. */

@@ -11,13 +11,13 @@ import io.milena.broker.monitor.GroupDiagnosis;
 import io.milena.broker.monitor.NodeDiagnosis;
 import io.milena.broker.monitor.NodeReport;
 import io.milena.broker.monitor.PartitionDiagnosis;
+import io.milena.broker.monitor.ShareGroupDiagnosis;
+import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.broker.monitor.StalledGroupTracker;
 import io.milena.broker.monitor.report.ReportClient;
 import io.milena.broker.nodes.NodeDiagnosticsClient;
 import io.milena.http.HttpNode;
 import io.milena.metadata.image.TopicImage;
-import io.milena.monitor.QueueDiagnosis;
-import io.milena.monitor.QueueReport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,6 +26,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,11 +37,11 @@ import org.jspecify.annotations.Nullable;
  * fetched or computed only when a view needs it. Use it only on the {@link
  * ClusterSnapshotCollector}'s thread.
  */
-final class ViewContext implements AutoCloseable {
+public final class ViewContext implements AutoCloseable {
 
   private static final Duration FRESH = Duration.ofMillis(500);
   private static final long DIAGNOSTICS_INTERVAL_MS = 5_000;
-  private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration SHARE_STATUS_TIMEOUT = Duration.ofSeconds(1);
 
   /** The maximum number of batch ages read per snapshot. The rest are read for the next one. */
   private static final int AGES_READ_MAX = 5_000;
@@ -48,6 +50,7 @@ final class ViewContext implements AutoCloseable {
       new NodeDiagnosticsClient.Diagnostics(List.of(), List.of(), Set.of());
 
   private final HttpNode node;
+  private final Function<ViewContext, List<Finding>> featureFindings;
   private final ReportClient client;
   private ClusterSnapshot snapshot;
   private long collectedNanos;
@@ -64,7 +67,7 @@ final class ViewContext implements AutoCloseable {
   private int agesRead;
 
   /** The reports of the share groups that have been needed for this snapshot, by group ID. */
-  private final Map<String, QueueReport> queues = new HashMap<>();
+  private final Map<String, ShareGroupReport> shareGroups = new HashMap<>();
 
   /** When each finding without a time of its own was first seen, by title. */
   private SnapshotCache<String, Long> firstSeenMs = new SnapshotCache<>(Map.of());
@@ -83,7 +86,8 @@ final class ViewContext implements AutoCloseable {
     }
   }
 
-  ViewContext(HttpNode node) {
+  ViewContext(HttpNode node, Function<ViewContext, List<Finding>> featureFindings) {
+    this.featureFindings = featureFindings;
     this.node = node;
     this.client = node.reporter().client(node.nodes());
     this.snapshot = snapshotAfter(null);
@@ -113,7 +117,7 @@ final class ViewContext implements AutoCloseable {
     backlogs = new SnapshotCache<>(backlogs.now());
     firstSeenMs = new SnapshotCache<>(firstSeenMs.now());
     agesRead = 0;
-    queues.clear();
+    shareGroups.clear();
     findings = null;
     // Nodes need half a second to detect stalls, so a later snapshot uses their response.
     if (!snapshot.suspectsStalls()) {
@@ -128,7 +132,7 @@ final class ViewContext implements AutoCloseable {
     }
   }
 
-  ClusterSnapshot snapshot() {
+  public ClusterSnapshot snapshot() {
     return snapshot;
   }
 
@@ -175,22 +179,33 @@ final class ViewContext implements AutoCloseable {
             && position.committed() >= led.logStartOffset());
   }
 
-  /** Queries the leaders once for all share groups among these, to prepare {@link #queue}. */
-  void loadQueues(List<GroupStatus> groups) {
+  /** Queries the leaders once for all share groups among these, to prepare {@link #shareGroup}. */
+  void loadShareGroups(List<GroupStatus> groups) {
     List<GroupStatus> missing =
         groups.stream()
-            .filter(each -> each.type() == GroupType.SHARE && !queues.containsKey(each.groupId()))
+            .filter(
+                each -> each.type() == GroupType.SHARE && !shareGroups.containsKey(each.groupId()))
             .toList();
     if (!missing.isEmpty()) {
-      queues.putAll(node.queues().read(missing, QUEUE_TIMEOUT).join());
+      shareGroups.putAll(node.reporter().shareGroups().read(missing, SHARE_STATUS_TIMEOUT).join());
     }
   }
 
   /** Returns the jobs of a group in some topics, or null if it is not a share group. */
-  @Nullable QueueReport queue(GroupStatus group, Predicate<String> topics) {
-    loadQueues(List.of(group));
-    QueueReport queue = queues.get(group.groupId());
-    return queue == null ? null : queue.within(topics);
+  @Nullable ShareGroupReport shareGroup(GroupStatus group, Predicate<String> topics) {
+    loadShareGroups(List.of(group));
+    ShareGroupReport shareGroup = shareGroups.get(group.groupId());
+    return shareGroup == null ? null : shareGroup.within(topics);
+  }
+
+  /** Passes each share group of the cluster, and its report, to an action. */
+  public void forEachShareGroup(BiConsumer<GroupStatus, ShareGroupReport> action) {
+    loadShareGroups(snapshot.groups().toList());
+    snapshot
+        .groups()
+        .forEach(group ->
+            Optional.ofNullable(shareGroup(group, _ -> true))
+                .ifPresent(report -> action.accept(group, report)));
   }
 
   PartitionDiagnosis partitions() {
@@ -200,15 +215,15 @@ final class ViewContext implements AutoCloseable {
 
   /** Returns the finding for a group, if it has a problem. */
   Optional<Finding> finding(GroupStatus group, Predicate<String> topics) {
-    QueueReport queue = queue(group, topics);
-    return queue == null
+    ShareGroupReport shareGroup = shareGroup(group, topics);
+    return shareGroup == null
         ? new GroupDiagnosis(snapshot, stalledGroups, this::backlogs).of(group, topics)
-        : findings(group, queue).stream().findFirst();
+        : findings(group, shareGroup).stream().findFirst();
   }
 
   /** Returns all findings for a share group, most severe first. */
-  List<Finding> findings(GroupStatus group, QueueReport queue) {
-    return QueueDiagnosis.of(group.groupId(), group.members().size(), queue).stream()
+  public List<Finding> findings(GroupStatus group, ShareGroupReport shareGroup) {
+    return ShareGroupDiagnosis.of(group.groupId(), group.members().size(), shareGroup).stream()
         .map(each -> each.since(firstSeenMs(each.title())))
         .toList();
   }
@@ -237,8 +252,11 @@ final class ViewContext implements AutoCloseable {
       }
       all.addAll(partitions().findings(snapshot.image().topicsByName().values(), times));
       transactions().forEach(all::add);
-      loadQueues(snapshot.groups().toList());
-      snapshot.groups().forEach(group -> finding(group, _ -> true).ifPresent(all::add));
+      snapshot
+          .groups()
+          .filter(group -> group.type() != GroupType.SHARE)
+          .forEach(group -> finding(group, _ -> true).ifPresent(all::add));
+      all.addAll(featureFindings.apply(this));
       findings = dated(all.stream());
     }
     return findings;

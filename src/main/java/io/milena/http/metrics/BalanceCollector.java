@@ -1,22 +1,22 @@
 package io.milena.http.metrics;
 
 import io.milena.broker.balance.BalanceMetrics;
-import io.milena.http.HttpNode;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.function.Supplier;
 
 /** Collects the progress of replica balancing. All nodes but the one that plans report zeros. */
-final class BalanceCollector implements MultiCollector {
+public final class BalanceCollector implements MultiCollector {
 
-  private final HttpNode node;
+  private final Supplier<BalanceMetrics> source;
 
-  BalanceCollector(HttpNode node) {
-    this.node = node;
+  public BalanceCollector(Supplier<BalanceMetrics> source) {
+    this.source = source;
   }
 
   @Override
   public MetricSnapshots collect() {
-    BalanceMetrics metrics = node.balance().metrics();
+    BalanceMetrics metrics = source.get();
     return MetricSnapshots.of(
         new Samples(
                 "milena_balance_moving_partitions",

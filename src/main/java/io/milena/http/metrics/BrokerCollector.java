@@ -5,6 +5,7 @@ import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.broker.monitor.metrics.BrokerSnapshot;
 import io.milena.broker.monitor.metrics.PartitionIsr;
 import io.milena.broker.nodes.LogDirectories.LogDirectory;
+import io.milena.metadata.membership.MembershipEvents;
 import io.milena.network.LoopReport;
 import io.milena.network.NetworkMetrics;
 import io.prometheus.metrics.model.registry.MultiCollector;
@@ -31,7 +32,13 @@ final class BrokerCollector implements MultiCollector {
     BrokerSnapshot now = metrics.snapshot();
     return new MetricSnapshots(
         Stream.of(
-                replication(now), partitions(now), topics(), requests(now), disks(now), security())
+                replication(now),
+                membership(),
+                partitions(now),
+                topics(),
+                requests(now),
+                disks(now),
+                security())
             .flatMap(List::stream)
             .toList());
   }
@@ -76,6 +83,24 @@ final class BrokerCollector implements MultiCollector {
                 "Largest lag of a follower on this node, as of its leader's last response")
             .add(now.followerLagMax())
             .gauge());
+  }
+
+  private List<MetricSnapshot> membership() {
+    MembershipEvents events = metrics.sources().membership();
+    return List.of(
+        new Samples("milena_node_fencings", "Times that this node was fenced while it was running")
+            .add(events.fencings())
+            .counter(),
+        new Samples(
+                "milena_node_session_timeouts",
+                "Times that this node, as the metadata leader, fenced a node that made no progress")
+            .add(events.sessionTimeouts())
+            .counter(),
+        new Samples(
+                "milena_metadata_elections",
+                "Times that this node learned of a new metadata leader")
+            .add(events.elections())
+            .counter());
   }
 
   private static List<MetricSnapshot> partitions(BrokerSnapshot now) {

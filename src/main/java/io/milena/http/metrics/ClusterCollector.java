@@ -1,5 +1,6 @@
 package io.milena.http.metrics;
 
+import io.milena.broker.monitor.health.ReadinessCheck;
 import io.milena.http.HttpNode;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -31,9 +32,12 @@ final class ClusterCollector implements MultiCollector {
       }
     }
     HttpNode.Readiness readiness = node.readiness().get();
+    boolean isExcluded =
+        ReadinessCheck.exclusion(image, node.identity().nodeId(), node.reporter().isIsolated())
+            .isPresent();
     return MetricSnapshots.of(
-        new Samples("milena_ready", "1 once the Kafka listeners are serving")
-            .add(readiness.ready() ? 1 : 0)
+        new Samples("milena_ready", "1 if the node has started, and is neither fenced nor isolated")
+            .add(readiness.ready() && !isExcluded ? 1 : 0)
             .gauge(),
         new Samples("milena_logs_opened", "Partition logs opened at startup")
             .add(readiness.openedLogs())

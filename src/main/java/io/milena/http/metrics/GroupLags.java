@@ -4,14 +4,15 @@ import io.milena.broker.group.GroupStatus;
 import io.milena.broker.monitor.Backlog;
 import io.milena.broker.monitor.Backlog.Position;
 import io.milena.broker.monitor.GroupLag;
+import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.broker.monitor.report.ReportClient;
 import io.milena.http.HttpNode;
 import io.milena.http.group.Groups;
-import io.milena.monitor.QueueReport;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -38,13 +39,13 @@ final class GroupLags implements MultiCollector {
   private static final Duration FRESH = Duration.ofSeconds(5);
   private static final int RETAINED_SECONDS = 60;
   static final int GROUPS_MAX = 1_000;
+  private static final Duration SHARE_STATUS_TIMEOUT = Duration.ofSeconds(4);
 
   /** How long a scrape waits for a refresh before it reports the cached values. */
   private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(1);
 
   private final HttpNode node;
   private final Groups groups;
-  private final QueueCollector queues;
 
   private final AtomicBoolean refreshing = new AtomicBoolean();
   private volatile Map<GroupPartition, Lag> lags = Map.of();
@@ -52,6 +53,7 @@ final class GroupLags implements MultiCollector {
   /** The partitions that count toward the lag of each group. */
   private volatile Map<String, Set<TopicPartition>> partitionsByGroup = Map.of();
 
+  private volatile Map<String, ShareGroupReport> shareGroups = Map.of();
   private volatile long refreshedNanos;
 
   private record GroupPartition(String group, TopicPartition partition) {}
@@ -64,10 +66,9 @@ final class GroupLags implements MultiCollector {
     }
   }
 
-  GroupLags(HttpNode node, Groups groups, QueueCollector queues) {
+  GroupLags(HttpNode node, Groups groups) {
     this.node = node;
     this.groups = groups;
-    this.queues = queues;
 
     this.refreshedNanos = node.clock().monotonicNanos() - FRESH.toNanos();
   }
@@ -110,7 +111,7 @@ final class GroupLags implements MultiCollector {
             .toList();
     return committed(measured)
         .thenAcceptBothAsync(
-            queues.refresh(),
+            refreshShareGroups(),
             (positions, reports) -> {
               try (ReportClient leaders = node.reporter().client(node.nodes())) {
                 Set<GroupPartition> uncommitted = addUncommitted(measured, positions);
@@ -120,6 +121,23 @@ final class GroupLags implements MultiCollector {
               }
             },
             task -> Thread.ofVirtual().name("milena-http-lags").start(task));
+  }
+
+  private CompletionStage<Map<String, ShareGroupReport>> refreshShareGroups() {
+    List<GroupStatus> measured =
+        node.reporter().groups().stream()
+            .filter(group -> group.type() == io.milena.broker.group.GroupType.SHARE)
+            .sorted(Comparator.comparing(GroupStatus::groupId))
+            .limit(GROUPS_MAX)
+            .toList();
+    return node.reporter()
+        .shareGroups()
+        .read(measured, SHARE_STATUS_TIMEOUT)
+        .thenApply(fresh -> shareGroups = fresh);
+  }
+
+  Map<String, ShareGroupReport> shareGroups() {
+    return shareGroups;
   }
 
   private CompletionStage<Map<GroupPartition, Position>> committed(List<String> measured) {
@@ -156,7 +174,7 @@ final class GroupLags implements MultiCollector {
     Map<String, Set<TopicPartition>> partitions = new HashMap<>();
     Set<GroupPartition> uncommitted = new HashSet<>();
     for (GroupStatus group : node.reporter().groups()) {
-      if (queues.measures(group.groupId())) {
+      if (shareGroups.containsKey(group.groupId())) {
         partitions.put(group.groupId(), GroupLag.partitions(group, node.metadata().image()));
       } else if (wanted.contains(group.groupId())) {
         Set<TopicPartition> counted = GroupLag.partitions(group, node.metadata().image());
@@ -179,7 +197,7 @@ final class GroupLags implements MultiCollector {
       Map<GroupPartition, Position> positions,
       Set<GroupPartition> uncommitted,
       Map<Position, Backlog> backlogs,
-      Map<String, QueueReport> reports) {
+      Map<String, ShareGroupReport> reports) {
     long now = node.clock().monotonicNanos();
     HashSet<String> present = new HashSet<>(measured);
     present.addAll(reports.keySet());
@@ -189,16 +207,16 @@ final class GroupLags implements MultiCollector {
         discovered.put(reading, lag);
       }
     });
-    positions.forEach((reading, place) -> {
-      Backlog backlog = backlogs.get(place);
+    positions.forEach((reading, position) -> {
+      Backlog backlog = backlogs.get(position);
       if (backlog != null && backlog.records() > 0 && uncommitted.contains(reading)) {
         discovered.remove(reading);
       } else if (backlog != null) {
         discovered.put(reading, new Lag(backlog, now));
       }
     });
-    reports.forEach((group, queue) -> {
-      for (QueueReport.Partition each : queue.partitions()) {
+    reports.forEach((group, report) -> {
+      for (ShareGroupReport.Partition each : report.partitions()) {
         Long lag = each.lag();
         if (lag != null) {
           discovered.put(

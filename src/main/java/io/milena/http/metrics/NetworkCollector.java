@@ -2,7 +2,7 @@ package io.milena.http.metrics;
 
 import io.milena.http.HttpNode;
 import io.milena.network.NetworkMetrics;
-import io.milena.quota.QuotaUtilization;
+import io.milena.security.quota.QuotaUtilization;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
@@ -19,7 +19,7 @@ final class NetworkCollector implements MultiCollector {
 
   @Override
   public MetricSnapshots collect() {
-    NetworkMetrics.Snapshot now = node.network().get();
+    NetworkMetrics.Snapshot now = node.broker().sources().server().metrics();
     Samples requests = new Samples("milena_kafka_requests", "Kafka protocol requests started");
     now.requests().forEach((api, count) -> requests.add(count, Labels.of("api", api.name)));
     Samples throttled =

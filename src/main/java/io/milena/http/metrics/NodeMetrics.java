@@ -15,6 +15,7 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.http.Endpoint;
 import io.milena.http.HttpNode;
@@ -26,6 +27,7 @@ import io.milena.network.NetworkMetrics;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
@@ -59,8 +61,8 @@ public final class NodeMetrics implements RequestMeter {
   // JvmGcMetrics is never closed, because it is needed for the lifetime of the process.
   @SuppressWarnings("resource")
   public NodeMetrics(HttpNode node, KafkaApis apis, Groups groups) {
-    QueueCollector queues = new QueueCollector(node);
-    lags = new GroupLags(node, groups, queues);
+
+    lags = new GroupLags(node, groups);
     quorum = new QuorumCollector(node, apis);
     broker = node.broker();
     new JvmMemoryMetrics().bindTo(registry);
@@ -74,12 +76,11 @@ public final class NodeMetrics implements RequestMeter {
     registry.getPrometheusRegistry().register(new PartitionCollector(node));
     registry.getPrometheusRegistry().register(new ClusterCollector(node));
     registry.getPrometheusRegistry().register(new GroupCollector(node));
-    registry.getPrometheusRegistry().register(new ScrubCollector(node));
-    registry.getPrometheusRegistry().register(new BalanceCollector(node));
+
     registry.getPrometheusRegistry().register(new BrokerCollector(broker));
     registry.getPrometheusRegistry().register(new ClientCollector(node.clientMetrics()));
     registry.getPrometheusRegistry().register(lags);
-    registry.getPrometheusRegistry().register(queues);
+
     registry.getPrometheusRegistry().register(quorum);
   }
 
@@ -149,6 +150,11 @@ public final class NodeMetrics implements RequestMeter {
         .serviceLevelObjectives(LATENCY_BOUNDS)
         .register(registry)
         .record(System.nanoTime() - startNanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** Returns the latest reports of the share groups that this node coordinates, by group ID. */
+  public Map<String, ShareGroupReport> shareGroups() {
+    return lags.shareGroups();
   }
 
   /** Returns the registry, for registering additional metrics. */

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The samples of one metric during a scrape. */
-final class Samples {
+public final class Samples {
 
   private final String name;
   private final String help;
@@ -19,30 +19,30 @@ final class Samples {
   private record Sample(Labels labels, double value) {}
 
   /** Creates a metric. The name is in snake case, without the {@code _total} suffix of counters. */
-  Samples(String name, String help) {
+  public Samples(String name, String help) {
     this.name = name;
     this.help = help;
   }
 
-  Samples add(double value, Labels labels) {
+  public Samples add(double value, Labels labels) {
     samples.add(new Sample(labels, value));
     return this;
   }
 
-  Samples add(long value, Labels labels) {
+  public Samples add(long value, Labels labels) {
     return add((double) value, labels);
   }
 
-  Samples add(long value) {
+  public Samples add(long value) {
     return add(value, Labels.EMPTY);
   }
 
-  Samples add(boolean value, Labels labels) {
+  public Samples add(boolean value, Labels labels) {
     return add(value ? 1 : 0, labels);
   }
 
   /** Returns the samples as a gauge. */
-  MetricSnapshot gauge() {
+  public MetricSnapshot gauge() {
     GaugeSnapshot.Builder builder = GaugeSnapshot.builder().name(name).help(help);
     for (Sample sample : samples) {
       builder.dataPoint(
@@ -80,7 +80,7 @@ final class Samples {
   record Observations(Labels labels, List<Long> counts, double sum) {}
 
   /** Returns the samples as a counter. */
-  MetricSnapshot counter() {
+  public MetricSnapshot counter() {
     CounterSnapshot.Builder builder = CounterSnapshot.builder().name(name).help(help);
     for (Sample sample : samples) {
       builder.dataPoint(

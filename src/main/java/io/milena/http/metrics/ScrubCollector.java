@@ -1,22 +1,25 @@
 package io.milena.http.metrics;
 
-import io.milena.http.HttpNode;
+import io.milena.common.Clock;
 import io.milena.replication.actor.scrub.ScrubStatus;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.function.Supplier;
 
 /** Collects the progress of scrubbing, and the corruption that was found on this node. */
-final class ScrubCollector implements MultiCollector {
+public final class ScrubCollector implements MultiCollector {
 
-  private final HttpNode node;
+  private final Supplier<ScrubStatus> source;
+  private final Clock clock;
 
-  ScrubCollector(HttpNode node) {
-    this.node = node;
+  public ScrubCollector(Supplier<ScrubStatus> source, Clock clock) {
+    this.source = source;
+    this.clock = clock;
   }
 
   @Override
   public MetricSnapshots collect() {
-    ScrubStatus status = node.scrub().get();
+    ScrubStatus status = source.get();
     long sinceMs = status.completedMs() > 0 ? status.completedMs() : status.startedMs();
     return MetricSnapshots.of(
         new Samples("milena_scrub_verified_bytes", "Bytes that scrubbing has verified")
@@ -25,7 +28,7 @@ final class ScrubCollector implements MultiCollector {
         new Samples(
                 "milena_scrub_age_seconds",
                 "Time since a scrub pass last completed, or since the first one started")
-            .add(sinceMs == 0 ? 0 : (node.clock().wallClockMs() - sinceMs) / 1000)
+            .add(sinceMs == 0 ? 0 : (clock.wallClockMs() - sinceMs) / 1000)
             .gauge(),
         new Samples("milena_scrub_interval_seconds", "Time between scrub passes; 0 if disabled")
             .add(status.intervalMs() / 1000)

@@ -2,13 +2,13 @@ package io.milena.http.peer;
 
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Remainder;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -16,9 +16,20 @@ import java.util.function.Supplier;
 
 /**
  * The HTTP_ADDRESS API, which returns this node's HTTP address to another node or an authenticated
- * client. The response is {@code HOST:PORT} in UTF-8, or empty if the node has no HTTP port.
+ * client.
  */
-public final class HttpAddressApi extends SingleVersionApi {
+public final class HttpAddressApi extends RpcHandler<Empty, HttpAddressApi.Response> {
+
+  public static final Rpc<Empty, Response> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.HTTP_ADDRESS,
+          "HTTP_ADDRESS",
+          AccessLevel.USER,
+          Empty.class,
+          Response.class);
+
+  /** Has {@code HOST:PORT}, or an empty string if the node has no HTTP port. */
+  public record Response(@Remainder String address) {}
 
   private final Supplier<String> address;
 
@@ -29,7 +40,7 @@ public final class HttpAddressApi extends SingleVersionApi {
    *     https:// if it uses TLS; or empty
    */
   public HttpAddressApi(Supplier<String> address) {
-    super(PrivateApiKeys.HTTP_ADDRESS, "HTTP_ADDRESS", (short) 0, AccessLevel.USER);
+    super(RPC);
     this.address = address;
   }
 
@@ -40,18 +51,13 @@ public final class HttpAddressApi extends SingleVersionApi {
    */
   public static Optional<String> request(
       PrivateClient client, InetSocketAddress node, int timeoutMs) throws IOException {
-    ByteBuffer response =
-        client.call(
-            node, PrivateApiKeys.HTTP_ADDRESS, (short) 0, ByteBuffer.allocate(0), timeoutMs);
-    return Optional.of(StandardCharsets.UTF_8.decode(response).toString())
+    return Optional.of(RPC.call(client, node, Empty.BODY, timeoutMs).address())
         .filter(address -> !address.isEmpty())
         .map(address -> address.contains("://") ? address : "http://" + address);
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) {
-    return CompletableFuture.completedStage(
-        PrivateResponse.of(address.get().getBytes(StandardCharsets.UTF_8)));
+  protected CompletionStage<Response> respond(ConnectionContext context, Empty request) {
+    return CompletableFuture.completedStage(new Response(address.get()));
   }
 }

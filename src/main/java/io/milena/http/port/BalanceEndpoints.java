@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** Serves replica balancing: its progress, rebalances, node modes and replication factors. */
-final class BalanceEndpoints {
+public final class BalanceEndpoints {
 
   private static final JsonMapper JSON =
       JsonMapper.builder().propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE).build();
@@ -25,12 +25,12 @@ final class BalanceEndpoints {
   private final BalanceOperations operations;
   private final Bodies bodies;
 
-  BalanceEndpoints(BalanceOperations operations, Bodies bodies) {
+  public BalanceEndpoints(BalanceOperations operations, Bodies bodies) {
     this.operations = operations;
     this.bodies = bodies;
   }
 
-  List<Endpoint> endpoints() {
+  public List<Endpoint> endpoints() {
     return List.of(
         new Endpoint(
             "GET", "/cluster/balance", exchange -> show(operations.status(exchange.client()))),

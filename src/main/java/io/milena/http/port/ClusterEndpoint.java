@@ -7,9 +7,12 @@ import io.milena.broker.monitor.PartitionDiagnosis;
 import io.milena.broker.monitor.health.PartitionHealthIssue;
 import io.milena.broker.monitor.health.PartitionState;
 import io.milena.broker.nodes.NodeDiagnosticsClient;
+import io.milena.broker.operations.ClusterDiagnosis;
+import io.milena.broker.operations.ClusterDiagnosis.Roles;
 import io.milena.broker.transaction.LongTransaction;
 import io.milena.broker.transaction.ProducerReport;
 import io.milena.cluster.LoadInfo;
+import io.milena.http.Blocking;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
@@ -22,12 +25,18 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Predicate;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopicCollection;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Serves {@code GET /cluster}, which reports what {@code milena cluster} shows: nodes and their
@@ -36,6 +45,8 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 final class ClusterEndpoint {
 
   private static final double MICROS_A_CORE = 1e6;
+
+  private static final long LOG_DIRECTORIES_TIMEOUT_MS = 5_000;
 
   private final HttpNode node;
 
@@ -50,30 +61,23 @@ final class ClusterEndpoint {
   private CompletionStage<HttpResponse> show(Exchange exchange) {
     exchange.client().requireOnCluster(AclOperation.DESCRIBE);
     KafkaApis apis = exchange.apis();
+    var reported = NodeDiagnosticsClient.queryAll(node.nodes(), node.metadata().image());
     return apis.describeQuorum()
-        .thenCombine(
-            NodeDiagnosticsClient.queryAll(node.nodes(), node.metadata().image()), this::report)
-        .thenCompose(report -> {
-          // Like the CLI, query the log directories only if there are problems.
-          return (report.path("issues").isEmpty()
-                  ? CompletableFuture.completedFuture(Map.<Integer, List<String>>of())
-                  : DeadLogDirectories.find(apis))
-              .thenApply(dead -> {
-                ArrayNode directories = report.putArray("dead_log_directories");
-                dead.forEach((id, paths) ->
-                    paths.forEach(
-                        path -> directories.addObject().put("node", id).put("path", path)));
-                return Responses.json(200, report);
-              });
-        });
+        .thenCompose(quorum ->
+            Blocking.run(() -> Responses.json(200, report(apis, quorum, reported.join()))));
   }
 
   private ObjectNode report(
+      KafkaApis apis,
       DescribeQuorumResponseData.PartitionData group,
       NodeDiagnosticsClient.Diagnostics diagnostics) {
     MetadataImage image = node.metadata().image();
     LoadInfo load = node.load().get();
     List<PartitionState> partitions = partitions(image);
+    var local = new PartitionDiagnosis(image, node.identity().staticConfig(), List.of());
+    ClusterDiagnosis diagnosis =
+        ClusterDiagnosis.of(
+            partitions, local.nodeStates(), diagnostics, new NodeAccess(apis, local));
     ObjectNode report = Responses.object().put("cluster_id", node.clusterId());
     ObjectNode metadata =
         report
@@ -93,19 +97,19 @@ final class ClusterEndpoint {
     report
         .put("topics", image.topicsById().size())
         .put("partitions", partitions.size())
-        .put("partitions_without_leader", count(partitions, each -> !each.hasLeader()))
-        .put("partitions_under_replicated", count(partitions, PartitionState::isUnderReplicated));
+        .put("partitions_without_leader", ClusterDiagnosis.withoutLeader(partitions))
+        .put("partitions_under_replicated", ClusterDiagnosis.underReplicated(partitions));
     ArrayNode issues = report.putArray("issues");
-    new PartitionDiagnosis(image, node.identity().staticConfig(), diagnostics.stallReasons())
-        .issues(image.topicsByName().values())
-        .forEach(issue -> issues.add(issue(issue)));
-    report.put("long_transactions_count", diagnostics.transactions().size());
+    diagnosis.issues().forEach(issue -> issues.add(issue(issue)));
+    report.put("long_transactions_count", diagnosis.transactions().size());
     ArrayNode transactions = report.putArray("long_transactions");
-    diagnostics.transactions().stream()
-        .limit(LongTransaction.SHOWN_MAX)
-        .forEach(each -> transactions.add(transaction(each)));
+    diagnosis.shownTransactions().forEach(each -> transactions.add(transaction(each)));
     ArrayNode placed = report.putArray("placed_by_load");
     load.placed().forEach(set -> placed.add(placed(set)));
+    ArrayNode directories = report.putArray("dead_log_directories");
+    diagnosis
+        .offlineDirectories()
+        .forEach(each -> directories.addObject().put("node", each.node()).put("path", each.path()));
     return report;
   }
 
@@ -125,19 +129,16 @@ final class ClusterEndpoint {
     if (endpoint != null) {
       response.put("address", endpoint.host() + ":" + endpoint.port());
     }
+    Roles roles = Roles.of(id, partitions);
     Long micros = load.byNode().get(id);
     return response
         .put("rack", node.rack().orElse(null))
         .put("fenced", node.fenced())
         .put("load_cores", micros == null ? null : Double.valueOf(micros / MICROS_A_CORE))
-        .put("leads", count(partitions, each -> each.leader() == id))
-        .put("preferred", count(partitions, each -> each.replicas().indexOf(id) == 0))
-        .put("replicas", count(partitions, each -> each.replicas().contains(id)))
-        .put("in_sync", count(partitions, each -> each.inSync().contains(id)));
-  }
-
-  private static long count(List<PartitionState> partitions, Predicate<PartitionState> filter) {
-    return partitions.stream().filter(filter).count();
+        .put("leads", roles.leads())
+        .put("preferred", roles.preferred())
+        .put("replicas", roles.replicas())
+        .put("in_sync", roles.inSync());
   }
 
   private static List<PartitionState> partitions(MetadataImage image) {
@@ -185,5 +186,29 @@ final class ClusterEndpoint {
         .put("placed_leader", set.placedLeader())
         .put("leader", set.leader())
         .put("load_cores", set.load() / MICROS_A_CORE);
+  }
+
+  private record NodeAccess(KafkaApis apis, PartitionDiagnosis local)
+      implements ClusterDiagnosis.Access {
+    @Override
+    public Map<String, Integer> minInSync(Set<String> topics) {
+      return topics.stream().collect(Collectors.toMap(topic -> topic, local::minInSync));
+    }
+
+    @Override
+    public CompletionStage<List<String>> offlineDirectories(int node) {
+      // An empty topic list, because the contents of the directories are not needed.
+      var request =
+          new DescribeLogDirsRequestData().setTopics(new DescribableLogDirTopicCollection());
+      return apis.callAt(
+              node, ApiKeys.DESCRIBE_LOG_DIRS, request, DescribeLogDirsResponseData.class)
+          .toCompletableFuture()
+          .orTimeout(LOG_DIRECTORIES_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+          .thenApply(response ->
+              response.results().stream()
+                  .filter(each -> each.errorCode() != Errors.NONE.code())
+                  .map(each -> each.logDir())
+                  .toList());
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.milena.http.port;
 import akka.http.javadsl.model.HttpResponse;
 import io.milena.broker.monitor.health.NodeHealth;
 import io.milena.broker.monitor.health.NodeHealth.StopImpact;
+import io.milena.broker.monitor.health.ReadinessCheck;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
@@ -20,10 +21,10 @@ import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * The health checks, which need no authentication. {@code GET /health/live} succeeds when the
- * process serves HTTP. {@code GET /health/ready}, or {@code /health}, succeeds once the Kafka
- * listeners are serving and the node has rejoined its ISRs. {@code GET /health/safe-to-stop}
- * succeeds if the other nodes can do without this one. {@code GET /} is the REST Proxy's liveness
- * check, and redirects browsers to the console.
+ * process serves HTTP. {@code GET /health/ready}, or {@code /health}, succeeds while the Kafka
+ * listeners are serving and the node passes the {@link ReadinessCheck}. {@code GET
+ * /health/safe-to-stop} succeeds if the other nodes can do without this one. {@code GET /} is the
+ * REST Proxy's liveness check, and redirects browsers to the console.
  */
 final class HealthEndpoints {
 
@@ -37,15 +38,11 @@ final class HealthEndpoints {
 
   private final HttpNode node;
   private final Semaphore waiters = new Semaphore(WAITERS_MAX);
-
-  /**
-   * Readiness is never withdrawn. Otherwise one failure that shrinks many ISRs could remove all
-   * nodes from a load balancer.
-   */
-  private volatile boolean wasReady;
+  private final ReadinessCheck readiness;
 
   private HealthEndpoints(HttpNode node) {
     this.node = node;
+    this.readiness = new ReadinessCheck(node.identity().nodeId());
   }
 
   /**
@@ -77,22 +74,20 @@ final class HealthEndpoints {
   }
 
   private HttpResponse readiness() {
-    if (!wasReady) {
-      HttpNode.Readiness state = node.readiness().get();
-      if (!state.ready()) {
-        return Responses.text(
-            503,
-            "starting: %d of %d partition logs are open"
-                .formatted(state.openedLogs(), state.allLogs()));
-      }
-      int behind = health().partitionsCatchingUp();
-      if (behind > 0) {
-        return Responses.text(
-            503, "catching up: not in the ISR of %d partition(s)".formatted(behind));
-      }
-      wasReady = true;
+    HttpNode.Readiness state = node.readiness().get();
+    if (!state.ready()) {
+      return Responses.text(
+          503,
+          "starting: %d of %d partition logs are open"
+              .formatted(state.openedLogs(), state.allLogs()));
     }
-    return Responses.text(200, "ready");
+    return readiness
+        .problem(
+            node.broker().sources().membership().fencings(),
+            node.metadata().image(),
+            node.reporter().isIsolated())
+        .map(problem -> Responses.text(503, problem))
+        .orElseGet(() -> Responses.text(200, "ready"));
   }
 
   private CompletionStage<HttpResponse> safeToStop(Exchange exchange) {

@@ -15,8 +15,8 @@ import akka.stream.javadsl.BidiFlow;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.TLSPlacebo;
 import akka.util.ByteString;
+import io.milena.broker.monitor.Finding;
 import io.milena.broker.peer.PeerCalls;
-import io.milena.connect.http.PipelineEndpoints;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.HttpFailure;
@@ -28,8 +28,8 @@ import io.milena.http.Partitions;
 import io.milena.http.console.ConsoleEndpoints;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.group.Groups;
-import io.milena.http.jobs.JobEndpoints;
 import io.milena.http.live.LiveEndpoints;
+import io.milena.http.live.ViewContext;
 import io.milena.http.login.HostNames;
 import io.milena.http.login.HttpAuthenticator;
 import io.milena.http.login.UserEndpoints;
@@ -64,8 +64,6 @@ import io.milena.http.transport.ListeningSocket;
 import io.milena.http.transport.SocketStage;
 import io.milena.network.PeerLog;
 import io.milena.schema.store.SchemaStore;
-import io.milena.share.http.RequestEndpoint;
-import io.milena.sql.http.SqlEndpoints;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -112,7 +110,11 @@ public final class HttpPort {
    * Starts serving on a listening socket. This is slow, as it loads Akka HTTP and all endpoints.
    */
   public static HttpPort open(
-      ActorSystem<?> system, ListeningSocket listening, HttpSettings settings, HttpNode node)
+      ActorSystem<?> system,
+      ListeningSocket listening,
+      HttpSettings settings,
+      HttpNode node,
+      List<? extends HttpExtension> extensions)
       throws IOException {
     Materializer materializer = SystemMaterializer.get(system).materializer();
     ExecutionContextExecutor executor =
@@ -146,18 +148,19 @@ public final class HttpPort {
     List<Endpoint> whenReady =
         new ArrayList<>(new SegmentEndpoints(partitions, node.clock()).endpoints());
     whenReady.addAll(streams.endpoints());
-    RecordEndpoints records = new RecordEndpoints(node, feeds, bodies, producer, decoder);
+    RecordEndpoints records = new RecordEndpoints(node, feeds, bodies, decoder);
     whenReady.addAll(records.endpoints());
-    whenReady.addAll(new PipelineEndpoints(node, records.tails(), bodies, producer).endpoints());
-    whenReady.addAll(new SqlEndpoints(node, bodies).endpoints());
-    whenReady.addAll(new LiveEndpoints(node).endpoints());
+    HttpServices services =
+        new HttpServices(node, apis, bodies, producer, feeds, records, decoder, metrics, executor);
+    for (HttpExtension extension : extensions) {
+      whenReady.addAll(extension.endpoints(services));
+      extension.metrics(services).forEach(metrics.registry().getPrometheusRegistry()::register);
+    }
+    whenReady.addAll(new LiveEndpoints(node, view -> findings(extensions, view)).endpoints());
     whenReady.addAll(new ProduceSocket(topics, producer, materializer).endpoints());
     whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());
-    whenReady.addAll(new JobEndpoints(node, apis, bodies, producer, decoder, executor).endpoints());
-    whenReady.addAll(
-        new RequestEndpoint(node, bodies, producer, feeds, decoder, executor).endpoints());
     whenReady.addAll(new AclEndpoint(node).endpoints());
-    whenReady.addAll(new BalanceEndpoints(node.balance(), bodies).endpoints());
+
     whenReady.addAll(new UserEndpoints(node, bodies).endpoints());
     // Checked, unlike in the REST Proxy: a misspelled filter could delete everyone's ACLs.
     whenReady.addAll(new AclsV3(node, bodies).endpoints());
@@ -211,6 +214,11 @@ public final class HttpPort {
     metrics.connections(loop::connections, loop.traffic());
     loop.start();
     return new HttpPort(loop, peers, router);
+  }
+
+  private static List<Finding> findings(
+      List<? extends HttpExtension> extensions, ViewContext view) {
+    return extensions.stream().flatMap(each -> each.findings(view).stream()).toList();
   }
 
   /** Wraps an endpoint so that it returns 503 while logs are being recovered. */

@@ -7,6 +7,7 @@ import akka.http.javadsl.model.HttpRequest;
 import akka.http.javadsl.model.HttpResponse;
 import akka.http.javadsl.model.headers.RawHeader;
 import akka.stream.Materializer;
+import io.milena.broker.operations.OperationException;
 import io.milena.common.notation.InputException;
 import io.milena.http.Client;
 import io.milena.http.Endpoint;
@@ -298,6 +299,8 @@ final class Router {
         switch (failure) {
           case HttpFailure known -> known;
           case InputException rejected -> HttpFailure.of(rejected);
+          case OperationException rejected ->
+              HttpFailure.of(rejected.error(), String.valueOf(rejected.getMessage()));
           case ApiException kafka ->
               HttpFailure.of(Errors.forException(kafka), String.valueOf(kafka.getMessage()));
           case akka.http.scaladsl.model.EntityStreamException broken ->

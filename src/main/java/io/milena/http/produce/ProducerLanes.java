@@ -68,7 +68,7 @@ final class ProducerLanes implements Lanes {
   public void release(Lane lane) {
     synchronized (free) {
       if (free.size() >= PARTITIONS_MAX) {
-        free.keySet().removeIf(place -> !apis.isTopic(place.topicId()));
+        free.keySet().removeIf(partition -> !apis.isTopic(partition.topicId()));
       }
       free.computeIfAbsent(lane.partitionKey, _ -> new ArrayDeque<>(1)).addLast(lane);
     }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param committedOnly whether to skip aborted records
  * @param transaction holds {@link Cursor#transaction} of the record that is being read
  */
-record FeedLog(
+public record FeedLog(
     Feed feed,
     long start,
     long end,
@@ -43,7 +43,7 @@ record FeedLog(
   /**
    * Returns the logs of the given partitions, in order, with their leaders' current offset ranges.
    */
-  static CompletionStage<List<FeedLog>> of(
+  public static CompletionStage<List<FeedLog>> of(
       KafkaApis apis,
       Feeds feeds,
       TopicImage topic,

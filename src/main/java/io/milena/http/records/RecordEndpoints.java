@@ -13,7 +13,6 @@ import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
 import io.milena.http.Responses;
-import io.milena.http.produce.RecordProducer;
 import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feeds;
 import io.milena.http.stream.Positions;
@@ -21,10 +20,7 @@ import io.milena.http.stream.ReadQuery;
 import io.milena.http.view.Decoding;
 import io.milena.http.view.RecordFilter;
 import io.milena.http.view.RecordJson;
-import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.share.http.RedrivePartitions;
-import io.milena.share.http.Resend;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -41,27 +38,26 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 
-/** Serves {@code /records}, which pages through a topic and resends records. */
+/** Serves {@code /records}, which pages through a topic. */
 public final class RecordEndpoints {
 
   private static final int LIMIT = 50;
 
   /** The maximum number of records in a page or a resend request. */
-  static final int RECORDS_MAX = 1_000;
+  public static final int RECORDS_MAX = 1_000;
 
   private final HttpNode node;
   private final Feeds feeds;
   private final Bodies bodies;
-  private final RecordProducer producer;
+
   private final RecordDecoder decoder;
   private final SearchExecutor searchers = new SearchExecutor();
 
-  public RecordEndpoints(
-      HttpNode node, Feeds feeds, Bodies bodies, RecordProducer producer, RecordDecoder decoder) {
+  public RecordEndpoints(HttpNode node, Feeds feeds, Bodies bodies, RecordDecoder decoder) {
     this.node = node;
     this.feeds = feeds;
     this.bodies = bodies;
-    this.producer = producer;
+
     this.decoder = decoder;
   }
 
@@ -70,8 +66,7 @@ public final class RecordEndpoints {
     return List.of(
         new Endpoint("GET", "/records", exchange -> page(exchange, ReadQuery.of(exchange)))
             .consuming(),
-        new Endpoint("POST", "/records:search", this::search).consuming(),
-        new Endpoint("POST", "/records:resend", this::resend).producing());
+        new Endpoint("POST", "/records:search", this::search).consuming());
   }
 
   /** Returns a reader for other endpoints that read records. */
@@ -79,7 +74,25 @@ public final class RecordEndpoints {
     return new Tails(feeds, searchers);
   }
 
-  private TopicImage toRead(Exchange exchange, String name) {
+  /**
+   * Runs a reader of some partitions of a topic on a thread that may block, within the budget of
+   * searches. The logs include aborted records.
+   */
+  public <T> CompletionStage<T> read(
+      Exchange exchange,
+      TopicImage topic,
+      IntPredicate partitions,
+      Function<List<FeedLog>, T> reader) {
+    return FeedLog.of(exchange.apis(), feeds, topic, partitions(topic, partitions), false)
+        .thenCompose(logs -> searchers.run(() -> reader.apply(logs)));
+  }
+
+  /**
+   * Returns a topic that the client may read.
+   *
+   * @throws HttpFailure if the topic does not exist, or the client lacks the permission
+   */
+  public TopicImage toRead(Exchange exchange, String name) {
     if (name.isEmpty()) {
       throw HttpFailure.badRequest("topic is missing: specify the topic to read");
     }
@@ -236,26 +249,5 @@ public final class RecordEndpoints {
           .forEach(each -> leftOut.add(each.partition()));
       return Responses.json(200, response).addHeader(RawHeader.create("Cache-Control", "no-store"));
     }
-  }
-
-  private CompletionStage<HttpResponse> resend(Exchange exchange) {
-    return bodies
-        .json(exchange)
-        .thenCompose(body -> {
-          TopicImage topic = toRead(exchange, body.path("topic").asText());
-          MetadataImage image = node.metadata().image();
-          Resend resend =
-              new Resend(
-                  topic,
-                  body,
-                  exchange.client(),
-                  image,
-                  producer.of(exchange),
-                  new RedrivePartitions(
-                      exchange.apis(), feeds, image, node.identity().staticConfig()),
-                  node.clock());
-          return FeedLog.of(exchange.apis(), feeds, topic, partitions(topic, resend::reads), false)
-              .thenCompose(logs -> searchers.run(() -> Responses.json(200, resend.run(logs))));
-        });
   }
 }

@@ -4,21 +4,18 @@ import static io.milena.http.rest.ResourcesV3.segment;
 
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.broker.monitor.Backlog;
-import io.milena.broker.monitor.Backlog.Position;
 import io.milena.broker.monitor.GroupLag;
-import io.milena.broker.monitor.report.ReportClient;
+import io.milena.broker.operations.PartitionLag;
+import io.milena.http.Blocking;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
-import io.milena.http.PartitionOffsets;
 import io.milena.http.Responses;
 import io.milena.http.group.GroupDescription;
 import io.milena.http.group.Groups;
-import io.milena.metadata.image.TopicImage;
+import io.milena.http.group.NodeGroupAccess;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -219,12 +216,12 @@ public final class GroupsV3 {
 
   private static ObjectNode assignment(
       ResourcesV3 resources, String group, String member, TopicPartition partition) {
-    String place = "%s/partitions/%d".formatted(segment(partition.topic()), partition.partition());
+    String suffix = "%s/partitions/%d".formatted(segment(partition.topic()), partition.partition());
     ObjectNode response =
         resources
             .resource(
                 "KafkaConsumerAssignment",
-                path(group, member) + "/assignments/" + place,
+                path(group, member) + "/assignments/" + suffix,
                 "consumer-group=%s/consumer=%s/assignment=%s/partition=%d"
                     .formatted(
                         segment(group), segment(member), partition.topic(), partition.partition()))
@@ -232,8 +229,8 @@ public final class GroupsV3 {
             .put("consumer_id", member)
             .put("topic_name", partition.topic())
             .put("partition_id", partition.partition());
-    resources.related(response, "partition", "/topics/" + place);
-    resources.related(response, "lag", path(group) + "/lags/" + place);
+    resources.related(response, "partition", "/topics/" + suffix);
+    resources.related(response, "lag", path(group) + "/lags/" + suffix);
     return response;
   }
 
@@ -244,79 +241,37 @@ public final class GroupsV3 {
             .partitions();
   }
 
-  /**
-   * The lag of a group in one partition.
-   *
-   * @param member the assigned member, or null if there is none
-   * @param committed null if the group has no committed offset
-   * @param lag null if it is {@linkplain GroupLag unknown}
-   */
-  private record Lag(
-      TopicPartition partition,
-      @Nullable DescribedGroupMember member,
-      @Nullable Long committed,
-      long end,
-      @Nullable Long lag) {}
-
-  private CompletionStage<List<Lag>> lagsOf(Exchange exchange) {
-    return described(exchange)
-        .thenCombine(new Groups(exchange.apis()).committed(groupOf(exchange), null), Map::entry)
-        .thenCompose(known -> lagsOf(exchange, known.getKey(), known.getValue()));
+  /** The lag in one partition, and its assigned member or null. */
+  private record Lag(PartitionLag measured, @Nullable DescribedGroupMember member) {
+    TopicPartition partition() {
+      return measured.partition();
+    }
   }
 
-  private CompletionStage<List<Lag>> lagsOf(
-      Exchange exchange, DescribedGroup group, Map<TopicPartition, Groups.Committed> offsets) {
+  private CompletionStage<List<Lag>> lagsOf(Exchange exchange) {
+    return described(exchange).thenCompose(group -> Blocking.run(() -> lagsOf(exchange, group)));
+  }
+
+  private List<Lag> lagsOf(Exchange exchange, DescribedGroup group) {
     Map<TopicPartition, DescribedGroupMember> readers = new HashMap<>();
     group
         .members()
         .forEach(member -> assigned(group, member).forEach(each -> readers.put(each, member)));
-    List<Position> positions =
-        GroupLag.partitions(
-                group.protocolType(),
-                readers.keySet(),
-                offsets.keySet(),
-                topic -> GroupLag.partitionCount(node.metadata().image(), topic))
-            .stream()
-            .filter(each ->
-                exists(each)
-                    && exchange
-                        .client()
-                        .allows(AclOperation.DESCRIBE, ResourceType.TOPIC, each.topic()))
-            .sorted(Groups.ORDER)
-            .map(each ->
-                new Position(
-                    each, offsets.getOrDefault(each, new Groups.Committed(0, "")).offset()))
-            .toList();
-    return new PartitionOffsets(exchange.apis())
-        .at(positions.stream().map(Position::partition).toList(), PartitionOffsets.LATEST, false)
-        .thenApplyAsync(
-            ends -> {
-              Map<Position, Backlog> backlogs;
-              try (ReportClient leaders = node.reporter().client(node.nodes())) {
-                backlogs = leaders.backlogs(positions);
-              }
-              List<Lag> lags = new ArrayList<>();
-              for (Position position : positions) {
-                TopicPartition partition = position.partition();
-                long end = ends.getOrDefault(partition, 0L);
-                Backlog backlog = backlogs.get(position);
-                long lag = Math.max(0, end - position.committed());
-                lag = backlog == null ? lag : Math.min(lag, backlog.records());
-                Long committed = offsets.containsKey(partition) ? position.committed() : null;
-                boolean isUnknown =
-                    committed == null ? lag > 0 : backlog == null && committed > end;
-                lags.add(
-                    new Lag(
-                        partition, readers.get(partition), committed, end, isUnknown ? null : lag));
-              }
-              return lags;
-            },
-            task -> Thread.ofVirtual().name("milena-http-lags").start(task));
-  }
-
-  private boolean exists(TopicPartition partition) {
-    TopicImage topic = node.metadata().image().topic(partition.topic());
-    return topic != null && partition.partition() < topic.partitions().size();
+    readers
+        .keySet()
+        .removeIf(each ->
+            !exchange.apis().isPartition(each)
+                || !exchange
+                    .client()
+                    .allows(AclOperation.DESCRIBE, ResourceType.TOPIC, each.topic()));
+    return PartitionLag.measure(
+            new NodeGroupAccess(node, exchange.apis()),
+            group.groupId(),
+            group.protocolType(),
+            readers.keySet())
+        .stream()
+        .map(each -> new Lag(each, readers.get(each.partition())))
+        .toList();
   }
 
   private CompletionStage<HttpResponse> lags(Exchange exchange) {
@@ -361,14 +316,14 @@ public final class GroupsV3 {
         .put("consumer_id", member == null ? "" : member.memberId())
         .put("instance_id", member == null ? null : member.groupInstanceId())
         .put("client_id", member == null ? "" : member.clientId())
-        .put("current_offset", lag.committed())
-        .put("log_end_offset", lag.end())
-        .put("lag", lag.lag());
+        .put("current_offset", lag.measured().committed())
+        .put("log_end_offset", lag.measured().end())
+        .put("lag", lag.measured().lag());
   }
 
   /** Ranks an unknown lag above zero and below any other. */
   private static double rank(Lag each) {
-    Long lag = each.lag();
+    Long lag = each.measured().lag();
     return lag == null ? 0.5 : lag;
   }
 
@@ -390,10 +345,7 @@ public final class GroupsV3 {
                   .orElseThrow(() ->
                       new HttpFailure(
                           404, 404, "group " + group + " has no committed offsets yet"));
-          GroupLag total = GroupLag.ZERO;
-          for (Lag each : lags) {
-            total = total.plus(each.lag());
-          }
+          GroupLag total = PartitionLag.total(lags.stream().map(Lag::measured).toList());
           DescribedGroupMember member = most.member();
           response
               .put("max_lag_consumer_id", member == null ? "" : member.memberId())
@@ -401,7 +353,7 @@ public final class GroupsV3 {
               .put("max_lag_client_id", member == null ? "" : member.clientId())
               .put("max_lag_topic_name", most.partition().topic())
               .put("max_lag_partition_id", most.partition().partition())
-              .put("max_lag", most.lag())
+              .put("max_lag", most.measured().lag())
               .put("total_lag", total.total())
               .put("known_lag", total.known())
               .put("unknown_lag_partitions", total.unknownPartitions());

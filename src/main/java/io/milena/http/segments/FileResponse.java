@@ -15,7 +15,11 @@ import akka.util.ByteString;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
+import io.milena.replication.Replica;
+import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.SegmentFile;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -26,16 +30,21 @@ import org.jspecify.annotations.Nullable;
  * A response that consists of segment file regions. It supports conditional requests, ranges and
  * HEAD (RFC 9110), and never copies the data to the heap.
  *
- * @param regions the regions, in order
+ * <p>Only the requested bytes are verified, and those of each file just before they are sent.
+ * Corruption in the first file fails the request, and in a later one it aborts the response.
+ *
+ * @param replica the replica that is repaired if corruption aborts the response
+ * @param files the parts of segment files, in order
  * @param tag the entity tag, which changes whenever the data changes
  * @param modified the modification time, which also changes whenever the data changes; null if
  *     there is no such time
  */
-record FileResponse(List<FileRegion> regions, String tag, @Nullable DateTime modified) {
+record FileResponse(
+    Replica replica, List<SegmentFile> files, String tag, @Nullable DateTime modified) {
 
   private static final ContentType TYPE = ContentTypes.APPLICATION_OCTET_STREAM;
 
-  HttpResponse to(Exchange exchange) {
+  HttpResponse to(Exchange exchange) throws IOException {
     String etag = "\"" + tag + "\"";
     String date = modified == null ? "" : modified.toRfc1123DateTimeString();
     if (isPreconditionFailed(exchange, etag)) {
@@ -55,7 +64,7 @@ record FileResponse(List<FileRegion> regions, String tag, @Nullable DateTime mod
     if (isNotModified(exchange, etag)) {
       return response.withStatus(304);
     }
-    long size = regions.stream().mapToLong(FileRegion::sizeInBytes).sum();
+    long size = files.stream().mapToLong(SegmentFile::sizeBytes).sum();
     if (size == 0) {
       // An empty body has no ranges.
       return response.withEntity(HttpEntities.create(TYPE, new byte[0]));
@@ -78,7 +87,7 @@ record FileResponse(List<FileRegion> regions, String tag, @Nullable DateTime mod
       return Responses.error(e).addHeader(RawHeader.create("Content-Range", "bytes */" + size));
     }
     if (range.isEmpty()) {
-      return response.withEntity(HttpEntities.create(TYPE, size, body(exchange, regions)));
+      return response.withEntity(HttpEntities.create(TYPE, size, body(exchange, slices(0, size))));
     }
     ByteRange part = range.get();
     return response
@@ -135,22 +144,42 @@ record FileResponse(List<FileRegion> regions, String tag, @Nullable DateTime mod
   }
 
   /** Returns the body, which registers each region with the connection only when it is pulled. */
-  private static Source<ByteString, Object> body(Exchange exchange, List<FileRegion> regions) {
-    Source<FileRegion, NotUsed> source = Source.from(regions);
+  private Source<ByteString, Object> body(Exchange exchange, List<Slice> slices)
+      throws IOException {
+    if (exchange.request().method().value().equals("GET")) {
+      var _ = slices.getFirst().verified(); // The segment remembers the result.
+    }
+    Source<FileRegion, NotUsed> source = Source.from(slices).map(this::verifiedWhileSending);
     return source.map(exchange.socket().files()::promise).mapMaterializedValue(unused -> unused);
   }
 
-  private List<FileRegion> slices(long first, long length) {
-    List<FileRegion> slices = new ArrayList<>();
+  private FileRegion verifiedWhileSending(Slice slice) throws IOException {
+    try {
+      return slice.verified();
+    } catch (CorruptSegmentException corrupt) {
+      var _ = replica.onCorruptRead(corrupt.offset());
+      throw corrupt;
+    }
+  }
+
+  private record Slice(SegmentFile file, int offset, int length) {
+
+    FileRegion verified() throws IOException {
+      return file.content().verified(offset, length);
+    }
+  }
+
+  private List<Slice> slices(long first, long length) {
+    List<Slice> slices = new ArrayList<>();
     long skip = first;
     long left = length;
-    for (FileRegion region : regions) {
-      int size = region.sizeInBytes();
+    for (SegmentFile file : files) {
+      int size = file.sizeBytes();
       if (skip >= size) {
         skip -= size;
       } else if (left > 0) {
         int part = (int) Math.min(left, size - skip);
-        slices.add(region.slice((int) skip, part));
+        slices.add(new Slice(file, (int) skip, part));
         left -= part;
         skip = 0;
       }

@@ -10,6 +10,7 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.Partitions;
 import io.milena.http.Responses;
+import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import io.milena.storage.segment.SegmentFile;
 import java.io.IOException;
@@ -48,20 +49,21 @@ public final class SegmentEndpoints {
         new Endpoint("GET", LOG + "/batches", served(SegmentEndpoints::batches)).streaming());
   }
 
-  private interface ViewHandler {
-    HttpResponse of(Exchange exchange, ReplicaView view) throws IOException;
+  private interface ReplicaHandler {
+    HttpResponse of(Exchange exchange, Replica replica) throws IOException;
   }
 
-  private Endpoint.Handler served(ViewHandler answering) {
+  private Endpoint.Handler served(ReplicaHandler handler) {
     return exchange ->
         partitions.read(
             exchange,
             exchange.path("topic"),
             exchange.pathInt("partition"),
-            view -> answering.of(exchange, view));
+            replica -> handler.of(exchange, replica));
   }
 
-  private static HttpResponse list(Exchange exchange, ReplicaView view) throws IOException {
+  private static HttpResponse list(Exchange exchange, Replica replica) throws IOException {
+    ReplicaView view = replica.view();
     ObjectNode response =
         Responses.object()
             .put("topic", exchange.path("topic"))
@@ -74,7 +76,7 @@ public final class SegmentEndpoints {
           .addObject()
           .put("base_offset", file.baseOffset())
           .put("end_offset", file.endOffset())
-          .put("size_bytes", file.bytes().sizeInBytes())
+          .put("size_bytes", file.sizeBytes())
           .put("first_timestamp_ms", file.firstTimestampMs())
           .put("newest_timestamp_ms", file.newestTimestampMs())
           .put("sealed", file.sealed())
@@ -92,7 +94,8 @@ public final class SegmentEndpoints {
         + SUFFIX;
   }
 
-  private HttpResponse file(Exchange exchange, ReplicaView view) throws IOException {
+  private HttpResponse file(Exchange exchange, Replica replica) throws IOException {
+    ReplicaView view = replica.view();
     String name = exchange.path("file");
     long baseOffset = baseOffset(name);
     SegmentFile file =
@@ -105,7 +108,7 @@ public final class SegmentEndpoints {
                     "there is no segment "
                         + name
                         + ": retention may have removed it; see the list of segments"));
-    return new FileResponse(List.of(file.bytes()), file.tag(), modified(file)).to(exchange);
+    return new FileResponse(replica, List.of(file), file.tag(), modified(file)).to(exchange);
   }
 
   /**
@@ -130,7 +133,8 @@ public final class SegmentEndpoints {
     }
   }
 
-  private static HttpResponse batches(Exchange exchange, ReplicaView view) throws IOException {
+  private static HttpResponse batches(Exchange exchange, Replica replica) throws IOException {
+    ReplicaView view = replica.view();
     long start = view.log().logStartOffset();
     long end = view.highWatermark();
     long from = exchange.queryLong("from", start, 0, Long.MAX_VALUE);
@@ -147,7 +151,8 @@ public final class SegmentEndpoints {
     List<SegmentFile> parts = view.log().batches(from, Math.min(to, end));
     String tags = parts.stream().map(SegmentFile::tag).collect(Collectors.joining(" "));
     return new FileResponse(
-            parts.stream().map(SegmentFile::bytes).toList(),
+            replica,
+            parts,
             UUID.nameUUIDFromBytes(tags.getBytes(StandardCharsets.UTF_8)).toString(),
             null)
         .to(exchange);

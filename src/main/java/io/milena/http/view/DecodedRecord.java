@@ -2,6 +2,7 @@ package io.milena.http.view;
 
 import io.milena.common.notation.CsvRecord;
 import io.milena.common.notation.DataFormat;
+import io.milena.schema.client.DataDecoder;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
@@ -21,11 +22,8 @@ public final class DecodedRecord {
   record Data(
       @Nullable ByteBuffer bytes,
       @Nullable DataFormat format,
-      @Nullable Schema schema,
+      DataDecoder.@Nullable Schema schema,
       @Nullable String error) {}
-
-  /** A schema's ID and its type: AVRO, PROTOBUF or JSON. */
-  record Schema(int id, String type) {}
 
   private final Record stored;
   private final Decoding decoding;

@@ -26,7 +26,7 @@ class GroupDiagnosisTest {
             stalledGroups,
             positions ->
                 positions.stream()
-                    .collect(Collectors.toMap(place -> place, _ -> new Backlog(1, oldestMs))))
+                    .collect(Collectors.toMap(position -> position, _ -> new Backlog(1, oldestMs))))
         .of(group, _ -> true)
         .map(found ->
             found.severity()

@@ -54,12 +54,23 @@ class ReplicaSetEventsTest {
   }
 
   @Test
-  void onlyALeaderFromOutsideTheIsrAndElrIsUnclean() {
+  void onlyAnElectionThatAcceptsALossIsUnclean() {
     ReplicaSetImage leaderless = set(ReplicaSetImage.NO_LEADER, List.of(), List.of(2));
 
-    assertThat(events(leaderless, set(3, List.of(3), List.of())).uncleanElections())
+    assertThat(
+            events(
+                    leaderless,
+                    set(3, List.of(3), List.of())
+                        .next()
+                        .leaderEpoch(1)
+                        .lossAcceptedEpoch(1)
+                        .build())
+                .uncleanElections())
         .isEqualTo(PARTITIONS);
-    assertThat(events(leaderless, set(2, List.of(2), List.of())).uncleanElections()).isZero();
+    assertThat(
+            events(leaderless, set(3, List.of(3), List.of()).next().leaderEpoch(1).build())
+                .uncleanElections())
+        .isZero();
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.milena.broker.nodes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.monitor.health.ReplicaStallReason;
+import io.milena.broker.monitor.health.ReplicaStallReason;
 import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import java.io.DataInputStream;
@@ -29,7 +29,8 @@ class NodeDiagnosticsClientTest {
         return;
       }
       in.skipNBytes(left);
-      byte[] body = ReplicaStallReason.encode(List.of(FULL));
+      byte[] body =
+          ReplicaStallsApi.RPC.response().encode(new ReplicaStallsApi.Response(List.of(FULL)));
       DataOutputStream out = new DataOutputStream(client.getOutputStream());
       out.writeInt(Integer.BYTES + body.length);
       out.writeInt(0);

@@ -2,7 +2,7 @@ package io.milena.broker.nodes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.monitor.health.ReplicaStallReason;
+import io.milena.broker.monitor.health.ReplicaStallReason;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.Replica;
@@ -52,7 +52,7 @@ class ReplicaStallsApiTest {
             });
   }
 
-  private CompletableFuture<? extends PrivateResponse> roundTrip() {
+  private CompletableFuture<? extends PrivateResponse> roundTrip() throws Exception {
     List<Replica> replicas = List.of(replica(0), replica(1), replica(2));
     ReplicaDirectory directory =
         new ReplicaDirectory() {
@@ -67,14 +67,14 @@ class ReplicaStallsApiTest {
           }
         };
     return new ReplicaStallsApi(1, directory)
-        .handle(context, ReplicaStallsApi.VERSION, ByteBuffer.allocate(0))
+        .handle(context, ReplicaStallsApi.RPC.version(), ByteBuffer.allocate(0))
         .toCompletableFuture();
   }
 
   private static List<ReplicaStallReason> read(PrivateResponse response) throws Exception {
     ByteBuffer bytes = ByteBuffer.allocate(response.memoryBytes());
     response.write(new ByteBufferAccessor(bytes));
-    return ReplicaStallReason.decode(bytes.flip());
+    return ReplicaStallsApi.RPC.decodeResponse(bytes.flip()).stalls();
   }
 
   @Test

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.broker.transaction.ProducerReport.Client;
 import io.milena.broker.transaction.ProducerReport.HeldBack;
 import io.milena.broker.transaction.ProducerReport.Producer;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
@@ -113,17 +112,5 @@ class LongTransactionTest {
     assertThat(found).extracting(LongTransaction::producerId).containsExactly(2L, 1L);
     assertThat(found.getLast().reason())
         .contains("orders-8, orders-9 and 2 more for", "is decided");
-  }
-
-  @Test
-  void reportRoundTrips() throws Exception {
-    ProducerReport report =
-        new ProducerReport(
-            NOW_MS,
-            List.of(
-                producer(1, TransactionState.ONGOING, 1, APP),
-                producer(2, TransactionState.PREPARE_ABORT, 2, null)),
-            List.of(heldBack(1, 0, 5)));
-    assertThat(ProducerReport.decode(ByteBuffer.wrap(report.encode()))).isEqualTo(report);
   }
 }

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.kafka.common.compress.Compression;
@@ -61,6 +62,9 @@ final class CoordinatorLog {
   private final int leaderEpoch;
   private final CoordinatorKind kind;
   private final Clock clock;
+
+  /** The offsets of the corrupt batches that loading has skipped. */
+  private final Set<Long> skipped = ConcurrentHashMap.newKeySet();
 
   /**
    * @param leaderEpoch the leader epoch that this instance is valid for. Writes are rejected in any
@@ -173,7 +177,7 @@ final class CoordinatorLog {
       FileRegion region = log.read(offset, READ_BYTES, endOffset, true);
       for (MutableRecordBatch batch : RegionReader.read(region).batches()) {
         if (!batch.isValid()) {
-          onCorruptBatch(batch, nextOffset);
+          onCorruptBatch(nextOffset, batch.lastOffset());
         } else {
           replay.take(batch, offset);
         }
@@ -181,20 +185,26 @@ final class CoordinatorLog {
       }
       return nextOffset;
     } catch (CorruptSegmentException | CorruptRecordException corruptHeader) {
+      if (corruptHeader instanceof CorruptSegmentException corrupt
+          && corrupt.nextOffset().isPresent()) {
+        onCorruptBatch(offset, corrupt.nextOffset().getAsLong() - 1);
+        return corrupt.nextOffset().getAsLong();
+      }
       var _ = replica.repair(nextOffset);
       throw corruptHeader;
     }
   }
 
   /**
-   * Skips a corrupt batch if no other replica can provide it. The coordinator then continues with
-   * the valid records.
+   * Skips a corrupt batch if every other replica has responded that it cannot provide it. The
+   * coordinator then continues with the valid records.
    *
    * @param offset the offset after the preceding batch
+   * @param lastOffset the last offset of the corrupt batch
    * @throws IOException if the batch has been or may still be repaired, so that loading must be
    *     retried
    */
-  private void onCorruptBatch(MutableRecordBatch corrupt, long offset) throws IOException {
+  private void onCorruptBatch(long offset, long lastOffset) throws IOException {
     RepairOutcome outcome =
         replica
             .repair(offset)
@@ -203,14 +213,47 @@ final class CoordinatorLog {
             .completeOnTimeout(RepairOutcome.POSTPONED, REPAIR_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .join();
     if (outcome != RepairOutcome.UNREPAIRABLE) {
-      throw new IOException("the batch at offset " + offset + " is corrupt and is being repaired");
+      throw new IOException(
+          "the batch at offset "
+              + offset
+              + " is corrupt, and is being repaired from another replica. If a replica's node is"
+              + " down, start it, or unregister it to continue without the batch");
     }
+    skipped.add(offset);
     LOG.error(
         "Skipping corrupt batch in {} at offsets {} to {}: its records are lost, and the"
-            + " coordinator continues from the preceding state",
+            + " coordinator continues from the preceding state until the batch is repaired",
         replica.partition(),
-        corrupt.baseOffset(),
-        corrupt.lastOffset());
+        offset,
+        lastOffset);
+  }
+
+  /** Returns whether the loaded state lacks the records of a corrupt batch. */
+  boolean hasSkipped() {
+    return !skipped.isEmpty();
+  }
+
+  /**
+   * Returns whether a batch that loading has skipped is valid now. This method blocks on disk I/O.
+   */
+  boolean isSkippedBatchRepaired() throws IOException {
+    LogView log = replica.view().log();
+    for (long offset : skipped) {
+      if (offset >= log.logStartOffset() && isValid(log, offset)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean isValid(LogView log, long offset) throws IOException {
+    try {
+      RecordBatch batch =
+          RegionReader.read(log.read(offset, 1, log.logEndOffset(), true)).firstBatch();
+      return batch != null && batch.isValid();
+    } catch (CorruptSegmentException wrongHeader) {
+      return false;
+    }
   }
 
   /** Rebuilds state machines from their records. */

@@ -46,6 +46,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   /** The delay before a failed load is retried. */
   private static final Duration LOAD_RETRY = Duration.ofSeconds(1);
 
+  /** The interval at which a skipped batch is checked for a repair. */
+  private static final Duration REPAIR_CHECK_INTERVAL = Duration.ofSeconds(1);
+
   private static final Duration HEAP_WARNING_INTERVAL = Duration.ofMinutes(1);
 
   sealed interface Command {}
@@ -109,6 +112,12 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     INSTANCE
   }
 
+  private enum RepairCheck implements Command {
+    DUE,
+    REPAIRED,
+    NOT_REPAIRED
+  }
+
   private enum EarlyTimeout implements Command {
     INSTANCE
   }
@@ -151,6 +160,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   /** Completes when everything that was in the log at the start of loading is replicated. */
   private CompletableFuture<Void> replicated = new CompletableFuture<>();
 
+  private String lastLoadFailure = "";
   private boolean loaded;
   private boolean stopping;
   private boolean graceOver;
@@ -185,6 +195,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       case Load _ -> onLoad();
       case Loaded done -> onLoaded(done.found());
       case LoadFailed failed -> onLoadFailed(failed.cause());
+      case RepairCheck.DUE -> checkRepair();
+      case RepairCheck.REPAIRED -> onRepaired();
+      case RepairCheck.NOT_REPAIRED -> awaitRepair();
       case Idle idle -> onIdle(idle);
       case Active active -> onActive(active);
       case Parked parked -> onParked(parked.owned());
@@ -300,7 +313,44 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     early.release(this::onRoute);
     Duration interval = Duration.ofMillis(log.kind().settings().expiryIntervalMs());
     timers.startTimerWithFixedDelay(ExpiryTick.INSTANCE, interval);
+    return awaitRepair();
+  }
+
+  private Behavior<Command> awaitRepair() {
+    if (!stopping && log.hasSkipped()) {
+      timers.startSingleTimer(RepairCheck.DUE, REPAIR_CHECK_INTERVAL);
+    }
     return this;
+  }
+
+  private Behavior<Command> checkRepair() {
+    CompletionStage<Boolean> isRepaired =
+        CompletableFuture.supplyAsync(
+            () -> {
+              try {
+                return log.isSkippedBatchRepaired();
+              } catch (IOException failed) {
+                throw new CompletionException(failed);
+              }
+            },
+            blocking);
+    getContext()
+        .pipeToSelf(
+            isRepaired,
+            (result, failure) ->
+                failure == null && result ? RepairCheck.REPAIRED : RepairCheck.NOT_REPAIRED);
+    return this;
+  }
+
+  /** Stops this actor, so that {@link LeadershipActor} starts one that loads the whole log. */
+  private Behavior<Command> onRepaired() {
+    if (stopping) {
+      return this;
+    }
+    LOG.warn(
+        "Reloading {}, because a corrupt batch that was skipped has been repaired",
+        log.replica().partition());
+    return onStop();
   }
 
   /**
@@ -324,11 +374,15 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   private Behavior<Command> onLoadFailed(Throwable cause) {
     if (!stopping) {
-      LOG.error(
-          "Failed to load {}; its groups or transactions are unavailable. Retrying in {} s",
-          log.replica().partition(),
-          LOAD_RETRY.toSeconds(),
-          cause);
+      // A repair can wait for hours for a replica that is down.
+      if (!cause.toString().equals(lastLoadFailure)) {
+        lastLoadFailure = cause.toString();
+        LOG.error(
+            "Failed to load {}; its groups or transactions are unavailable. Retrying every {} s",
+            log.replica().partition(),
+            LOAD_RETRY.toSeconds(),
+            cause);
+      }
       timers.startSingleTimer(Load.INSTANCE, LOAD_RETRY);
     }
     return this;
@@ -457,7 +511,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       resume(owned);
       markAvailable(owned);
     }
-    return this;
+    return awaitRepair();
   }
 
   private Behavior<Command> onEnded(Ended ended) {

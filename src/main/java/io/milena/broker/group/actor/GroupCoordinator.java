@@ -42,6 +42,8 @@ public final class GroupCoordinator {
 
   private final GroupConfig config;
   private final Coordinator coordinator;
+  private volatile Function<CoordinatorTask, CompletableFuture<?>> tasks =
+      task -> CompletableFuture.failedFuture(new IllegalStateException("Nothing can run " + task));
 
   public GroupCoordinator(
       int nodeId,
@@ -49,12 +51,21 @@ public final class GroupCoordinator {
       GroupConfigLookup groupConfigs,
       ReplicaDirectory replicas,
       MetadataService metadata,
-      Clock clock,
-      Function<CoordinatorTask, CompletableFuture<?>> tasks) {
+      Clock clock) {
     this.config = config;
     GroupKind kind =
-        new GroupKind(new GroupEnvironment(config, metadata::image, groupConfigs, tasks), TYPES);
+        new GroupKind(
+            new GroupEnvironment(config, metadata::image, groupConfigs, task -> tasks.apply(task)),
+            TYPES);
     this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, clock);
+  }
+
+  /**
+   * Sets the function that runs the tasks of share groups outside the coordinator. Must be called
+   * before the actor is spawned. It is no constructor parameter, because it needs this coordinator.
+   */
+  public void runTasksWith(Function<CoordinatorTask, CompletableFuture<?>> runner) {
+    tasks = runner;
   }
 
   /**

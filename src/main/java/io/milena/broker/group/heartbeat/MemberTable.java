@@ -38,13 +38,12 @@ public abstract class MemberTable<M extends Member, T> {
   /** Epoch 0 means "joining" in a heartbeat, so even an empty assignment needs a higher one. */
   public static final int FIRST_EPOCH = 1;
 
-  private static final TargetEpoch NO_TARGET_EPOCH = new TargetEpoch(FIRST_EPOCH, 0);
   private static final short FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH = 9;
 
   private final SortedMap<String, M> members = new TreeMap<>();
   private final Map<String, CurrentAssignment<T>> assignments = new HashMap<>();
   private final Map<String, Set<T>> targets = new HashMap<>();
-  private TargetEpoch targetEpoch = NO_TARGET_EPOCH;
+  private TargetEpoch targetEpoch = TargetEpoch.NONE;
 
   private final Map<String, String> memberIdsByInstance = new HashMap<>();
 
@@ -75,7 +74,7 @@ public abstract class MemberTable<M extends Member, T> {
     } else if (key.type().equals(records.target())) {
       put(targets, key.name(), value == null ? null : ((Target<T>) value).partitions());
     } else if (key.type().equals(records.targetEpoch())) {
-      targetEpoch = value == null ? NO_TARGET_EPOCH : (TargetEpoch) value;
+      targetEpoch = value == null ? TargetEpoch.NONE : (TargetEpoch) value;
     } else {
       apply(key.type(), key.name(), value);
     }

@@ -3,7 +3,9 @@ package io.milena.broker.group.heartbeat;
 import io.milena.broker.coordinator.Moment;
 import io.milena.broker.group.HeartbeatIntervals;
 import io.milena.metadata.config.group.MembershipConfig;
+import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -31,15 +33,21 @@ public final class Sessions {
     return sessions.computeIfAbsent(memberId, _ -> new Session());
   }
 
-  long wakeAtMs() {
+  /** Returns the monotonic time before which {@link #expired} finds no member. */
+  public long wakeAtMs() {
     return sessions.isEmpty() ? NEVER : wakeAtMs;
   }
 
-  void remove(String memberId) {
+  /** Returns the IDs of the members that have a session. */
+  public Set<String> memberIds() {
+    return Collections.unmodifiableSet(sessions.keySet());
+  }
+
+  public void remove(String memberId) {
     sessions.remove(memberId);
   }
 
-  void renew(String memberId, int timeoutMs, Moment now) {
+  public void renew(String memberId, int timeoutMs, Moment now) {
     of(memberId).expiresAtMs = now.monotonicMs() + timeoutMs;
     wakeAtMs = Math.min(wakeAtMs, now.monotonicMs() + timeoutMs);
   }

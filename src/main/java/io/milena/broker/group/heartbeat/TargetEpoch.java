@@ -13,6 +13,9 @@ import io.milena.broker.group.RecordValue;
  */
 public record TargetEpoch(int epoch, long timestampMs) implements RecordValue {
 
+  /** The value of a group that has not stored this record. */
+  public static final TargetEpoch NONE = new TargetEpoch(MemberTable.FIRST_EPOCH, 0);
+
   /** Returns the record type with which a type of group stores this value. */
   public static RecordType type(int id, GroupType owner) {
     return RecordType.single(id, owner, (in, _) -> new TargetEpoch(in.int32(), in.taggedInt64()));

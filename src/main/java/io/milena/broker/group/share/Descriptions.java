@@ -44,7 +44,7 @@ final class Descriptions {
             .setGroupId(context.groupId())
             .setGroupState(state.protocolName())
             .setGroupEpoch(roster.epoch().value())
-            .setAssignmentEpoch(roster.targetEpoch().value())
+            .setAssignmentEpoch(roster.targetEpoch().epoch())
             .setAssignorName(SimpleAssignor.NAME);
     roster
         .members()

@@ -4,10 +4,10 @@ import io.milena.broker.group.GroupContext;
 import io.milena.broker.group.RecordKey;
 import io.milena.broker.group.RecordType;
 import io.milena.broker.group.RecordValue;
+import io.milena.broker.group.heartbeat.TargetEpoch;
 import io.milena.broker.group.share.ShareRecords.Current;
 import io.milena.broker.group.share.ShareRecords.Epoch;
 import io.milena.broker.group.share.ShareRecords.Member;
-import io.milena.broker.group.share.ShareRecords.TargetEpoch;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -83,7 +83,7 @@ final class Roster {
   }
 
   boolean isAssignmentCurrent() {
-    return targetEpoch.value() >= epoch.value();
+    return targetEpoch.epoch() >= epoch.value();
   }
 
   StateTopics topics() {

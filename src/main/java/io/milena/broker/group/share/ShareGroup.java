@@ -17,10 +17,11 @@ import io.milena.broker.group.RebalanceHistory;
 import io.milena.broker.group.RecordKey;
 import io.milena.broker.group.RecordType;
 import io.milena.broker.group.RecordValue;
+import io.milena.broker.group.heartbeat.Sessions;
+import io.milena.broker.group.heartbeat.TargetEpoch;
 import io.milena.broker.group.share.ShareRecords.Current;
 import io.milena.broker.group.share.ShareRecords.Epoch;
 import io.milena.broker.group.share.ShareRecords.Member;
-import io.milena.broker.group.share.ShareRecords.TargetEpoch;
 import io.milena.broker.group.share.ShareRequest.Heartbeat;
 import io.milena.metadata.config.group.MembershipConfig;
 import io.milena.metadata.image.MetadataImage;
@@ -35,7 +36,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
@@ -88,10 +88,8 @@ public final class ShareGroup implements GroupProtocol {
   private final GroupContext context;
   private final Roster roster;
   private final StateChanges states;
+  private final Sessions sessions = new Sessions();
   private final RebalanceHistory history = new RebalanceHistory();
-
-  /** The monotonic time at which each member's session expires. */
-  private final Map<String, Long> sessions = new TreeMap<>();
 
   /** The heartbeats that wait for an assignment, by member ID. */
   private final Map<String, Held> held = new LinkedHashMap<>();
@@ -138,7 +136,7 @@ public final class ShareGroup implements GroupProtocol {
 
   @Override
   public void resume(Moment now, Effects out) {
-    long assignedAtMs = roster.targetEpoch().assignedAtMs();
+    long assignedAtMs = roster.targetEpoch().timestampMs();
     sinceMs = assignedAtMs == 0 ? -1 : assignedAtMs;
     roster.members().keySet().forEach(memberId -> renewSession(memberId, now));
     if (!isDormant()) {
@@ -367,7 +365,7 @@ public final class ShareGroup implements GroupProtocol {
   }
 
   private void renewSession(String memberId, Moment now) {
-    sessions.put(memberId, now.monotonicMs() + config().sessionTimeoutMs());
+    sessions.renew(memberId, config().sessionTimeoutMs(), now);
   }
 
   private void remove(String memberId) {
@@ -387,7 +385,7 @@ public final class ShareGroup implements GroupProtocol {
   private void respond(long requestId, Heartbeat request) {
     ShareGroupHeartbeatRequestData data = request.data();
     String memberId = data.memberId();
-    int epoch = roster.targetEpoch().value();
+    int epoch = roster.targetEpoch().epoch();
     ShareGroupHeartbeatResponseData response =
         new ShareGroupHeartbeatResponseData()
             .setMemberId(memberId)
@@ -486,13 +484,11 @@ public final class ShareGroup implements GroupProtocol {
 
   @Override
   public long wakeAtMs() {
-    long wakeAtMs = states.wakeAtMs();
+    long wakeAtMs = Math.min(states.wakeAtMs(), sessions.wakeAtMs());
     if (!isEmpty() && !roster.isAssignmentCurrent()) {
       wakeAtMs = Math.min(wakeAtMs, nextAssignmentMs);
     }
-    for (long expiresAtMs : sessions.values()) {
-      wakeAtMs = Math.min(wakeAtMs, expiresAtMs);
-    }
+
     for (Held it : held.values()) {
       wakeAtMs = Math.min(wakeAtMs, it.deadlineMs());
     }
@@ -501,17 +497,14 @@ public final class ShareGroup implements GroupProtocol {
 
   @Override
   public void onTimer(Moment now, Effects out) {
-    if (now.monotonicMs() < wakeAtMs()) {
+    Set<String> expired = sessions.expired(now).keySet();
+    if (expired.isEmpty() && now.monotonicMs() < wakeAtMs()) {
       return;
     }
     String cause = null;
-    List<String> expired = new ArrayList<>();
-    for (String memberId : List.copyOf(sessions.keySet())) {
-      if (sessions.getOrDefault(memberId, 0L) <= now.monotonicMs()) {
-        cause = nameOf(Objects.requireNonNull(roster.members().get(memberId))) + " timed out";
-        remove(memberId);
-        expired.add(memberId);
-      }
+    for (String memberId : expired) {
+      cause = nameOf(Objects.requireNonNull(roster.members().get(memberId))) + " timed out";
+      remove(memberId);
     }
     update(cause, now);
     if (!expired.isEmpty()) {
@@ -520,13 +513,14 @@ public final class ShareGroup implements GroupProtocol {
   }
 
   /**
-   * Takes the locks from unresponsive members. A member that leaves keeps them, because its job may
-   * just have outlasted {@code max.poll.interval.ms}. The removal is replicated first, since a
+   * Takes the locks from unresponsive members. A member that leaves keeps them, because its work
+   * may just have outlasted {@code max.poll.interval.ms}. The removal is replicated first, since a
    * coordinator that was replaced during a pause finds that all sessions have expired.
    */
-  private void releaseLocks(List<String> memberIds) {
+  private void releaseLocks(Set<String> memberIds) {
     context.afterWrites((error, _, out) -> {
-      List<String> absent = memberIds.stream().filter(id -> !sessions.containsKey(id)).toList();
+      List<String> absent =
+          memberIds.stream().filter(id -> !sessions.memberIds().contains(id)).toList();
       if (error == Errors.NONE && !absent.isEmpty()) {
         out.startTask(new ReleaseLocks(context.groupId(), absent));
       }
@@ -582,7 +576,7 @@ public final class ShareGroup implements GroupProtocol {
         context.groupId(),
         GroupType.SHARE,
         epoch(),
-        roster.targetEpoch().value(),
+        roster.targetEpoch().epoch(),
         GroupType.SHARE.protocolName(),
         state(),
         sinceMs,
@@ -596,10 +590,10 @@ public final class ShareGroup implements GroupProtocol {
 
   @Override
   public void checkInvariants() {
-    if (!sessions.keySet().equals(roster.members().keySet())
-        || !sessions.keySet().containsAll(held.keySet())
-        || !sessions.keySet().containsAll(roster.targets().keySet())
-        || roster.targetEpoch().value() > epoch()
+    if (!sessions.memberIds().equals(roster.members().keySet())
+        || !sessions.memberIds().containsAll(held.keySet())
+        || !sessions.memberIds().containsAll(roster.targets().keySet())
+        || roster.targetEpoch().epoch() > epoch()
         || (!isEmpty() && states.isAdministering())) {
       throw new IllegalStateException("share group " + context.groupId() + " is inconsistent");
     }

@@ -11,7 +11,7 @@ public record SharePartitionKey(String groupId, Uuid topicId, int partition) {
   }
 
   /** Parses a {@link #coordinatorKey}. The group ID may contain colons. */
-  static SharePartitionKey parse(String key) {
+  public static SharePartitionKey parse(String key) {
     int last = key.lastIndexOf(':');
     int first = key.lastIndexOf(':', last - 1);
     return new SharePartitionKey(

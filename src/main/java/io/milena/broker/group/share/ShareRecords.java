@@ -6,6 +6,8 @@ import io.milena.broker.coordinator.RecordReader;
 import io.milena.broker.coordinator.RecordWriter;
 import io.milena.broker.group.RecordType;
 import io.milena.broker.group.RecordValue;
+import io.milena.broker.group.heartbeat.MemberTable;
+import io.milena.broker.group.heartbeat.TargetEpoch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +17,7 @@ final class ShareRecords {
   static final RecordType MEMBER = RecordType.named(10, SHARE, (in, _) -> Member.read(in));
   static final RecordType EPOCH =
       RecordType.single(11, SHARE, (in, _) -> new Epoch(in.int32(), in.int64()));
-  static final RecordType TARGET_EPOCH =
-      RecordType.single(12, SHARE, (in, _) -> TargetEpoch.read(in));
+  static final RecordType TARGET_EPOCH = TargetEpoch.type(12, SHARE);
   static final RecordType TARGET = RecordType.named(13, SHARE, (in, _) -> Assignment.read(in));
   static final RecordType CURRENT = RecordType.named(14, SHARE, (in, _) -> Current.read(in));
   static final RecordType TOPICS = RecordType.single(15, SHARE, (in, _) -> StateTopics.read(in));
@@ -65,39 +66,11 @@ final class ShareRecords {
   record Epoch(int value, long metadataHash) implements RecordValue {
 
     /** A new group has epoch 1, as in Kafka, so that no member ever has the epoch of a join. */
-    static final Epoch NONE = new Epoch(1, 0);
+    static final Epoch NONE = new Epoch(MemberTable.FIRST_EPOCH, 0);
 
     @Override
     public void write(RecordWriter out) {
       out.int32(value).int64(metadataHash).noTaggedFields();
-    }
-  }
-
-  /**
-   * Kafka's ShareGroupTargetAssignmentMetadata.
-   *
-   * @param value the group epoch for which the target assignment was computed
-   * @param assignedAtMs the wall-clock time of the computation, or 0 if it is unknown
-   */
-  record TargetEpoch(int value, long assignedAtMs) implements RecordValue {
-
-    static final TargetEpoch NONE = new TargetEpoch(Epoch.NONE.value(), 0);
-    private static final int TIMESTAMP_TAG = 0;
-
-    @Override
-    public void write(RecordWriter out) {
-      out.int32(value);
-      if (assignedAtMs == 0) {
-        out.noTaggedFields();
-      } else {
-        out.taggedField(TIMESTAMP_TAG, field -> field.int64(assignedAtMs));
-      }
-    }
-
-    static TargetEpoch read(RecordReader in) {
-      int value = in.int32();
-      RecordReader timestamp = in.taggedFields().get(TIMESTAMP_TAG);
-      return new TargetEpoch(value, timestamp == null ? 0 : timestamp.int64());
     }
   }
 

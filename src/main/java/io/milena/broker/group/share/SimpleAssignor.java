@@ -60,13 +60,13 @@ final class SimpleAssignor {
 
   private static void assign(Topic topic, List<Draft> members) {
     int membersPerPartition = Math.ceilDiv(members.size(), topic.partitions().size());
-    int places = membersPerPartition * topic.partitions().size();
+    int slots = membersPerPartition * topic.partitions().size();
     Map<Integer, Integer> vacancies = new LinkedHashMap<>();
     topic.partitions().forEach(partition -> vacancies.put(partition, membersPerPartition));
 
-    int quota = places / members.size();
+    int quota = slots / members.size();
     members.forEach(member -> retain(member, topic.id(), quota, vacancies));
-    int remainder = places % members.size();
+    int remainder = slots % members.size();
     for (Draft member : members) {
       if (remainder > 0 && retain(member, topic.id(), quota + 1, vacancies)) {
         remainder--;

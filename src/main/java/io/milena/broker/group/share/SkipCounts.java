@@ -21,7 +21,7 @@ public record SkipCounts(long deadLettered, long filtered, long lost) {
   }
 
   /** Returns the higher of each count. */
-  SkipCounts max(SkipCounts other) {
+  public SkipCounts max(SkipCounts other) {
     return new SkipCounts(
         Math.max(deadLettered, other.deadLettered),
         Math.max(filtered, other.filtered),

@@ -32,8 +32,9 @@ public final class NodeHealth {
 
   /**
    * Returns the number of partitions whose ISR the node has yet to rejoin. Partitions in which it
-   * cannot catch up are left out: those without a leader, and those whose log has failed here. So
-   * are replicas that a reassignment is adding or removing.
+   * cannot catch up are left out: those without a leader, those whose log has failed here, and
+   * those that have left their replica set because of a fault, which may be the leader's. So are
+   * replicas that a reassignment is adding or removing.
    */
   public int partitionsCatchingUp() {
     return partitions(
@@ -42,6 +43,7 @@ public final class NodeHealth {
                 && !set.isr().contains(nodeId)
                 && set.leader() != ReplicaSetImage.NO_LEADER
                 && !set.offline().contains(nodeId)
+                && (!set.detached() || set.isReassigning())
                 && !set.addingReplicas().contains(nodeId)
                 && !set.removingReplicas().contains(nodeId)));
   }

@@ -1,6 +1,5 @@
 package io.milena.broker.monitor.health;
 
-import io.milena.monitor.health.ReplicaStallReason;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -199,8 +198,9 @@ public record PartitionHealthIssue(
     }
     if (complete.isEmpty()) {
       return "reads and writes fail: no replica is known to have all records. Start the nodes of"
-          + " all replicas. If there is still no leader, set the topic's"
-          + " unclean.leader.election.enable=true to elect another replica and lose the"
+          + " all replicas, so that an election can compare their logs. If there is still no"
+          + " leader, see docs/operations/recovery.md, or set the topic's"
+          + " unclean.leader.election.enable=true to elect the most complete replica and lose the"
           + " records it lacks";
     }
     List<Integer> live =

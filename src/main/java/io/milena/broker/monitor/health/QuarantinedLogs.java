@@ -1,10 +1,5 @@
 package io.milena.broker.monitor.health;
 
-import io.milena.common.BytesReader;
-import io.milena.common.BytesWriter;
-import io.milena.common.UnreadableBytesException;
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -23,29 +18,5 @@ public record QuarantinedLogs(int count, List<String> paths) {
   public static QuarantinedLogs of(List<Path> all) {
     return new QuarantinedLogs(
         all.size(), all.stream().map(Path::toString).sorted().limit(PATHS_MAX).toList());
-  }
-
-  /** Returns the response to QUARANTINED_LOGS, version 0: the count and the list of paths. */
-  public byte[] encode() {
-    BytesWriter out = new BytesWriter();
-    out.number(count);
-    out.list(paths, out::string);
-    return out.toByteArray();
-  }
-
-  /**
-   * Reads the result of {@link #encode}.
-   *
-   * @throws IOException if the response is malformed
-   */
-  public static QuarantinedLogs decode(ByteBuffer body) throws IOException {
-    byte[] bytes = new byte[body.remaining()];
-    body.get(bytes);
-    BytesReader in = new BytesReader(bytes, "list of quarantined logs");
-    try {
-      return in.readFully(() -> new QuarantinedLogs(in.int32(), in.list(in::string)));
-    } catch (UnreadableBytesException malformed) {
-      throw new IOException(malformed);
-    }
   }
 }

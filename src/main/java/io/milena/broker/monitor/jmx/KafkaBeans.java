@@ -145,6 +145,8 @@ final class KafkaBeans {
     controllerGauge(
         "FencedBrokerCount",
         of -> of.image().nodes().values().stream().filter(NodeImage::fenced).count());
+    gauge(CONTROLLER + "TimedOutBrokerHeartbeatCount", _ -> sources.membership().sessionTimeouts());
+    gauge(CONTROLLER + "NewActiveControllersCount", _ -> sources.membership().elections());
     meter(
         "kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec",
         of -> of.events().uncleanElections());
@@ -284,6 +286,10 @@ final class KafkaBeans {
         "kafka.log:type=Log,name=Size" + keys,
         replica,
         () -> MetricBean.gauge(() -> replica.view().log().sizeBytes()));
+    sink.add(
+        "kafka.log:type=Log,name=LogEndOffset" + keys,
+        replica,
+        () -> MetricBean.gauge(() -> replica.view().log().logEndOffset()));
     leaderGauge("UnderMinIsr" + keys, replica, isr -> isr.isUnderMinIsr() ? 1 : 0);
     leaderGauge("AtMinIsr" + keys, replica, isr -> isr.isAtMinIsr() ? 1 : 0);
     leaderGauge("ReplicasCount" + keys, replica, PartitionIsr::replicas);

@@ -9,6 +9,7 @@ import io.milena.broker.records.FetchSessions;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.membership.MembershipEvents;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.network.KafkaServer;
 import io.milena.network.LoopReport;
@@ -48,6 +49,7 @@ public final class BrokerMetrics {
       NodeIdentity node,
       MetadataService metadata,
       Supplier<CompletionStage<RaftStatus>> quorum,
+      MembershipEvents membership,
       ReplicaDirectory replicas,
       LogDirectories directories,
       KafkaServer server,

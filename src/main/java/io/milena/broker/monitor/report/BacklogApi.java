@@ -1,16 +1,15 @@
 package io.milena.broker.monitor.report;
 
+import io.milena.broker.monitor.Backlog;
 import io.milena.broker.monitor.Backlog.Position;
-import io.milena.monitor.report.BacklogFrames;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
+import io.milena.network.rpc.Remainder;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.ReplicaDirectory;
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -18,30 +17,36 @@ import java.util.concurrent.CompletionStage;
  * Handles BACKLOGS, which reports consumer group lag in the partitions that this node leads to the
  * node that coordinates the groups.
  */
-public final class BacklogApi extends SingleVersionApi {
+public final class BacklogApi extends RpcHandler<BacklogApi.Request, BacklogApi.Response> {
 
-  /** The only version. */
-  static final short VERSION = 0;
+  public static final Rpc<Request, Response> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.BACKLOGS, "BACKLOGS", AccessLevel.NODE, Request.class, Response.class);
+
+  /** The entry of a position whose backlog this node does not know. */
+  static final Backlog UNKNOWN = new Backlog(-1, Backlog.NONE);
+
+  record Request(List<Position> positions) {}
+
+  /** Has one entry for each position of the request, in order. */
+  record Response(@Remainder List<Backlog> backlogs) {}
 
   private final BacklogReader reader;
 
   public BacklogApi(ReplicaDirectory replicas) {
-    super(PrivateApiKeys.BACKLOGS, "BACKLOGS", VERSION, AccessLevel.NODE);
+    super(RPC);
     this.reader = new BacklogReader(replicas);
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    List<Position> positions;
-    try {
-      positions = BacklogFrames.positions(body);
-    } catch (IOException wrong) {
-      throw new MalformedFrameException("malformed list of committed offsets: " + wrong);
-    }
+  protected CompletionStage<Response> respond(ConnectionContext context, Request request) {
     // Old batches may have to be read from disk, which must not block the network thread.
     return CompletableFuture.supplyAsync(
-        () -> PrivateResponse.of(BacklogFrames.response(positions, reader.read(positions))),
+        () -> {
+          Map<Position, Backlog> known = reader.read(request.positions());
+          return new Response(
+              request.positions().stream().map(each -> known.getOrDefault(each, UNKNOWN)).toList());
+        },
         BacklogReader.THREADS);
   }
 }

@@ -18,13 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Computes consumer lag in the partitions that this node leads. */
-final class BacklogReader {
+public final class BacklogReader {
 
   /**
    * Runs reads that may block on a disk. These must not be virtual threads, which would keep their
    * few carrier threads from the failure detection and from connecting to other nodes.
    */
-  static final ElasticExecutor THREADS =
+  public static final ElasticExecutor THREADS =
       new ElasticExecutor(2, Thread.ofPlatform().daemon().name("milena-backlogs-", 0).factory());
 
   static {
@@ -42,7 +42,7 @@ final class BacklogReader {
 
   private final ReplicaDirectory replicas;
 
-  BacklogReader(ReplicaDirectory replicas) {
+  public BacklogReader(ReplicaDirectory replicas) {
     this.replicas = replicas;
   }
 
@@ -50,7 +50,7 @@ final class BacklogReader {
    * Reads the backlogs in the partitions that this node leads. An offset beyond the log end has
    * none: the consumer will reset its position, so its lag is unknown.
    */
-  Map<Position, Backlog> read(List<Position> positions) {
+  public Map<Position, Backlog> read(List<Position> positions) {
     Map<Position, Backlog> found = HashMap.newHashMap(positions.size());
     for (Position position : positions) {
       Replica replica = replicas.find(position.partition());
@@ -78,7 +78,7 @@ final class BacklogReader {
           return new Backlog(records, header.getLong(MAX_TIMESTAMP_POSITION));
         }
       }
-      return new Backlog(0, Backlog.NONE);
+      return Backlog.EMPTY;
     } catch (IOException e) {
       LOG.debug(
           "Failed to read the timestamp of {} at offset {}: {}",

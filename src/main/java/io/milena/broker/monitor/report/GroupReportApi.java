@@ -1,25 +1,20 @@
 package io.milena.broker.monitor.report;
 
-import io.milena.api.peer.JsonFrames;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.GroupStatus.MemberStatus;
-import io.milena.monitor.QueueReport;
-import io.milena.monitor.report.QueueReader;
+import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -33,9 +28,18 @@ import org.jspecify.annotations.Nullable;
  * express. The client sends it to the group's coordinator. It needs DESCRIBE on the group, and sees
  * only the topics that it may describe.
  */
-public final class GroupReportApi extends SingleVersionApi {
+public final class GroupReportApi
+    extends RpcHandler<GroupReportApi.ReportRequest, GroupReportApi.GroupReport> {
 
-  private static final short VERSION = 0;
+  public static final Rpc<ReportRequest, GroupReport> RPC =
+      Rpc.json(
+              PrivateApiKeys.GROUP_REPORT,
+              "GROUP_REPORT",
+              AccessLevel.USER,
+              ReportRequest.class,
+              GroupReport.class)
+          .withErrorFields("errorCode", "message", Errors.UNKNOWN_SERVER_ERROR);
+
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(8);
 
   record ReportRequest(String group) {}
@@ -47,10 +51,7 @@ public final class GroupReportApi extends SingleVersionApi {
    * @param queue the jobs of a share group, or null for any other group
    */
   public record GroupReport(
-      short errorCode,
-      List<GroupStatus.Cause> rebalances,
-      List<Member> members,
-      @Nullable QueueReport queue) {}
+      List<GroupStatus.Cause> rebalances, List<Member> members, @Nullable ShareGroupReport queue) {}
 
   /**
    * A member of the group.
@@ -70,12 +71,10 @@ public final class GroupReportApi extends SingleVersionApi {
       Map<String, List<Integer>> revoking) {}
 
   private final NodeReporter reporter;
-  private final QueueReader queues;
 
-  public GroupReportApi(NodeReporter reporter, QueueReader queues) {
-    super(PrivateApiKeys.GROUP_REPORT, "GROUP_REPORT", VERSION, AccessLevel.USER);
+  public GroupReportApi(NodeReporter reporter) {
+    super(RPC);
     this.reporter = reporter;
-    this.queues = queues;
   }
 
   /**
@@ -86,25 +85,13 @@ public final class GroupReportApi extends SingleVersionApi {
   public static GroupReport call(
       PrivateClient client, InetSocketAddress coordinator, String group, int timeoutMs)
       throws IOException {
-    ByteBuffer body = ByteBuffer.wrap(JsonFrames.encode(new ReportRequest(group)));
-    GroupReport report =
-        JsonFrames.response(
-            client.call(coordinator, PrivateApiKeys.GROUP_REPORT, VERSION, body, timeoutMs),
-            GroupReport.class);
-    Errors.forCode(report.errorCode()).maybeThrow();
-    return report;
+    return RPC.call(client, coordinator, new ReportRequest(group), timeoutMs);
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    String groupId =
-        Objects.requireNonNullElse(JsonFrames.request(body, ReportRequest.class).group(), "");
+  protected CompletionStage<GroupReport> respond(ConnectionContext context, ReportRequest request) {
     return CompletableFuture.completedFuture((Caller) context)
-        .thenComposeAsync(caller -> report(caller, groupId), BacklogReader.THREADS)
-        .exceptionally(failure ->
-            new GroupReport(Errors.forException(failure).code(), List.of(), List.of(), null))
-        .thenApply(report -> PrivateResponse.of(JsonFrames.encode(report)));
+        .thenComposeAsync(caller -> report(caller, request.group()), BacklogReader.THREADS);
   }
 
   private CompletionStage<GroupReport> report(Caller caller, String groupId) {
@@ -129,15 +116,13 @@ public final class GroupReportApi extends SingleVersionApi {
                     GroupStatus.byTopic(group.assigned(member), topics),
                     GroupStatus.byTopic(member.pendingRevocation(), topics)))
             .toList();
-    return queues
+    return reporter
+        .shareGroups()
         .read(List.of(group), LEADER_TIMEOUT)
         .thenApply(reports -> {
-          QueueReport queue = reports.get(groupId);
+          ShareGroupReport queue = reports.get(groupId);
           return new GroupReport(
-              Errors.NONE.code(),
-              group.rebalances(),
-              members,
-              queue == null ? null : queue.within(topics));
+              group.rebalances(), members, queue == null ? null : queue.within(topics));
         });
   }
 }

@@ -7,23 +7,24 @@ import io.milena.broker.monitor.ChangeTimes;
 import io.milena.broker.monitor.NodeReport;
 import io.milena.broker.monitor.Sample;
 import io.milena.broker.nodes.LogDirectories;
-import io.milena.broker.peer.PeerVersions;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
-import io.milena.monitor.NodeReportCodec;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateApi.AccessLevel;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.BinaryCodec;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.Errors;
@@ -32,7 +33,17 @@ import org.apache.kafka.common.protocol.Errors;
  * Builds this node's {@link NodeReport} from the state that actors have published, and serves it as
  * NODE_REPORT. Between requests, its only work is {@link #sample}. This class is thread-safe.
  */
-public final class NodeReporter implements PrivateApi {
+public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
+
+  public static final Rpc<Empty, NodeReport> RPC =
+      new Rpc<>(
+          PrivateApiKeys.NODE_REPORT,
+          "NODE_REPORT",
+          (short) 1,
+          AccessLevel.NODE,
+          BinaryCodec.compact(Empty.class),
+          BinaryCodec.compact(NodeReport.class)
+              .with(GroupStatus.class, GroupStatusCodec::write, GroupStatusCodec::read));
 
   private final int nodeId;
   private final MetadataService metadata;
@@ -41,11 +52,13 @@ public final class NodeReporter implements PrivateApi {
   private final GroupCoordinator groups;
   private final LeaderLookup lookup;
   private final long startedMs;
-  private final PeerVersions versions =
-      new PeerVersions(NodeReportCodec.VERSION_MIN, NodeReportCodec.VERSION_MAX);
+
   private volatile List<Sample> history = List.of();
   private volatile long connections;
   private volatile ChangeTimes times;
+
+  private volatile ShareGroupReader shareGroups =
+      (_, _) -> CompletableFuture.completedFuture(Map.of());
 
   public NodeReporter(
       int nodeId,
@@ -55,6 +68,7 @@ public final class NodeReporter implements PrivateApi {
       GroupCoordinator groups,
       LeaderLookup lookup,
       Clock clock) {
+    super(RPC);
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.replicas = replicas;
@@ -64,6 +78,15 @@ public final class NodeReporter implements PrivateApi {
     this.startedMs = clock.wallClockMs();
     this.times = ChangeTimes.NONE.next(metadata.image(), startedMs);
     metadata.subscribe((_, image) -> times = changeTimes().next(image, clock.wallClockMs()));
+  }
+
+  /** Sets the source of the status of share groups. Must be called before requests are served. */
+  public void readShareGroupsWith(ShareGroupReader reader) {
+    shareGroups = reader;
+  }
+
+  public ShareGroupReader shareGroups() {
+    return shareGroups;
   }
 
   /**
@@ -155,34 +178,11 @@ public final class NodeReporter implements PrivateApi {
 
   /** Creates a client that queries all nodes, including this one. The caller must close it. */
   public ReportClient client(PrivateClient nodes) {
-    return new ReportClient(
-        nodeId, metadata, nodes, versions, this::report, new BacklogReader(replicas));
+    return new ReportClient(nodeId, metadata, nodes, this::report, new BacklogReader(replicas));
   }
 
   @Override
-  public short key() {
-    return PrivateApiKeys.NODE_REPORT;
-  }
-
-  @Override
-  public String name() {
-    return "NODE_REPORT";
-  }
-
-  @Override
-  public short minVersion() {
-    return NodeReportCodec.VERSION_MIN;
-  }
-
-  @Override
-  public short maxVersion() {
-    return NodeReportCodec.VERSION_MAX;
-  }
-
-  @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) {
-    return CompletableFuture.supplyAsync(
-        () -> PrivateResponse.of(NodeReportCodec.encode(report(), version)), BacklogReader.THREADS);
+  protected CompletionStage<NodeReport> respond(ConnectionContext context, Empty request) {
+    return CompletableFuture.supplyAsync(this::report, BacklogReader.THREADS);
   }
 }

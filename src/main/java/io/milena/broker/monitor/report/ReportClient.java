@@ -3,18 +3,16 @@ package io.milena.broker.monitor.report;
 import io.milena.broker.monitor.Backlog;
 import io.milena.broker.monitor.Backlog.Position;
 import io.milena.broker.monitor.NodeReport;
-import io.milena.broker.peer.PeerVersions;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.monitor.NodeReportCodec;
-import io.milena.monitor.report.BacklogFrames;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Empty;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -56,7 +54,7 @@ public final class ReportClient implements AutoCloseable {
   private final int nodeId;
   private final MetadataService metadata;
   private final PrivateClient client;
-  private final PeerVersions versions;
+
   private final Supplier<NodeReport> ownReport;
   private final BacklogReader ownBacklogs;
   private final Map<Integer, BlockingPeerConnection> connections = new ConcurrentHashMap<>();
@@ -71,13 +69,12 @@ public final class ReportClient implements AutoCloseable {
       int nodeId,
       MetadataService metadata,
       PrivateClient client,
-      PeerVersions versions,
       Supplier<NodeReport> ownReport,
       BacklogReader ownBacklogs) {
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.client = client;
-    this.versions = versions;
+
     this.ownReport = ownReport;
     this.ownBacklogs = ownBacklogs;
   }
@@ -87,33 +84,19 @@ public final class ReportClient implements AutoCloseable {
     unresponsive.clear();
     Map<Integer, NodeReport> reports = new HashMap<>();
     reports.put(nodeId, ownReport.get());
-    queryOthers(metadata.image().nodes().keySet(), this::report)
-        .forEach((node, report) -> reports.put(node, report.get()));
-    return reports;
-  }
-
-  /** Returns a report that is decoded later, so that the caller's CPU budget accounts for that. */
-  private Supplier<NodeReport> report(int nodeId, BlockingPeerConnection connection)
-      throws IOException {
-    NodeImage node = metadata.image().nodes().get(nodeId);
-    short version = versions.of(node);
-    try {
-      ByteBuffer response =
-          connection.call(
-              PrivateApiKeys.NODE_REPORT,
-              version,
-              ByteBuffer.allocate(0),
-              BlockingPeerConnection.deadlineIn(TIMEOUT_MS));
-      return () -> NodeReportCodec.decode(Utils.toArray(response), version);
-    } catch (IOException failure) {
-      if (node == null
-          || version == NodeReportCodec.VERSION_MIN
-          || !versions.onFailure(node, failure)) {
-        throw failure;
+    Map<Integer, ByteBuffer> responses =
+        queryOthers(
+            metadata.image().nodes().keySet(),
+            (_, connection) -> NodeReporter.RPC.send(connection, Empty.BODY, TIMEOUT_MS));
+    // The reports are decoded on this thread, so that the caller's CPU budget accounts for that.
+    responses.forEach((node, response) -> {
+      try {
+        reports.put(node, NodeReporter.RPC.decodeResponse(response));
+      } catch (IOException malformed) {
+        throw new UncheckedIOException(malformed);
       }
-      disconnect(nodeId);
-      return report(nodeId, connection(node));
-    }
+    });
+    return reports;
   }
 
   /**
@@ -124,7 +107,7 @@ public final class ReportClient implements AutoCloseable {
     MetadataImage image = metadata.image();
     Map<Integer, List<Position>> byLeader =
         positions.stream()
-            .collect(Collectors.groupingBy(place -> leader(image, place.partition())));
+            .collect(Collectors.groupingBy(position -> leader(image, position.partition())));
     List<Position> own = byLeader.getOrDefault(nodeId, List.of());
     Map<Position, Backlog> all =
         CompletableFuture.supplyAsync(() -> ownBacklogs.read(own), BacklogReader.THREADS).join();
@@ -142,14 +125,20 @@ public final class ReportClient implements AutoCloseable {
     for (int from = 0; from < positions.size(); from += POSITIONS_MAX) {
       List<Position> some =
           positions.subList(from, Math.min(positions.size(), from + POSITIONS_MAX));
-      reports.putAll(
-          BacklogFrames.backlogs(
-              some,
-              connection.call(
-                  PrivateApiKeys.BACKLOGS,
-                  BacklogApi.VERSION,
-                  BacklogFrames.request(some),
-                  BlockingPeerConnection.deadlineIn(TIMEOUT_MS))));
+      List<Backlog> backlogs =
+          BacklogApi.RPC
+              .decodeResponse(
+                  BacklogApi.RPC.send(connection, new BacklogApi.Request(some), TIMEOUT_MS))
+              .backlogs();
+      if (backlogs.size() != some.size()) {
+        throw new IOException(
+            "it reported " + backlogs.size() + " of " + some.size() + " backlogs");
+      }
+      for (int i = 0; i < some.size(); i++) {
+        if (!backlogs.get(i).equals(BacklogApi.UNKNOWN)) {
+          reports.put(some.get(i), backlogs.get(i));
+        }
+      }
     }
     return reports;
   }

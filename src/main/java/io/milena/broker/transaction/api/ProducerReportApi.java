@@ -6,14 +6,14 @@ import io.milena.broker.transaction.TransactionRecord;
 import io.milena.common.Clock;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.storage.producer.ActiveProducer;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -30,10 +30,15 @@ import java.util.function.Supplier;
  * views show which last stable offsets are stalled, and only those logs are queried for the
  * blocking transaction.
  */
-public final class ProducerReportApi extends SingleVersionApi {
+public final class ProducerReportApi extends RpcHandler<Empty, ProducerReport> {
 
-  /** The only version. */
-  public static final short VERSION = 0;
+  public static final Rpc<Empty, ProducerReport> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.PRODUCER_REPORT,
+          "PRODUCER_REPORT",
+          AccessLevel.CLIENT,
+          Empty.class,
+          ProducerReport.class);
 
   /** A last stable offset counts as stalled if it does not advance within this time. */
   private static final long STALL_THRESHOLD_MS = 500;
@@ -53,7 +58,7 @@ public final class ProducerReportApi extends SingleVersionApi {
       TransactionalClients clients,
       ReplicaDirectory replicas,
       Clock clock) {
-    super(PrivateApiKeys.PRODUCER_REPORT, "PRODUCER_REPORT", VERSION, AccessLevel.CLIENT);
+    super(RPC);
     this.coordinated = coordinated;
     this.clients = clients;
     this.replicas = replicas;
@@ -61,8 +66,7 @@ public final class ProducerReportApi extends SingleVersionApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) {
+  protected CompletionStage<ProducerReport> respond(ConnectionContext context, Empty request) {
     // List the producers before querying the logs, so that a producer that blocks a partition
     // throughout is included.
     List<ProducerReport.Producer> producers =
@@ -77,7 +81,7 @@ public final class ProducerReportApi extends SingleVersionApi {
         behind.put(replica, view.lastStableOffset());
       }
     }
-    CompletableFuture<PrivateResponse> response = new CompletableFuture<>();
+    CompletableFuture<ProducerReport> response = new CompletableFuture<>();
     if (behind.isEmpty()) {
       response.complete(buildResponse(producers, List.of()));
     } else {
@@ -131,9 +135,8 @@ public final class ProducerReportApi extends SingleVersionApi {
                 producer.lastTimestampMs()));
   }
 
-  private PrivateResponse buildResponse(
+  private ProducerReport buildResponse(
       List<ProducerReport.Producer> producers, List<ProducerReport.HeldBack> heldBack) {
-    return PrivateResponse.of(
-        new ProducerReport(clock.wallClockMs(), producers, heldBack).encode());
+    return new ProducerReport(clock.wallClockMs(), producers, heldBack);
   }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import io.milena.common.notation.DataFormat;
 import io.milena.http.Client;
 import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
@@ -65,9 +66,11 @@ final class PolledRecords {
       return format.encode(Utils.toNullableArray(bytes));
     }
     Optional<String> json =
-        decoder
-            .decode(client, bytes, record.headers(), isKey, false)
-            .map(RecordDecoder.Decoded::json);
+        Optional.ofNullable(
+            decoder
+                .of(client, false)
+                .decode(bytes, record.headers(), isKey, DataFormat.SCHEMA)
+                .text());
     decodedCharacters += json.map(String::length).orElse(0);
     return json.map(text -> new POJONode(new RawValue(text))).orElse(null);
   }

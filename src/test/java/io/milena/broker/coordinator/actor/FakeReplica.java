@@ -71,6 +71,12 @@ public final class FakeReplica implements Replica {
     last[last.length - 1] ^= 1;
   }
 
+  /** Makes readers see another log, until the next change of this replica. */
+  synchronized void serve(LogView log) {
+    long end = log.logEndOffset();
+    view = new ReplicaView(role, leaderEpoch, 1, log, end, end, end);
+  }
+
   /** Sets a task to run before each append. If the task throws, the append fails. */
   public void beforeAppends(Runnable task) {
     beforeAppends = task;

@@ -13,8 +13,21 @@ import io.milena.broker.group.actor.CoordinatorFixture;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.group.classic.ClassicRequest;
 import io.milena.common.Clock;
+import io.milena.common.files.memory.MemoryDisk;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RegionReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
@@ -144,7 +157,7 @@ class PartitionActorTest {
   }
 
   @Test
-  void skipsCorruptCommitAndUsesPreviousOne() {
+  void skipsCorruptCommitUntilItIsRepaired() {
     ActorRef<PartitionActor.Command> earlier = startPartition();
     until(() -> !routes.listings().isEmpty());
     commit(earlier);
@@ -152,6 +165,50 @@ class PartitionActorTest {
     replica.corruptLastBatch();
     ActorRef<PartitionActor.Command> partition = startPartition();
     until(() -> committed(partition) == 42);
+
+    replica.corruptLastBatch(); // This flips the bit back.
+    kit.createTestProbe().expectTerminated(partition, CoordinatorFixture.DEADLINE);
+    ActorRef<PartitionActor.Command> successor = startPartition();
+    until(() -> committed(successor) == 43);
+  }
+
+  @Test
+  void skipsCommitWithAnUnrepairableLeaderEpoch() throws IOException {
+    ActorRef<PartitionActor.Command> earlier = startPartition();
+    until(() -> !routes.listings().isEmpty());
+    for (long offset = 42; offset <= 44; offset++) {
+      commit(earlier, offset);
+    }
+    Path directory = new MemoryDisk().root().resolve("offsets-0");
+    PartitionLog log = open(directory, OpenState.UNKNOWN);
+    LogView written = replica.view().log();
+    int secondLastStart = 0;
+    int lastStart = 0;
+    while (log.logEndOffset() < written.logEndOffset()) {
+      secondLastStart = lastStart;
+      lastStart = (int) log.view().sizeBytes();
+      log.appendAsFollower(
+          RegionReader.read(written.read(log.logEndOffset(), 1, written.logEndOffset(), true)), 1);
+    }
+    log.roll(1);
+    log.close();
+    Path file = LogFiles.file(directory, 0, LogFiles.LOG);
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[secondLastStart + BatchLayout.LEADER_EPOCH] ^= 1;
+    Files.write(file, bytes);
+    log = open(directory, new OpenState(written.logEndOffset(), 0, true));
+    replica.serve(log.view());
+
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    until(() -> committed(partition) == 44);
+    log.discard();
+  }
+
+  private PartitionLog open(Path directory, OpenState state) {
+    LogConfig config = LogConfig.of(Map.of());
+    return PartitionLog.open(
+            directory, replica.partition(), Optional.empty(), config, Clock.system(), state)
+        .log();
   }
 
   private static void commit(ActorRef<PartitionActor.Command> partition) {

@@ -81,8 +81,8 @@ public final class CoordinatorFixture implements AutoCloseable {
             _ -> EffectiveGroupConfig.DEFAULT,
             directory,
             metadata,
-            clock,
-            _ -> new CompletableFuture<>());
+            clock);
+    coordinator.runTasksWith(_ -> new CompletableFuture<>());
     CompletableFuture<Boolean> started = new CompletableFuture<>();
     kit.spawn(telling(started, coordinator.behavior()));
     get(started);

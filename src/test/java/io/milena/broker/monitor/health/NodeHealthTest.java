@@ -39,7 +39,8 @@ class NodeHealthTest {
             1,
             new RaftStatus.Peer(5, true, false),
             2,
-            new RaftStatus.Peer(5, isNode2Active, false)));
+            new RaftStatus.Peer(5, isNode2Active, false)),
+        RaftStatus.Condition.NORMAL);
   }
 
   private NodeHealth health(int node) {
@@ -67,6 +68,21 @@ class NodeHealthTest {
     cluster.catchUp(cluster.setOf("t", 0), 0, 1, 2);
     assertThat(health(2).partitionsCatchingUp()).isZero();
     assertThat(stop(1).isSafe()).isTrue();
+  }
+
+  @Test
+  void partitionThatCannotBeCopiedDoesNotBlockReadiness() {
+    cluster.fence(2);
+    cluster.start(2, Optional.empty());
+    int behind = health(2).partitionsCatchingUp();
+
+    cluster.submit(
+        new MetadataCommand.DetachPartitions(
+            2,
+            cluster.image().nodes().get(2).nodeEpoch(),
+            List.of(new TopicPartitions(cluster.image().topic("t").id(), List.of(0)))));
+
+    assertThat(health(2).partitionsCatchingUp()).isEqualTo(behind - 1);
   }
 
   @Test

@@ -2,8 +2,6 @@ package io.milena.broker.monitor.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.monitor.health.ReplicaStallReason;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -127,16 +125,6 @@ class PartitionHealthIssueTest {
         .singleElement()
         .satisfies(issue ->
             assertThat(issue.reason()).endsWith("no new records: the disk of node 2 is full"));
-  }
-
-  @Test
-  void nodeDiagnosticsRoundTrip() throws Exception {
-    List<ReplicaStallReason> messages =
-        List.of(
-            new ReplicaStallReason(1, "t", 0, true, List.of()),
-            new ReplicaStallReason(1, "other", 7, false, List.of(2, 3)));
-    assertThat(ReplicaStallReason.decode(ByteBuffer.wrap(ReplicaStallReason.encode(messages))))
-        .isEqualTo(messages);
   }
 
   @Test

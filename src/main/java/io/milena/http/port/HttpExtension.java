@@ -1,0 +1,32 @@
+package io.milena.http.port;
+
+import io.milena.broker.monitor.Finding;
+import io.milena.http.Endpoint;
+import io.milena.http.live.ViewContext;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import java.util.List;
+
+/** The endpoints, metrics and findings that a feature adds to the HTTP port. */
+public interface HttpExtension {
+
+  /**
+   * Returns endpoints, each of which must be described in {@code openapi.json}. They respond with
+   * 503 until the node is ready, and reject query parameters that the description does not list.
+   */
+  default List<Endpoint> endpoints(HttpServices http) {
+    return List.of();
+  }
+
+  /** Returns collectors for {@code GET /metrics}. A collector must not block. */
+  default List<MultiCollector> metrics(HttpServices http) {
+    return List.of();
+  }
+
+  /**
+   * Returns the problems that the console's diagnostics list for the whole cluster. This is called
+   * for each snapshot while a client watches the diagnostics, and may block briefly.
+   */
+  default List<Finding> findings(ViewContext view) {
+    return List.of();
+  }
+}
