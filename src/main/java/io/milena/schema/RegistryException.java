@@ -66,6 +66,9 @@ public final class RegistryException extends RuntimeException {
   /** Writing to the registry's log failed. */
   public static final int STORE_FAILED = 50001;
 
+  /** A client found no node that could serve its request. */
+  public static final int UNAVAILABLE = 50003;
+
   /** There are too many concurrent requests. */
   public static final int BUSY = 503;
 

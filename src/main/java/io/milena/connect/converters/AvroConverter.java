@@ -1,6 +1,6 @@
 package io.milena.connect.converters;
 
-import io.milena.connect.converters.RegistryClient.Entry;
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.type.AvroSchema;
 import java.io.IOException;
@@ -50,19 +50,20 @@ public class AvroConverter extends RegistryConverter {
   }
 
   @Override
-  String recordName(Entry schema) {
+  String recordName(LoadedSchema schema) {
     org.apache.avro.Schema type = AvroWriter.withoutNull(avro(schema));
     return type.getType() == org.apache.avro.Schema.Type.RECORD ? type.getFullName() : "";
   }
 
   @Override
   Function<Object, byte[]> encoding(
-      Entry target, Codec codec, boolean isDerived, boolean isStrict) {
+      LoadedSchema target, Codec codec, boolean isDerived, boolean isStrict) {
     return value -> AvroWriter.encode(avro(target), value, isStrict);
   }
 
   @Override
-  Mapping decoding(Entry writer, Codec codec, Entry reader, @Nullable Integer version) {
+  Mapping decoding(
+      LoadedSchema writer, Codec codec, LoadedSchema reader, @Nullable Integer version) {
     GenericDatumReader<Object> datums = AvroReader.datumReader(avro(writer), avro(reader));
     return new AvroReader(settings(), avro(reader), version)
         .mapping()
@@ -77,7 +78,7 @@ public class AvroConverter extends RegistryConverter {
         });
   }
 
-  private static org.apache.avro.Schema avro(Entry entry) {
+  private static org.apache.avro.Schema avro(LoadedSchema entry) {
     return ((AvroSchema) entry.schema()).schema();
   }
 }

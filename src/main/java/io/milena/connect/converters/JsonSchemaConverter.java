@@ -3,7 +3,7 @@ package io.milena.connect.converters;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.milena.connect.converters.RegistryClient.Entry;
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.type.ExactJson;
 import io.milena.schema.type.JsonSchema;
@@ -58,14 +58,14 @@ public class JsonSchemaConverter extends RegistryConverter {
   }
 
   @Override
-  String recordName(Entry schema) {
+  String recordName(LoadedSchema schema) {
     String title = schema.codec().name();
     return title.isEmpty() ? json(schema).root().at("/oneOf/1/title").asText() : title;
   }
 
   @Override
   Function<Object, byte[]> encoding(
-      Entry target, Codec codec, boolean isDerived, boolean isStrict) {
+      LoadedSchema target, Codec codec, boolean isDerived, boolean isStrict) {
     JsonWriter writer = new JsonWriter(isBase64());
     JsonShape shape = JsonShape.of(json(target));
     return value -> {
@@ -78,7 +78,8 @@ public class JsonSchemaConverter extends RegistryConverter {
   }
 
   @Override
-  Mapping decoding(Entry writer, Codec codec, Entry reader, @Nullable Integer version) {
+  Mapping decoding(
+      LoadedSchema writer, Codec codec, LoadedSchema reader, @Nullable Integer version) {
     return new JsonReader(settings())
         .mapping(JsonShape.of(json(reader)), version)
         .after(payload -> {
@@ -97,7 +98,7 @@ public class JsonSchemaConverter extends RegistryConverter {
     return settings().getString(DECIMAL_FORMAT).equalsIgnoreCase("BASE64");
   }
 
-  private static JsonSchema json(Entry entry) {
+  private static JsonSchema json(LoadedSchema entry) {
     return (JsonSchema) entry.schema();
   }
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.TypeRegistry;
-import io.milena.connect.converters.RegistryClient.Entry;
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.InvalidSchemaException;
@@ -65,7 +65,7 @@ public class ProtobufConverter extends RegistryConverter {
 
   /** Chooses the message that is named like the struct, or else the file's first. */
   @Override
-  Codec codecFor(Entry target, @Nullable Schema schema) {
+  Codec codecFor(LoadedSchema target, @Nullable Schema schema) {
     try {
       return schema == null || schema.name() == null
           ? target.codec()
@@ -77,7 +77,7 @@ public class ProtobufConverter extends RegistryConverter {
 
   @Override
   Function<Object, byte[]> encoding(
-      Entry target, Codec codec, boolean isDerived, boolean isStrict) {
+      LoadedSchema target, Codec codec, boolean isDerived, boolean isStrict) {
     Descriptor type = message(target, codec.name());
     // With optional.for.nullables=false, the user has chosen zero values in place of null.
     ProtobufWriter writer = new ProtobufWriter(isStrict, isStrict && settings().is(OPTIONAL));
@@ -85,7 +85,8 @@ public class ProtobufConverter extends RegistryConverter {
   }
 
   @Override
-  Mapping decoding(Entry writer, Codec codec, Entry reader, @Nullable Integer version) {
+  Mapping decoding(
+      LoadedSchema writer, Codec codec, LoadedSchema reader, @Nullable Integer version) {
     Descriptor type = message(reader, codec.name());
     return new ProtobufReader(settings(), (ProtobufSchema) reader.schema())
         .mapping(type, version)
@@ -98,7 +99,7 @@ public class ProtobufConverter extends RegistryConverter {
         });
   }
 
-  private static Descriptor message(Entry schema, String name) {
+  private static Descriptor message(LoadedSchema schema, String name) {
     try {
       Descriptor found =
           TypeRegistry.newBuilder()

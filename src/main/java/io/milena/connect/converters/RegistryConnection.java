@@ -7,15 +7,14 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.milena.connect.pipeline.Causes;
+import io.milena.schema.client.Failover;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,8 +47,7 @@ final class RegistryConnection {
 
   private final ConverterSettings settings;
 
-  /** The endpoint that responded last comes first. */
-  private final List<Endpoint> endpoints = new ArrayList<>();
+  private final Failover<Endpoint> endpoints;
 
   /**
    * Validates the settings without connecting.
@@ -59,10 +57,11 @@ final class RegistryConnection {
   RegistryConnection(ConverterSettings settings, ClusterRegistry cluster) {
     this.settings = settings;
     List<String> urls = settings.getList(ConverterSettings.URL);
-    for (String url : urls.isEmpty() ? cluster.urls() : urls) {
-      endpoints.add(endpoint(url.replaceFirst("/+$", ""), cluster));
-    }
-    if (endpoints.isEmpty()) {
+    List<String> chosen = urls.isEmpty() ? cluster.urls() : urls;
+    this.endpoints =
+        new Failover<>(
+            chosen.stream().map(url -> endpoint(url.replaceFirst("/+$", ""), cluster)).toList());
+    if (chosen.isEmpty()) {
       throw new ConfigException(
           "schema.registry.url is not set, and the worker found no node with an HTTP port when it"
               + " started: set it, or restart the worker");
@@ -143,21 +142,24 @@ final class RegistryConnection {
    */
   JsonNode send(String path, @Nullable JsonNode body) {
     for (int retries = settings.getInt(ConverterSettings.RETRIES); ; retries--) {
-      List<String> failures = new ArrayList<>();
-      for (int i = 0; i < endpoints.size(); i++) {
-        Endpoint endpoint = endpoints.getFirst();
-        try {
-          return send(endpoint, path, body);
-        } catch (IOException failure) {
-          failures.add("%s (%s)".formatted(endpoint.url, Causes.summary(failure)));
-          Collections.rotate(endpoints, -1);
+      try {
+        return endpoints.send(endpoint -> attempt(endpoint, path, body));
+      } catch (IOException failures) {
+        if (retries == 0 || Thread.currentThread().isInterrupted()) {
+          throw new RegistryUnavailableError(
+              "The schema registry is unavailable at " + failures.getMessage());
         }
       }
-      if (retries == 0 || Thread.currentThread().isInterrupted()) {
-        throw new RegistryUnavailableError(
-            "The schema registry is unavailable at " + String.join(", ", failures));
-      }
       Utils.sleep(settings.getInt(ConverterSettings.RETRY_WAIT));
+    }
+  }
+
+  private JsonNode attempt(Endpoint endpoint, String path, @Nullable JsonNode body)
+      throws IOException {
+    try {
+      return send(endpoint, path, body);
+    } catch (IOException failure) {
+      throw new IOException("%s (%s)".formatted(endpoint.url, Causes.summary(failure)), failure);
     }
   }
 

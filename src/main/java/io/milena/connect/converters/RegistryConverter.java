@@ -5,7 +5,8 @@ import static io.milena.connect.converters.ConverterSettings.USE_ID;
 import static io.milena.connect.converters.ConverterSettings.USE_LATEST;
 import static java.util.Objects.requireNonNull;
 
-import io.milena.connect.converters.RegistryClient.Entry;
+import io.milena.schema.client.LoadedSchema;
+import io.milena.schema.client.SchemaCache;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
@@ -45,11 +46,11 @@ public abstract class RegistryConverter implements Converter {
       int id, Codec codec, Function<Object, byte[]> encoding, long createdNanos) {}
 
   private final LRUCache<List<?>, Writer> writers = new LRUCache<>(CACHED_MAX);
-  private final LRUCache<String, Entry> schemas = new LRUCache<>(CACHED_MAX);
+  private final SchemaCache schemas = new SchemaCache();
   private final LRUCache<List<?>, Mapping> readers = new LRUCache<>(CACHED_MAX);
   private final String type;
   private @Nullable ConverterSettings settings;
-  private @Nullable RegistryClient registry;
+  private @Nullable HttpRegistryClient registry;
   private @Nullable PlainValues values;
   private boolean isKey;
 
@@ -73,12 +74,12 @@ public abstract class RegistryConverter implements Converter {
   abstract String schemaText(Schema schema);
 
   /** Returns the codec of the type in {@code target} that represents {@code schema}. */
-  Codec codecFor(Entry target, @Nullable Schema schema) {
+  Codec codecFor(LoadedSchema target, @Nullable Schema schema) {
     return target.codec();
   }
 
   /** Returns the name that the record name strategies use, or an empty string. */
-  String recordName(Entry schema) {
+  String recordName(LoadedSchema schema) {
     return schema.codec().name();
   }
 
@@ -89,7 +90,7 @@ public abstract class RegistryConverter implements Converter {
    * @param isStrict whether a field that {@code target} lacks is an error, or is dropped
    */
   abstract Function<Object, byte[]> encoding(
-      Entry target, Codec codec, boolean isDerived, boolean isStrict);
+      LoadedSchema target, Codec codec, boolean isDerived, boolean isStrict);
 
   /**
    * Returns the mapping from payloads, as byte arrays, to Connect values.
@@ -98,13 +99,14 @@ public abstract class RegistryConverter implements Converter {
    * @param reader the schema to present the data with; usually the same as {@code writer}
    * @param version the version to give the Connect schema unless the schema has its own
    */
-  abstract Mapping decoding(Entry writer, Codec codec, Entry reader, @Nullable Integer version);
+  abstract Mapping decoding(
+      LoadedSchema writer, Codec codec, LoadedSchema reader, @Nullable Integer version);
 
   @Override
   public void configure(Map<String, ?> given, boolean isKey) {
     this.isKey = isKey;
     settings = new ConverterSettings(config(), given);
-    registry = new RegistryClient(settings, type);
+    registry = new HttpRegistryClient(settings, type);
     values = new PlainValues(settings, unionName());
   }
 
@@ -112,7 +114,7 @@ public abstract class RegistryConverter implements Converter {
     return requireNonNull(settings, "the converter is not configured");
   }
 
-  private RegistryClient registry() {
+  private HttpRegistryClient registry() {
     return requireNonNull(registry, "the converter is not configured");
   }
 
@@ -170,12 +172,13 @@ public abstract class RegistryConverter implements Converter {
     boolean isRegistering = settings().is(AUTO_REGISTER);
     if (!isRegistering && settings().getInt(USE_ID) >= 0) {
       return chosen(
-          registry().byId(settings().getInt(USE_ID)), schema, ConverterSettings.ID_STRICT);
+          registry().forWriting(settings().getInt(USE_ID)), schema, ConverterSettings.ID_STRICT);
     }
     if (!isRegistering && settings().is(USE_LATEST)) {
       String name = schema == null || schema.name() == null ? "" : schema.name();
       return chosen(
-          registry().latest(settings().subject(topic, isKey, Names.qualified(name, type))),
+          registry()
+              .latestForWriting(settings().subject(topic, isKey, Names.qualified(name, type))),
           schema,
           ConverterSettings.LATEST_STRICT);
     }
@@ -185,7 +188,7 @@ public abstract class RegistryConverter implements Converter {
               + " use.latest.version = true; or use JsonConverter");
     }
     String text = schemaText(schema);
-    Entry derived = registry().parse(text);
+    LoadedSchema derived = registry().parse(text);
     String subject = settings().subject(topic, isKey, recordName(derived));
     int id = -1;
     if (!isRegistering) {
@@ -199,12 +202,7 @@ public abstract class RegistryConverter implements Converter {
         id, derived.codec(), encoding(derived, derived.codec(), true, true), System.nanoTime());
   }
 
-  private Writer chosen(Entry target, @Nullable Schema schema, String strictSetting) {
-    if (target.hasRules()) {
-      throw new RegistryUnavailableError(
-          "Schema %d has a rule set, which Milena's converters do not execute: remove the rules, or install a converter that does"
-              .formatted(target.id()));
-    }
+  private Writer chosen(LoadedSchema target, @Nullable Schema schema, String strictSetting) {
     Codec codec = codecFor(target, schema);
     return new Writer(
         target.id(),
@@ -235,13 +233,14 @@ public abstract class RegistryConverter implements Converter {
   }
 
   private SchemaAndValue read(String topic, Envelope envelope) {
-    Entry writer = cached(schemas, envelope.schema(), () -> registry().of(envelope));
+    LoadedSchema writer = schemas.get(envelope, registry()::of);
     Envelope.Payload payload = envelope.open(writer.codec());
-    Mapping mapping =
-        cached(
-            readers,
-            List.of(topic, envelope.schema(), payload.codec().name()),
-            () -> reader(topic, writer, payload.codec()));
+    List<?> key = List.of(topic, envelope.schema(), payload.codec().name());
+    Mapping mapping = readers.get(key);
+    if (mapping == null) {
+      mapping = reader(topic, writer, payload.codec());
+      readers.put(key, mapping);
+    }
     return new SchemaAndValue(mapping.schema(), mapping.read(Utils.toArray(payload.bytes())));
   }
 
@@ -249,20 +248,11 @@ public abstract class RegistryConverter implements Converter {
    * The latest version is fetched when a writer's schema is first seen, so it is never older than
    * that schema.
    */
-  private Mapping reader(String topic, Entry writer, Codec codec) {
+  private Mapping reader(String topic, LoadedSchema writer, Codec codec) {
     String name = codec.name().isEmpty() ? topic : codec.name();
     String subject = settings().subject(topic, isKey, name);
-    Entry reader = settings().is(USE_LATEST) ? registry().latest(subject) : writer;
+    LoadedSchema reader = settings().is(USE_LATEST) ? registry().latest(subject) : writer;
     return decoding(writer, codec, reader, registry().versionOf(reader.id(), subject));
-  }
-
-  private static <K, V> V cached(LRUCache<K, V> cache, K key, Supplier<V> loader) {
-    V value = cache.get(key);
-    if (value == null) {
-      value = loader.get();
-      cache.put(key, value);
-    }
-    return value;
   }
 
   /** Reports every failure that the record can cause as a {@link DataException}. */

@@ -26,51 +26,51 @@ final class AddedTablesCheck {
 
   private AddedTablesCheck() {}
 
-  static void run(PipelineDryRun trial) throws InterruptedException {
-    if (!ConnectorSettings.copiesRowsOnce(trial.settings)) {
+  static void run(PipelineDryRun dryRun) throws InterruptedException {
+    if (!ConnectorSettings.copiesRowsOnce(dryRun.settings)) {
       return;
     }
     // Offsets belong to the name and the prefix.
-    if (!trial.setting("topic.prefix").equals(trial.running.get("topic.prefix"))) {
-      checkEarlierOffsets(trial);
+    if (!dryRun.setting("topic.prefix").equals(dryRun.running.get("topic.prefix"))) {
+      checkEarlierOffsets(dryRun);
       return;
     }
-    TableFilter before = new TableFilter(trial.running);
-    TableFilter after = new TableFilter(trial.settings);
+    TableFilter before = new TableFilter(dryRun.running);
+    TableFilter after = new TableFilter(dryRun.settings);
     List<String> added = after.additionsSince(before);
     if (added.isEmpty()) {
       return;
     }
     try {
-      added = trial.inConnector(() -> addedWithRows(trial, before, after));
+      added = dryRun.inConnector(() -> addedWithRows(dryRun, before, after));
     } catch (ExecutionException _) {
       // The database cannot be queried, so the added entries of the lists are reported instead.
     }
     if (!added.isEmpty()) {
-      trial.uncopiedTables.addAll(added);
-      trial.add(
+      dryRun.uncopiedTables.addAll(added);
+      dryRun.add(
           Finding.Step.CONNECTION,
           Finding.Severity.WARNING,
           "table.include.list",
-          ConnectorSettings.uncopiedNote(trial.pipeline.name(), String.join(", ", added)));
+          ConnectorSettings.uncopiedNote(dryRun.pipeline.name(), String.join(", ", added)));
     }
   }
 
   /** The tables of a removed source are unknown, so the warning cannot name the added ones. */
-  private static void checkEarlierOffsets(PipelineDryRun trial) throws InterruptedException {
-    String name = trial.pipeline.name();
-    Map<String, String> settings = new HashMap<>(trial.settings);
+  private static void checkEarlierOffsets(PipelineDryRun dryRun) throws InterruptedException {
+    String name = dryRun.pipeline.name();
+    Map<String, String> settings = new HashMap<>(dryRun.settings);
     String finding;
     try {
       // Reading a connector's own offsets topic would create it. The worker's topic has a copy.
       settings.remove("offsets.storage.topic");
-      if (trial
+      if (dryRun
           .worker
           .offsets(name, settings)
           .get(OFFSETS_WAIT_SECONDS, TimeUnit.SECONDS)
           .offsets()
           .stream()
-          .noneMatch(each -> each.partition().containsValue(trial.setting("topic.prefix")))) {
+          .noneMatch(each -> each.partition().containsValue(dryRun.setting("topic.prefix")))) {
         return;
       }
       finding =
@@ -79,7 +79,7 @@ final class AddedTablesCheck {
       finding =
           "the stored offsets cannot be read. An earlier source with this name may have left some";
     }
-    trial.add(
+    dryRun.add(
         Finding.Step.CONNECTION,
         Finding.Severity.WARNING,
         "topic.prefix",
@@ -88,8 +88,8 @@ final class AddedTablesCheck {
   }
 
   private static List<String> addedWithRows(
-      PipelineDryRun trial, TableFilter before, TableFilter after) throws SQLException {
-    try (Connection connection = Jdbc.connectToSource(trial);
+      PipelineDryRun dryRun, TableFilter before, TableFilter after) throws SQLException {
+    try (Connection connection = Jdbc.connectToSource(dryRun);
         Statement statement = connection.createStatement()) {
       List<Table> added = new ArrayList<>();
       try (ResultSet row =

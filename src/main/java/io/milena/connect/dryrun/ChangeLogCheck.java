@@ -65,26 +65,26 @@ final class ChangeLogCheck {
 
   private ChangeLogCheck() {}
 
-  static void run(PipelineDryRun trial) throws InterruptedException {
-    List<Condition> conditions = CONDITIONS.get(Jdbc.scheme(trial));
-    if (conditions == null || trial.setting("snapshot.mode").equals("initial_only")) {
+  static void run(PipelineDryRun dryRun) throws InterruptedException {
+    List<Condition> conditions = CONDITIONS.get(Jdbc.scheme(dryRun));
+    if (conditions == null || dryRun.setting("snapshot.mode").equals("initial_only")) {
       return;
     }
-    boolean isPostgres = Jdbc.scheme(trial).equals("postgresql");
+    boolean isPostgres = Jdbc.scheme(dryRun).equals("postgresql");
     try {
-      trial
-          .inConnector(() -> problems(trial, conditions, isPostgres))
-          .forEach(each -> trial.add(CONNECTION, each.severity(), each.setting(), each.text()));
+      dryRun
+          .inConnector(() -> problems(dryRun, conditions, isPostgres))
+          .forEach(each -> dryRun.add(CONNECTION, each.severity(), each.setting(), each.text()));
     } catch (ExecutionException failure) {
       if (isPostgres
-          && !trial.setting("publication.autocreate.mode").equalsIgnoreCase("disabled")) {
-        trial.fault(
+          && !dryRun.setting("publication.autocreate.mode").equalsIgnoreCase("disabled")) {
+        dryRun.fault(
             CONNECTION,
             "database.hostname",
             "cannot check whether the tables can be published safely (%s): create the publication yourself and set publication.autocreate.mode = disabled"
                 .formatted(Causes.summary(failure)));
       } else {
-        trial.add(
+        dryRun.add(
             CONNECTION,
             Severity.NOTE,
             "",
@@ -94,9 +94,9 @@ final class ChangeLogCheck {
   }
 
   private static List<Problem> problems(
-      PipelineDryRun trial, List<Condition> conditions, boolean isPostgres) throws SQLException {
+      PipelineDryRun dryRun, List<Condition> conditions, boolean isPostgres) throws SQLException {
     List<Problem> problems = new ArrayList<>();
-    try (Connection connection = Jdbc.connectToSource(trial);
+    try (Connection connection = Jdbc.connectToSource(dryRun);
         Statement statement = connection.createStatement()) {
       for (Condition condition : conditions) {
         try (ResultSet row = statement.executeQuery("SELECT " + condition.holds)) {
@@ -106,11 +106,11 @@ final class ChangeLogCheck {
         }
       }
       if (isPostgres) {
-        String publication = trial.setting("publication.name");
+        String publication = dryRun.setting("publication.name");
         problems.addAll(
             PostgresRules.check(
-                trial.settings,
-                trial.running,
+                dryRun.settings,
+                dryRun.running,
                 PostgresCatalog.publication(connection, publication),
                 PostgresCatalog.tables(connection, publication)));
       }

@@ -31,10 +31,10 @@ final class ConnectionStep {
       Pattern.compile(
           "(database|connection)\\.(hostname|port|user|username|password|dbname|ur[il]|api\\.key)|mongodb\\.(connection\\.string|user|password)");
 
-  private final PipelineDryRun trial;
+  private final PipelineDryRun dryRun;
 
-  ConnectionStep(PipelineDryRun trial) {
-    this.trial = trial;
+  ConnectionStep(PipelineDryRun dryRun) {
+    this.dryRun = dryRun;
   }
 
   static boolean isConnectionError(String problem) {
@@ -46,39 +46,39 @@ final class ConnectionStep {
   }
 
   /** Reports a connection or authentication failure at the setting that is most likely wrong. */
-  static void reportFailure(PipelineDryRun trial, String culprit, String problem) {
+  static void reportFailure(PipelineDryRun dryRun, String culprit, String problem) {
     String message =
         Causes.summary(
             problem.replaceAll("\\s+", " ").replaceFirst("^Error [^:]*validat[^:]*: ", ""));
     if (DENIED.matcher(problem).find()) {
       String secret =
-          trial.pipeline.settings().keySet().stream()
+          dryRun.pipeline.settings().keySet().stream()
               .filter(Pipeline::isSecret)
               .findFirst()
               .orElse(culprit);
-      trial.fault(
+      dryRun.fault(
           CONNECTION,
           secret,
           "%s: check the user and %s"
               .formatted(message, secret.equals(culprit) ? "the password" : secret));
     } else if (problem.matches("(?s).*MySQL version \\S*MariaDB.*")) {
-      trial.fault(
+      dryRun.fault(
           CONNECTION,
           Pipeline.CONNECTOR,
           "the server is MariaDB, which has its own connector since Debezium 2.7: set"
               + " connector.class = io.debezium.connector.mariadb.MariaDbConnector and run"
               + " 'bin/milena connect install debezium-mariadb'");
     } else if (problem.contains("PKIX path building failed")) {
-      trial.fault(
+      dryRun.fault(
           CONNECTION,
           culprit,
           "the worker does not trust the certificate of the external system: specify its CA"
               + " certificate in "
-              + (trial.connector() instanceof SearchSinkConnector
+              + (dryRun.connector() instanceof SearchSinkConnector
                   ? "connection.ca.file"
                   : "the connector's trust store"));
     } else {
-      trial.fault(
+      dryRun.fault(
           CONNECTION,
           culprit,
           message + ": check the address and the database, and that the worker can reach them");
@@ -86,41 +86,41 @@ final class ConnectionStep {
   }
 
   void run() throws InterruptedException {
-    if (trial.hasFault(CONNECTION)) {
+    if (dryRun.hasFault(CONNECTION)) {
       return;
     }
-    if (trial.isFaulty(ConnectionStep::isConnectionSetting)) {
-      trial.add(CONNECTION, SKIPPED, "", "a setting that this step needs is invalid");
-    } else if (trial.setting(URL).startsWith("jdbc:")) {
+    if (dryRun.isFaulty(ConnectionStep::isConnectionSetting)) {
+      dryRun.add(CONNECTION, SKIPPED, "", "a setting that this step needs is invalid");
+    } else if (dryRun.setting(URL).startsWith("jdbc:")) {
       try {
-        if (!trial.inConnector(this::connectByJdbc)) {
-          trial.fault(
+        if (!dryRun.inConnector(this::connectByJdbc)) {
+          dryRun.fault(
               CONNECTION,
               URL,
               "no driver accepts this connection.url: add one with 'bin/milena connect install jdbc"
                   + " --with GROUP:ARTIFACT:VERSION'");
         }
       } catch (ExecutionException failure) {
-        reportFailure(trial, URL, Causes.summary(failure));
+        reportFailure(dryRun, URL, Causes.summary(failure));
       }
-    } else if (!trial.isDebeziumSource() && !(trial.connector() instanceof SearchSinkConnector)) {
-      trial.add(
+    } else if (!dryRun.isDebeziumSource() && !(dryRun.connector() instanceof SearchSinkConnector)) {
+      dryRun.add(
           CONNECTION,
           SKIPPED,
           "",
           "checked only to the extent that this connector's own validation does");
-    } else if (trial.hasFault(Finding.Step.VALUES)) {
-      trial.add(CONNECTION, SKIPPED, "", "not fully checked, because some values are invalid");
-    } else if (trial.isDebeziumSource()) {
-      ChangeLogCheck.run(trial);
-      AddedTablesCheck.run(trial);
+    } else if (dryRun.hasFault(Finding.Step.VALUES)) {
+      dryRun.add(CONNECTION, SKIPPED, "", "not fully checked, because some values are invalid");
+    } else if (dryRun.isDebeziumSource()) {
+      ChangeLogCheck.run(dryRun);
+      AddedTablesCheck.run(dryRun);
     }
   }
 
   /** Connects through JDBC, and returns false if no driver accepts the URL. */
   private boolean connectByJdbc() throws SQLException {
     Optional<java.sql.Connection> connection =
-        Jdbc.connect(trial, trial.setting(URL), "connection.");
+        Jdbc.connect(dryRun, dryRun.setting(URL), "connection.");
     if (connection.isPresent()) {
       connection.get().close();
     }

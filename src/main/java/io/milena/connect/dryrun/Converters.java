@@ -27,12 +27,13 @@ final class Converters {
    * @param side key or value
    */
   static <T extends @Nullable Object> T with(
-      PipelineDryRun trial, String side, Function<Converter, T> action)
+      PipelineDryRun dryRun, String side, Function<Converter, T> action)
       throws ClassNotFoundException, IOException {
     String setting = side + ".converter";
-    Map<String, String> source = source(trial, setting);
-    Converter plugin = (Converter) trial.plugin(source.getOrDefault(setting, ""));
-    try (LoaderSwap _ = trial.worker.plugins().withClassLoader(plugin.getClass().getClassLoader());
+    Map<String, String> source = source(dryRun, setting);
+    Converter plugin = (Converter) dryRun.plugin(source.getOrDefault(setting, ""));
+    try (LoaderSwap _ =
+            dryRun.worker.plugins().withClassLoader(plugin.getClass().getClassLoader());
         Converter converter = plugin) {
       Map<String, String> settings = new HashMap<>(Utils.entriesWithPrefix(source, setting + "."));
       if (converter instanceof RegistryConverter) {
@@ -44,39 +45,39 @@ final class Converters {
   }
 
   /** A converter that the pipeline names gets none of the worker's settings. */
-  private static Map<String, String> source(PipelineDryRun trial, String setting) {
-    return trial.settings.containsKey(setting)
-        ? trial.settings
-        : trial.worker.settings().originalsStrings();
+  private static Map<String, String> source(PipelineDryRun dryRun, String setting) {
+    return dryRun.settings.containsKey(setting)
+        ? dryRun.settings
+        : dryRun.worker.settings().originalsStrings();
   }
 
   /** Checks the settings of registry converters, and their access to the registry. */
-  static void checkRegistry(PipelineDryRun trial) throws ClassNotFoundException, IOException {
+  static void checkRegistry(PipelineDryRun dryRun) throws ClassNotFoundException, IOException {
     for (String side : List.of("key", "value")) {
       String setting = side + ".converter";
-      if (trial.isFaulty(name -> name.startsWith(setting))
-          || !(trial.plugin(source(trial, setting).getOrDefault(setting, ""))
+      if (dryRun.isFaulty(name -> name.startsWith(setting))
+          || !(dryRun.plugin(source(dryRun, setting).getOrDefault(setting, ""))
               instanceof RegistryConverter)) {
         continue;
       }
       try {
         var _ =
             with(
-                trial,
+                dryRun,
                 side,
                 converter -> {
                   ((RegistryConverter) converter).checkRegistry();
                   return true;
                 });
       } catch (ConfigException failure) {
-        trial.fault(Step.SETTINGS, setting, setting + ": " + Causes.summary(failure));
+        dryRun.fault(Step.SETTINGS, setting, setting + ": " + Causes.summary(failure));
       } catch (RegistryUnavailableError failure) {
         String url = setting + ".schema.registry.url";
-        trial.fault(
+        dryRun.fault(
             Step.CONNECTION,
-            trial.settings.containsKey(url) ? url : setting,
+            dryRun.settings.containsKey(url) ? url : setting,
             failure.getMessage()
-                + (trial.settings.containsKey(url)
+                + (dryRun.settings.containsKey(url)
                     ? ". Without " + url + ", the converter uses this cluster's registry"
                     : ""));
       }

@@ -69,41 +69,44 @@ public final class DryRun {
               findings.add(new Finding(step, Severity.SKIPPED, 0, "the file cannot be read")));
       return new Result(findings, List.of(), List.of());
     }
-    PipelineDryRun trial = new PipelineDryRun(worker, pipeline, running);
+    PipelineDryRun dryRun = new PipelineDryRun(worker, pipeline, running);
     TopicsStep topics =
         new TopicsStep(
-            trial, needsOfSources, wouldBeWritten, withRecords ? Severity.ERROR : Severity.WARNING);
-    run(trial, Step.SETTINGS, new SettingsStep(trial)::run);
-    run(trial, Step.VALUES, new ValuesStep(trial)::run);
-    run(trial, Step.CONNECTION, new ConnectionStep(trial)::run);
-    if (trial.hasConnector()) {
-      run(trial, Step.CONNECTION, () -> Converters.checkRegistry(trial));
+            dryRun,
+            needsOfSources,
+            wouldBeWritten,
+            withRecords ? Severity.ERROR : Severity.WARNING);
+    run(dryRun, Step.SETTINGS, new SettingsStep(dryRun)::run);
+    run(dryRun, Step.VALUES, new ValuesStep(dryRun)::run);
+    run(dryRun, Step.CONNECTION, new ConnectionStep(dryRun)::run);
+    if (dryRun.hasConnector()) {
+      run(dryRun, Step.CONNECTION, () -> Converters.checkRegistry(dryRun));
     }
     if (withRecords) {
-      run(trial, Step.RECORDS, new RecordsStep(trial, wouldBeWritten)::run);
+      run(dryRun, Step.RECORDS, new RecordsStep(dryRun, wouldBeWritten)::run);
     }
     // This step runs last, because only the sample records show which topics a source writes to.
-    run(trial, Step.TOPICS, topics::run);
-    run(trial, Step.TOPICS, () -> SchemaHistoryCheck.run(trial));
-    if (!trial.isSink()) {
-      needsOfSources.addAll(RequiredAcl.of(worker.group(), trial.settings, false));
+    run(dryRun, Step.TOPICS, topics::run);
+    run(dryRun, Step.TOPICS, () -> SchemaHistoryCheck.run(dryRun));
+    if (!dryRun.isSink()) {
+      needsOfSources.addAll(RequiredAcl.of(worker.group(), dryRun.settings, false));
     }
-    return new Result(trial.findings(), trial.samples, trial.uncopiedTables);
+    return new Result(dryRun.findings(), dryRun.samples, dryRun.uncopiedTables);
   }
 
-  private void run(PipelineDryRun trial, Step step, Check check) {
-    if (!trial.hasConnector() && step != Step.SETTINGS && step != Step.TOPICS) {
-      trial.add(step, Severity.SKIPPED, "", "the connector is not available");
+  private void run(PipelineDryRun dryRun, Step step, Check check) {
+    if (!dryRun.hasConnector() && step != Step.SETTINGS && step != Step.TOPICS) {
+      dryRun.add(step, Severity.SKIPPED, "", "the connector is not available");
       return;
     }
-    try (LoaderSwap _ = worker.plugins().withClassLoader(trial.loader())) {
+    try (LoaderSwap _ = worker.plugins().withClassLoader(dryRun.loader())) {
       check.run();
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      trial.fault(step, "", "the worker is stopping");
+      dryRun.fault(step, "", "the worker is stopping");
     } catch (Exception | LinkageError | RegistryUnavailableError failure) {
-      LOG.info("Step {} of the dry run of {} failed", step, trial.pipeline.name(), failure);
-      trial.fault(step, "", Causes.summary(failure));
+      LOG.info("Step {} of the dry run of {} failed", step, dryRun.pipeline.name(), failure);
+      dryRun.fault(step, "", Causes.summary(failure));
     }
   }
 }

@@ -23,52 +23,53 @@ final class Jdbc {
    *
    * @param prefix the prefix of the user and password settings
    */
-  static Optional<Connection> connect(PipelineDryRun trial, String url, String prefix)
+  static Optional<Connection> connect(PipelineDryRun dryRun, String url, String prefix)
       throws SQLException {
-    return connect(trial, url, prefix, new Properties());
+    return connect(dryRun, url, prefix, new Properties());
   }
 
   /** Returns the last part of the package of a Debezium source, which is also its JDBC scheme. */
-  static String scheme(PipelineDryRun trial) {
-    return KnownConnector.simpleName(trial.connector().getClass().getPackageName());
+  static String scheme(PipelineDryRun dryRun) {
+    return KnownConnector.simpleName(dryRun.connector().getClass().getPackageName());
   }
 
   /** Connects to the database of a Debezium source for PostgreSQL, MySQL or MariaDB. */
-  static Connection connectToSource(PipelineDryRun trial) throws SQLException {
+  static Connection connectToSource(PipelineDryRun dryRun) throws SQLException {
     Properties options = new Properties();
-    if (scheme(trial).equals("postgresql")) {
+    if (scheme(dryRun).equals("postgresql")) {
       // Debezium passes these to the driver unchanged, including the TLS settings.
-      options.putAll(Utils.entriesWithPrefix(trial.settings, "database."));
-      options.putAll(Utils.entriesWithPrefix(trial.settings, "driver."));
-    } else if (!scheme(trial).matches("mysql|mariadb")) {
+      options.putAll(Utils.entriesWithPrefix(dryRun.settings, "database."));
+      options.putAll(Utils.entriesWithPrefix(dryRun.settings, "driver."));
+    } else if (!scheme(dryRun).matches("mysql|mariadb")) {
       throw new SQLException("this kind of database is not queried");
-    } else if (trial.settings.keySet().stream()
+    } else if (dryRun.settings.keySet().stream()
         .anyMatch(
             setting -> setting.matches("(?i)driver\\..*|database\\.(?!history).*(ssl|tls).*"))) {
       // The password must not cross a connection that is less secure than the connector's own.
       throw new SQLException("a database with TLS or driver settings is not queried");
     }
-    String port = trial.setting("database.port");
+    String port = dryRun.setting("database.port");
     String url =
         "jdbc:%s://%s%s/%s"
             .formatted(
-                scheme(trial),
-                trial.setting("database.hostname"),
+                scheme(dryRun),
+                dryRun.setting("database.hostname"),
                 port.isEmpty() ? "" : ":" + port,
-                URLEncoder.encode(trial.setting("database.dbname"), UTF_8));
-    return connect(trial, url, "database.", options)
+                URLEncoder.encode(dryRun.setting("database.dbname"), UTF_8));
+    return connect(dryRun, url, "database.", options)
         .orElseThrow(() -> new SQLException("no driver accepts " + url));
   }
 
   private static Optional<Connection> connect(
-      PipelineDryRun trial, String url, String prefix, Properties credentials) throws SQLException {
+      PipelineDryRun dryRun, String url, String prefix, Properties credentials)
+      throws SQLException {
     Map.of("user", "user", "username", "user", "password", "password")
         .forEach((setting, property) -> {
-          if (trial.settings.containsKey(prefix + setting)) {
-            credentials.setProperty(property, trial.setting(prefix + setting));
+          if (dryRun.settings.containsKey(prefix + setting)) {
+            credentials.setProperty(property, dryRun.setting(prefix + setting));
           }
         });
-    for (Driver driver : ServiceLoader.load(Driver.class, trial.loader())) {
+    for (Driver driver : ServiceLoader.load(Driver.class, dryRun.loader())) {
       if (driver.acceptsURL(url)) {
         return Optional.of(driver.connect(url, credentials));
       }

@@ -43,7 +43,7 @@ final class RecordsStep {
   private static final int SHOWN_CHARACTERS_MAX = 2_000;
   private static final Duration READ_WAIT = Duration.ofSeconds(10);
 
-  private final PipelineDryRun trial;
+  private final PipelineDryRun dryRun;
   private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten;
   private final PlainJson json = new PlainJson();
 
@@ -51,21 +51,21 @@ final class RecordsStep {
    * A source adds its records to {@code wouldBeWritten}. A sink reads from that list if its topics
    * are empty.
    */
-  RecordsStep(PipelineDryRun trial, List<ConsumerRecord<byte[], byte[]>> wouldBeWritten) {
-    this.trial = trial;
+  RecordsStep(PipelineDryRun dryRun, List<ConsumerRecord<byte[], byte[]>> wouldBeWritten) {
+    this.dryRun = dryRun;
     this.wouldBeWritten = wouldBeWritten;
   }
 
   void run() throws Exception {
-    if (trial.isFaulty(
+    if (dryRun.isFaulty(
         setting -> setting.matches("\\w+\\.converter.*|topics.*|transforms|predicates.*"))) {
       skip("a setting that this step needs is invalid");
-    } else if (trial.isSink()) {
+    } else if (dryRun.isSink()) {
       trySink();
-    } else if (trial.isFaulty(trial.connector().config().names()::contains)
-        || trial.hasFault(Finding.Step.CONNECTION)) {
+    } else if (dryRun.isFaulty(dryRun.connector().config().names()::contains)
+        || dryRun.hasFault(Finding.Step.CONNECTION)) {
       skip("the source cannot be started with these settings");
-    } else if (!SourceSamples.isHarmless(trial)) {
+    } else if (!SourceSamples.isHarmless(dryRun)) {
       skip(
           "reading may modify the external system: if it does not, set "
               + SourceSamples.ALLOWED
@@ -76,13 +76,13 @@ final class RecordsStep {
   }
 
   private void skip(String reason) {
-    trial.add(RECORDS, Severity.SKIPPED, "", reason);
+    dryRun.add(RECORDS, Severity.SKIPPED, "", reason);
   }
 
   private void trySource() throws Exception {
-    List<SourceRecord> records = trial.inConnector(() -> new SourceSamples(trial).read(COUNT));
+    List<SourceRecord> records = dryRun.inConnector(() -> new SourceSamples(dryRun).read(COUNT));
     if (records.isEmpty()) {
-      trial.add(
+      dryRun.add(
           RECORDS,
           Severity.WARNING,
           "table.include.list",
@@ -108,7 +108,7 @@ final class RecordsStep {
     String setting = side + ".converter";
     try {
       return Converters.with(
-          trial,
+          dryRun,
           side,
           converter -> {
             if (converter.getClass().getName().startsWith("org.apache.kafka.")) {
@@ -117,7 +117,7 @@ final class RecordsStep {
             if (converter instanceof RegistryConverter registry) {
               registry.checkWrite(topic, schema, data);
             } else {
-              trial.add(
+              dryRun.add(
                   RECORDS,
                   Severity.NOTE,
                   setting,
@@ -126,7 +126,7 @@ final class RecordsStep {
             return new byte[0];
           });
     } catch (DataException failure) {
-      trial.fault(
+      dryRun.fault(
           RECORDS,
           setting,
           "%s cannot write a record for %s: %s".formatted(setting, topic, Causes.summary(failure)));
@@ -184,24 +184,24 @@ final class RecordsStep {
   }
 
   private void checkForTables(@Nullable SinkRecord record) {
-    if (record == null || !trial.setting("connection.url").startsWith("jdbc:")) {
+    if (record == null || !dryRun.setting("connection.url").startsWith("jdbc:")) {
       return;
     }
     if (record.value() != null && record.valueSchema() == null) {
-      trial.fault(
+      dryRun.fault(
           RECORDS,
           "value.converter",
           "the values have no schemas, which a JDBC sink needs to derive its columns: keep"
               + " schemas.enable = true in both the source and this sink");
     } else if (record.value() != null && record.valueSchema().type() != Schema.Type.STRUCT) {
-      trial.fault(
+      dryRun.fault(
           RECORDS,
           "value.converter",
           "the values are of type %s, but a JDBC sink needs rows: specify the converter that wrote them, or wrap them in a column with the transform HoistField$Value"
               .formatted(record.valueSchema().type().getName()));
     }
-    if (trial.setting("primary.key.mode").equals("record_key") && record.keySchema() == null) {
-      trial.fault(
+    if (dryRun.setting("primary.key.mode").equals("record_key") && record.keySchema() == null) {
+      dryRun.fault(
           RECORDS,
           "primary.key.mode",
           "record_key requires keys with schemas, but these records have none: configure the source"
@@ -210,13 +210,13 @@ final class RecordsStep {
   }
 
   private boolean isRead(String topic) {
-    return Pipeline.items(trial.settings, "topics").contains(topic)
-        || topic.matches(trial.setting("topics.regex"));
+    return Pipeline.items(dryRun.settings, "topics").contains(topic)
+        || topic.matches(dryRun.setting("topics.regex"));
   }
 
   private List<ConsumerRecord<byte[], byte[]>> firstOfTopics() {
     List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
-    try (KafkaConsumer<byte[], byte[]> consumer = trial.worker.consumer()) {
+    try (KafkaConsumer<byte[], byte[]> consumer = dryRun.worker.consumer()) {
       List<TopicPartition> partitions =
           consumer.listTopics().values().stream()
               .flatMap(List::stream)
@@ -244,18 +244,18 @@ final class RecordsStep {
     try {
       SchemaAndValue data =
           Converters.with(
-              trial,
+              dryRun,
               side,
               converter -> converter.toConnectData(record.topic(), record.headers(), bytes));
       if (bytes != null
           && data.value() instanceof Map<?, ?> fields
           && fields.containsKey("payload")
           && ConverterAdvice.hasSchema(bytes)) {
-        trial.add(RECORDS, Severity.WARNING, setting, ConverterAdvice.of(side, bytes));
+        dryRun.add(RECORDS, Severity.WARNING, setting, ConverterAdvice.of(side, bytes));
       }
       return data;
     } catch (KafkaException failure) {
-      trial.fault(
+      dryRun.fault(
           RECORDS,
           setting,
           "%s cannot read offset %d of %s-%d (%s); %s"
@@ -273,25 +273,25 @@ final class RecordsStep {
   /** Applies the transforms. Returns null if one of them drops the record or fails. */
   private <R extends ConnectRecord<R>> @Nullable R transform(R read) throws ClassNotFoundException {
     List<Stage> stages = new ArrayList<>(List.of(stage("read", read)));
-    trial.samples.add(stages);
+    dryRun.samples.add(stages);
     R record = read;
-    for (String alias : Pipeline.items(trial.settings, "transforms")) {
+    for (String alias : Pipeline.items(dryRun.settings, "transforms")) {
       String prefix = "transforms." + alias + ".";
-      if (trial.isFaulty(setting -> setting.startsWith(prefix))) {
+      if (dryRun.isFaulty(setting -> setting.startsWith(prefix))) {
         skip("the records cannot be processed past the invalid transform " + alias);
         return null;
       }
-      if (trial.setting(prefix + "type").matches("(org\\.apache\\..*\\.)?Flatten\\$Value")) {
+      if (dryRun.setting(prefix + "type").matches("(org\\.apache\\..*\\.)?Flatten\\$Value")) {
         warnOfReplacedNulls(prefix, record.value());
       }
       try {
         record = isChosen(prefix, record) ? apply(prefix, record) : record;
       } catch (RuntimeException failure) {
-        trial.fault(
+        dryRun.fault(
             RECORDS,
             prefix + "type",
             "transform %s fails at record %d: %s"
-                .formatted(alias, trial.samples.size(), Causes.summary(failure)));
+                .formatted(alias, dryRun.samples.size(), Causes.summary(failure)));
         return null;
       }
       if (record == null) {
@@ -308,7 +308,7 @@ final class RecordsStep {
     if (value instanceof Struct struct) {
       for (Field field : struct.schema().fields()) {
         if (field.schema().isOptional() && field.schema().defaultValue() != null) {
-          trial.add(
+          dryRun.add(
               RECORDS,
               Severity.WARNING,
               prefix + "type",
@@ -324,10 +324,10 @@ final class RecordsStep {
   private <R extends ConnectRecord<R>> @Nullable R apply(String prefix, R record)
       throws ClassNotFoundException {
     try (Transformation<R> transform =
-            (Transformation<R>) trial.plugin(trial.setting(prefix + "type"));
+            (Transformation<R>) dryRun.plugin(dryRun.setting(prefix + "type"));
         LoaderSwap _ =
-            trial.worker.plugins().withClassLoader(transform.getClass().getClassLoader())) {
-      transform.configure(Utils.entriesWithPrefix(trial.settings, prefix));
+            dryRun.worker.plugins().withClassLoader(transform.getClass().getClassLoader())) {
+      transform.configure(Utils.entriesWithPrefix(dryRun.settings, prefix));
       return transform.apply(record);
     }
   }
@@ -335,19 +335,19 @@ final class RecordsStep {
   @SuppressWarnings("unchecked") // Predicates accept both source and sink records.
   private <R extends ConnectRecord<R>> boolean isChosen(String transform, R record)
       throws ClassNotFoundException {
-    String alias = trial.setting(transform + "predicate");
+    String alias = dryRun.setting(transform + "predicate");
     if (alias.isEmpty()) {
       return true;
     }
-    if (!Pipeline.items(trial.settings, "predicates").contains(alias)) {
+    if (!Pipeline.items(dryRun.settings, "predicates").contains(alias)) {
       throw new ConnectException("add '%s' to predicates".formatted(alias));
     }
     String prefix = "predicates." + alias + ".";
-    try (Predicate<R> predicate = (Predicate<R>) trial.plugin(trial.setting(prefix + "type"));
+    try (Predicate<R> predicate = (Predicate<R>) dryRun.plugin(dryRun.setting(prefix + "type"));
         LoaderSwap _ =
-            trial.worker.plugins().withClassLoader(predicate.getClass().getClassLoader())) {
-      predicate.configure(Utils.entriesWithPrefix(trial.settings, prefix));
-      return predicate.test(record) != Boolean.parseBoolean(trial.setting(transform + "negate"));
+            dryRun.worker.plugins().withClassLoader(predicate.getClass().getClassLoader())) {
+      predicate.configure(Utils.entriesWithPrefix(dryRun.settings, prefix));
+      return predicate.test(record) != Boolean.parseBoolean(dryRun.setting(transform + "negate"));
     }
   }
 

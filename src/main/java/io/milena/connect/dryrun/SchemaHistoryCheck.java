@@ -22,15 +22,16 @@ final class SchemaHistoryCheck {
 
   private SchemaHistoryCheck() {}
 
-  static void run(PipelineDryRun trial) throws InterruptedException {
-    if (!trial.pipeline.settings().containsKey(SERVERS)) {
+  static void run(PipelineDryRun dryRun) throws InterruptedException {
+    if (!dryRun.pipeline.settings().containsKey(SERVERS)) {
       return;
     }
     Map<String, Object> client =
-        new HashMap<>(Utils.entriesWithPrefix(trial.settings, "schema.history.internal.producer."));
-    client.putIfAbsent(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, trial.setting(SERVERS));
+        new HashMap<>(
+            Utils.entriesWithPrefix(dryRun.settings, "schema.history.internal.producer."));
+    client.putIfAbsent(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, dryRun.setting(SERVERS));
     try {
-      trial.inConnector(() -> {
+      dryRun.inConnector(() -> {
         Admin admin = Admin.create(client);
         try {
           return admin
@@ -42,11 +43,11 @@ final class SchemaHistoryCheck {
         }
       });
     } catch (ExecutionException failure) {
-      trial.fault(
+      dryRun.fault(
           Finding.Step.TOPICS,
           SERVERS,
           "cannot connect to %s for the schema history (%s): remove this line to use the worker's cluster and credentials"
-              .formatted(trial.setting(SERVERS), Causes.summary(failure)));
+              .formatted(dryRun.setting(SERVERS), Causes.summary(failure)));
     }
   }
 }

@@ -57,44 +57,44 @@ final class SettingsStep {
               // Debezium's transform reads it without declaring it.
               + "|.*\\.replace\\.null\\.with\\.default");
 
-  private final PipelineDryRun trial;
+  private final PipelineDryRun dryRun;
   private final Map<String, String> written;
   private final Set<String> known = new TreeSet<>(Set.of(UNCHECKED, SourceSamples.ALLOWED));
 
   /** The prefixes of plugins that are not installed, whose settings cannot be checked. */
   private final List<String> unknownPrefixes = new ArrayList<>();
 
-  SettingsStep(PipelineDryRun trial) {
-    this.trial = trial;
-    written = trial.pipeline.settings();
+  SettingsStep(PipelineDryRun dryRun) {
+    this.dryRun = dryRun;
+    written = dryRun.pipeline.settings();
   }
 
   void run() {
     resolveVariables();
     CONVERTERS.forEach(this::checkConverter);
-    learn("transforms", trial.worker.plugins().transformations());
-    learn("predicates", trial.worker.plugins().predicates());
-    if (!trial.hasConnector()) {
-      trial.fault(SETTINGS, Pipeline.CONNECTOR, noConnector());
+    learn("transforms", dryRun.worker.plugins().transformations());
+    learn("predicates", dryRun.worker.plugins().predicates());
+    if (!dryRun.hasConnector()) {
+      dryRun.fault(SETTINGS, Pipeline.CONNECTOR, noConnector());
       return;
     }
-    known.addAll(trial.connector().config().names());
+    known.addAll(dryRun.connector().config().names());
     known.addAll(
-        (trial.isSink() ? SinkConnectorConfig.configDef() : SourceConnectorConfig.configDef())
+        (dryRun.isSink() ? SinkConnectorConfig.configDef() : SourceConnectorConfig.configDef())
             .names());
     known.addAll(Pipeline.items(written, UNCHECKED));
     written.keySet().stream()
         .filter(setting ->
             !known.contains(setting)
-                && !trial.pipeline.isExplained(setting)
+                && !dryRun.pipeline.isExplained(setting)
                 && unknownPrefixes.stream().noneMatch(setting::startsWith))
         .forEach(this::unknown);
   }
 
   private void resolveVariables() {
-    Map<String, ConfigProvider> providers = trial.worker.providers();
+    Map<String, ConfigProvider> providers = dryRun.worker.providers();
     try {
-      trial.settings.replaceAll((setting, value) -> resolve(providers, setting, value));
+      dryRun.settings.replaceAll((setting, value) -> resolve(providers, setting, value));
       resolveRunning(providers);
     } finally {
       providers.forEach((name, provider) -> Utils.closeQuietly(provider, name));
@@ -103,7 +103,7 @@ final class SettingsStep {
 
   private void resolveRunning(Map<String, ConfigProvider> providers) {
     try {
-      trial.running.putAll(new ConfigTransformer(providers).transform(trial.running).data());
+      dryRun.running.putAll(new ConfigTransformer(providers).transform(dryRun.running).data());
     } catch (KafkaException _) {
       // The new file may be the fix for a variable that cannot be resolved.
     }
@@ -111,14 +111,14 @@ final class SettingsStep {
 
   private String resolve(Map<String, ConfigProvider> providers, String setting, String value) {
     if (Pipeline.isSecret(setting) && value.matches("\\$\\{\\w+}")) {
-      trial.add(
+      dryRun.add(
           SETTINGS,
           WARNING,
           setting,
           "%s is used literally: write %s".formatted(value, value.replace("{", "{env:")));
     } else if (UrlPasswords.hasLiteralPassword(value)
         || (Pipeline.isSecret(setting) && !value.isEmpty() && !value.contains("${"))) {
-      trial.add(
+      dryRun.add(
           SETTINGS,
           WARNING,
           setting,
@@ -134,7 +134,7 @@ final class SettingsStep {
               .getOrDefault(setting, value);
       Matcher left = ConfigTransformer.DEFAULT_PATTERN.matcher(resolved);
       if (left.find() && providers.containsKey(left.group(1))) {
-        trial.fault(
+        dryRun.fault(
             SETTINGS,
             setting,
             left.group(1).equals("env")
@@ -145,7 +145,7 @@ final class SettingsStep {
       }
       return resolved;
     } catch (KafkaException failure) {
-      trial.fault(
+      dryRun.fault(
           SETTINGS,
           setting,
           Causes.summary(failure)
@@ -156,7 +156,7 @@ final class SettingsStep {
 
   private void checkConverter(String converter) {
     if (written.containsKey(converter)) {
-      Plugins plugins = trial.worker.plugins();
+      Plugins plugins = dryRun.worker.plugins();
       learnPlugin(
           converter,
           converter + ".",
@@ -166,7 +166,7 @@ final class SettingsStep {
     written.keySet().stream()
         .filter(setting -> setting.startsWith(converter + "."))
         .forEach(setting ->
-            trial.fault(
+            dryRun.fault(
                 SETTINGS,
                 setting,
                 "%s has no effect unless %s is set here too: add '%s = JsonConverter'"
@@ -182,19 +182,19 @@ final class SettingsStep {
         learnPlugin(prefix + "type", prefix, installed);
       } else {
         unknownPrefixes.add(prefix);
-        trial.fault(SETTINGS, kind, "'%s' has no class: add %stype".formatted(alias, prefix));
+        dryRun.fault(SETTINGS, kind, "'%s' has no class: add %stype".formatted(alias, prefix));
       }
     }
   }
 
   private void learnPlugin(String setting, String prefix, Set<? extends PluginDesc<?>> installed) {
-    String name = trial.setting(setting);
+    String name = dryRun.setting(setting);
     try {
-      definition(trial.plugin(name)).names().forEach(each -> known.add(prefix + each));
+      definition(dryRun.plugin(name)).names().forEach(each -> known.add(prefix + each));
     } catch (ClassNotFoundException | KafkaException _) {
       unknownPrefixes.add(prefix);
       List<String> classes = installed.stream().map(PluginDesc::className).toList();
-      trial.fault(
+      dryRun.fault(
           SETTINGS,
           setting,
           "the worker has no %s: %s"
@@ -211,7 +211,7 @@ final class SettingsStep {
 
   private ConfigDef definition(Object plugin) {
     try (LoaderSwap _ =
-        trial.worker.plugins().withClassLoader(plugin.getClass().getClassLoader())) {
+        dryRun.worker.plugins().withClassLoader(plugin.getClass().getClassLoader())) {
       ConfigDef definition =
           switch (plugin) {
             case Transformation<?> transform -> transform.config();
@@ -224,13 +224,14 @@ final class SettingsStep {
   }
 
   private String noConnector() {
-    String name = trial.setting(Pipeline.CONNECTOR);
+    String name = dryRun.setting(Pipeline.CONNECTOR);
     if (name.isEmpty()) {
       return "connector.class is missing: 'bin/milena connect example NAME' prints an example file";
     }
     Optional<String> installed =
         nearest(
-            name, trial.worker.plugins().connectors().stream().map(PluginDesc::className).toList());
+            name,
+            dryRun.worker.plugins().connectors().stream().map(PluginDesc::className).toList());
     Optional<String> suggestion =
         KnownConnector.named(name)
             .map(each -> each.classes().getFirst())
@@ -267,22 +268,22 @@ final class SettingsStep {
     String[] words = setting.split("\\.");
     Optional<String> suggestion = Spelling.nearest(setting, known, MISSPELT_LETTERS_MAX);
     if (suggestion.isPresent()) {
-      trial.fault(
+      dryRun.fault(
           SETTINGS,
           setting,
           "unknown setting %s: did you mean %s? (If it is correct, list it in %s)"
               .formatted(setting, suggestion.get(), UNCHECKED));
       // Apply the likely correction, so that the other steps can find further errors.
-      trial.settings.putIfAbsent(suggestion.get(), trial.setting(setting));
+      dryRun.settings.putIfAbsent(suggestion.get(), dryRun.setting(setting));
     } else if (setting.matches("(transforms|predicates)\\..+\\..+")
         && !Pipeline.items(written, words[0]).contains(words[1])) {
-      trial.add(
+      dryRun.add(
           SETTINGS,
           WARNING,
           setting,
           "%s has no effect: add '%s' to %s".formatted(setting, words[1], words[0]));
     } else if (!PASSED_THROUGH.matcher(setting).matches()) {
-      trial.add(
+      dryRun.add(
           SETTINGS,
           WARNING,
           setting,

@@ -33,15 +33,15 @@ final class SourceSamples
   private static final Duration NEXT_RECORD_WAIT = Duration.ofSeconds(2);
   private static final Duration POLL_PAUSE = Duration.ofMillis(20);
 
-  private final PipelineDryRun trial;
+  private final PipelineDryRun dryRun;
   private final Map<String, String> settings;
   private final PluginMetrics metrics =
       new PluginMetricsImpl(new org.apache.kafka.common.metrics.Metrics(), Map.of());
 
-  SourceSamples(PipelineDryRun trial) {
-    this.trial = trial;
-    settings = new HashMap<>(trial.settings);
-    if (trial.isDebeziumSource()) {
+  SourceSamples(PipelineDryRun dryRun) {
+    this.dryRun = dryRun;
+    settings = new HashMap<>(dryRun.settings);
+    if (dryRun.isDebeziumSource()) {
       disableDebeziumSideEffects();
     }
   }
@@ -50,11 +50,11 @@ final class SourceSamples
    * Returns whether reading is known to have no side effects. Other sources may remove messages
    * from a queue, and MirrorMaker creates topics.
    */
-  static boolean isHarmless(PipelineDryRun trial) {
-    return trial.settings.containsKey(ALLOWED)
-        ? Boolean.parseBoolean(trial.setting(ALLOWED))
-        : trial.isDebeziumSource()
-            || trial
+  static boolean isHarmless(PipelineDryRun dryRun) {
+    return dryRun.settings.containsKey(ALLOWED)
+        ? Boolean.parseBoolean(dryRun.setting(ALLOWED))
+        : dryRun.isDebeziumSource()
+            || dryRun
                 .connector()
                 .getClass()
                 .getSimpleName()
@@ -82,7 +82,7 @@ final class SourceSamples
   }
 
   List<SourceRecord> read(int count) throws InterruptedException {
-    Connector connector = trial.connector();
+    Connector connector = dryRun.connector();
     connector.initialize(this);
     try {
       connector.start(settings);
@@ -90,7 +90,7 @@ final class SourceSamples
       if (tasks.isEmpty()) {
         return List.of();
       }
-      SourceTask task = (SourceTask) trial.worker.plugins().newTask(connector.taskClass());
+      SourceTask task = (SourceTask) dryRun.worker.plugins().newTask(connector.taskClass());
       task.initialize(this);
       try {
         task.start(tasks.getFirst());

@@ -38,19 +38,19 @@ final class TopicsStep {
   private static final String SOURCE_REPLICAS = "topic.creation.default.replication.factor";
   private static final String LETTER_REPLICAS = "errors.deadletterqueue.topic.replication.factor";
 
-  private final PipelineDryRun trial;
+  private final PipelineDryRun dryRun;
   private final Admin admin;
   private final List<RequiredAcl> needsOfSources;
   private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten;
   private final Severity ofMissingTopic;
 
   TopicsStep(
-      PipelineDryRun trial,
+      PipelineDryRun dryRun,
       List<RequiredAcl> needsOfSources,
       List<ConsumerRecord<byte[], byte[]>> wouldBeWritten,
       Severity ofMissingTopic) {
-    this.trial = trial;
-    this.admin = trial.worker.admin();
+    this.dryRun = dryRun;
+    this.admin = dryRun.worker.admin();
     this.needsOfSources = needsOfSources;
     this.wouldBeWritten = wouldBeWritten;
     this.ofMissingTopic = ofMissingTopic;
@@ -59,18 +59,18 @@ final class TopicsStep {
   void run() throws ExecutionException, InterruptedException {
     int nodes = admin.describeCluster().nodes().get().size();
     for (String setting : List.of(SOURCE_REPLICAS, LETTER_REPLICAS)) {
-      if (trial.setting(setting).matches("\\d{1,5}")
-          && Integer.parseInt(trial.setting(setting)) > nodes) {
-        trial.fault(
+      if (dryRun.setting(setting).matches("\\d{1,5}")
+          && Integer.parseInt(dryRun.setting(setting)) > nodes) {
+        dryRun.fault(
             TOPICS,
             setting,
             "replication factor %s exceeds the number of nodes (%d): remove %s"
-                .formatted(trial.setting(setting), nodes, setting));
+                .formatted(dryRun.setting(setting), nodes, setting));
       }
     }
-    if (trial.settings.keySet().stream()
+    if (dryRun.settings.keySet().stream()
         .anyMatch(setting -> setting.matches("\\w+\\.override\\.(bootstrap|sasl|ssl)\\..*"))) {
-      trial.add(TOPICS, Severity.SKIPPED, "", "this pipeline uses its own credentials or cluster");
+      dryRun.add(TOPICS, Severity.SKIPPED, "", "this pipeline uses its own credentials or cluster");
       return;
     }
     Set<String> topics = admin.listTopics().names().get();
@@ -82,16 +82,16 @@ final class TopicsStep {
           case AuthorizationException _ -> denied(need);
           case UnknownTopicOrPartitionException _ -> missing(need, topics);
           case TransactionalIdNotFoundException _, TopicExistsException _ -> {}
-          case null, default -> trial.fault(TOPICS, need.setting(), Causes.summary(failure));
+          case null, default -> dryRun.fault(TOPICS, need.setting(), Causes.summary(failure));
         }
       }
     }
-    String pattern = trial.setting("topics.regex");
+    String pattern = dryRun.setting("topics.regex");
     if (!pattern.isEmpty()
-        && !trial.isFaulty("topics.regex"::equals)
-        && trial.samples.isEmpty()
+        && !dryRun.isFaulty("topics.regex"::equals)
+        && dryRun.samples.isEmpty()
         && topics.stream().noneMatch(topic -> topic.matches(pattern))) {
-      trial.add(
+      dryRun.add(
           TOPICS,
           Severity.WARNING,
           "topics.regex",
@@ -101,9 +101,10 @@ final class TopicsStep {
 
   private Set<RequiredAcl> needs() {
     Set<RequiredAcl> needs =
-        new LinkedHashSet<>(RequiredAcl.of(trial.worker.group(), trial.settings, trial.isSink()));
-    if (!trial.isSink()) {
-      trial.samples.stream()
+        new LinkedHashSet<>(
+            RequiredAcl.of(dryRun.worker.group(), dryRun.settings, dryRun.isSink()));
+    if (!dryRun.isSink()) {
+      dryRun.samples.stream()
           .map(stages -> stages.getLast().topic())
           .filter(topic -> !topic.isEmpty())
           .forEach(topic ->
@@ -121,7 +122,7 @@ final class TopicsStep {
     switch (need.resource().resourceType()) {
       case GROUP -> admin.listConsumerGroupOffsets(name).all().get();
       case TRANSACTIONAL_ID -> {
-        if (isPrefix && trial.worker.settings().exactlyOnceSourceEnabled()) {
+        if (isPrefix && dryRun.worker.settings().exactlyOnceSourceEnabled()) {
           admin.describeTransactions(List.of(name + "0")).all().get();
         }
       }
@@ -163,7 +164,7 @@ final class TopicsStep {
   }
 
   private void denied(RequiredAcl need) {
-    trial.add(
+    dryRun.add(
         TOPICS,
         Severity.ERROR,
         need.setting(),
@@ -174,7 +175,7 @@ final class TopicsStep {
                 need.operations().stream()
                         .map(SecurityUtils::operationName)
                         .collect(Collectors.joining(", ")),
-                    trial.pipeline.file().fileName()));
+                    dryRun.pipeline.file().fileName()));
   }
 
   /**
@@ -198,14 +199,14 @@ final class TopicsStep {
                 new ResourcePatternFilter(ResourceType.TOPIC, topic, PatternType.MATCH)
                     .matches(each.resource()));
     if (topics.contains(topic) || (mayBeCreated && suggestion.isEmpty())) {
-      trial.add(
+      dryRun.add(
           TOPICS,
           Severity.NOTE,
           need.setting(),
           "topic %s does not exist yet: a source among these files is expected to create it"
               .formatted(topic));
     } else {
-      trial.add(
+      dryRun.add(
           TOPICS,
           mayBeCreated ? Severity.WARNING : ofMissingTopic,
           need.setting(),

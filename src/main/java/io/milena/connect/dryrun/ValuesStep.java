@@ -37,34 +37,35 @@ final class ValuesStep {
           "primary.key.mode",
               List.of("none", "kafka", "record_key", "record_value", "record_header"));
 
-  private final PipelineDryRun trial;
+  private final PipelineDryRun dryRun;
 
-  ValuesStep(PipelineDryRun trial) {
-    this.trial = trial;
+  ValuesStep(PipelineDryRun dryRun) {
+    this.dryRun = dryRun;
   }
 
   void run() throws ExecutionException, InterruptedException {
-    if (trial.connector().getClass().getName().startsWith("io.debezium.connector.jdbc.")) {
+    if (dryRun.connector().getClass().getName().startsWith("io.debezium.connector.jdbc.")) {
       JDBC_CHOICES.forEach(this::checkChoice);
     }
-    Map<String, String> settings = new HashMap<>(trial.settings);
+    Map<String, String> settings = new HashMap<>(dryRun.settings);
     // If a class is missing, Connect reports nothing else.
-    if (trial.isFaulty(setting -> setting.matches("transforms|predicates|.*\\.(type|converter)"))) {
+    if (dryRun.isFaulty(
+        setting -> setting.matches("transforms|predicates|.*\\.(type|converter)"))) {
       settings.keySet().removeIf(PLUGIN_SETTING.asMatchPredicate());
     }
     Set<String> wrong = new HashSet<>();
     validate(settings)
         .forEach((setting, message) -> {
           if (ConnectionStep.isConnectionError(message)) {
-            ConnectionStep.reportFailure(trial, setting, message);
+            ConnectionStep.reportFailure(dryRun, setting, message);
           } else {
             wrong.add(setting);
-            trial.fault(VALUES, setting, explained(setting, message));
+            dryRun.fault(VALUES, setting, explained(setting, message));
           }
         });
     if (wrong.isEmpty()
-        || trial.hasFault(Finding.Step.CONNECTION)
-        || trial.isFaulty(ConnectionStep::isConnectionSetting)) {
+        || dryRun.hasFault(Finding.Step.CONNECTION)
+        || dryRun.isFaulty(ConnectionStep::isConnectionSetting)) {
       return;
     }
     settings.keySet().removeAll(wrong);
@@ -72,15 +73,15 @@ final class ValuesStep {
     validate(settings)
         .forEach((setting, message) -> {
           if (ConnectionStep.isConnectionError(message)) {
-            ConnectionStep.reportFailure(trial, setting, message);
+            ConnectionStep.reportFailure(dryRun, setting, message);
           }
         });
   }
 
   private void checkChoice(String setting, List<String> choices) {
-    String value = trial.setting(setting);
+    String value = dryRun.setting(setting);
     if (!value.isEmpty() && choices.stream().noneMatch(value::equalsIgnoreCase)) {
-      trial.fault(
+      dryRun.fault(
           VALUES,
           setting,
           "%s is '%s': choose one of %s".formatted(setting, value, String.join(", ", choices)));
@@ -88,13 +89,13 @@ final class ValuesStep {
   }
 
   private boolean hasNoDefault(String setting) {
-    ConfigDef.ConfigKey key = trial.connector().config().configKeys().get(setting);
+    ConfigDef.ConfigKey key = dryRun.connector().config().configKeys().get(setting);
     return key != null && (!key.hasDefault() || key.defaultValue == null);
   }
 
   private String explained(String setting, String message) {
-    ConfigDef.ConfigKey key = trial.connector().config().configKeys().get(setting);
-    if (!trial.settings.containsKey(setting) && message.contains("required")) {
+    ConfigDef.ConfigKey key = dryRun.connector().config().configKeys().get(setting);
+    if (!dryRun.settings.containsKey(setting) && message.contains("required")) {
       String meaning =
           key == null || key.documentation == null
               ? ""
@@ -108,9 +109,9 @@ final class ValuesStep {
   private Map<String, String> validate(Map<String, String> settings)
       throws ExecutionException, InterruptedException {
     FutureCallback<ConfigInfos> callback = new FutureCallback<>();
-    trial.worker.herder().validateConnectorConfig(settings, callback, false);
+    dryRun.worker.herder().validateConnectorConfig(settings, callback, false);
     Map<String, String> problems = new TreeMap<>();
-    for (ConfigInfo each : trial.<ConfigInfos>inConnector(callback::get).configs()) {
+    for (ConfigInfo each : dryRun.<ConfigInfos>inConnector(callback::get).configs()) {
       ConfigValueInfo value = each.configValue();
       if (value != null && !value.errors().isEmpty()) {
         problems.put(value.name(), String.valueOf(value.errors().getFirst()));

@@ -14,10 +14,8 @@ import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
-import io.milena.http.HttpNode;
 import io.milena.http.Responses;
-import io.milena.http.produce.RecordProducer;
-import io.milena.http.records.Tails;
+import io.milena.http.port.HttpServices;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -39,9 +37,9 @@ public final class PipelineEndpoints {
   private final WorkerCalls workers;
   private final Bodies bodies;
 
-  public PipelineEndpoints(HttpNode node, Tails tails, Bodies bodies, RecordProducer producer) {
-    this.workers = new WorkerCalls(node, tails, producer);
-    this.bodies = bodies;
+  public PipelineEndpoints(HttpServices http) {
+    this.workers = new WorkerCalls(http.node(), http.records().tails(), http.producer());
+    this.bodies = http.bodies();
   }
 
   /** Returns the endpoints. */

@@ -1,7 +1,5 @@
 package io.milena.connect.pipeline;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
-
 /**
  * An error, warning or note from a dry run.
  *
@@ -19,7 +17,6 @@ public record Finding(Step step, Severity severity, int line, String text) {
     /** Checks topics, permissions and replication. */
     TOPICS,
     /** Connects and authenticates to the external system. */
-    @JsonAlias("LOGIN")
     CONNECTION,
     /** Passes real records through the converters and transforms. */
     RECORDS
@@ -31,7 +28,6 @@ public record Finding(Step step, Severity severity, int line, String text) {
     /** The step could not be run. */
     SKIPPED,
     WARNING,
-    @JsonAlias("FAULT")
     ERROR
   }
 

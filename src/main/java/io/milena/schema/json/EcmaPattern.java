@@ -141,8 +141,8 @@ final class EcmaPattern {
       return "";
     }
     // A quantifier makes the last character optional.
-    return prefix
-        .group(1)
-        .substring(0, Math.max(0, prefix.group(1).length() - prefix.group(2).length()));
+    int quantifiers = prefix.end(2) - prefix.start(2);
+    return pattern.substring(
+        prefix.start(1), Math.max(prefix.start(1), prefix.end(1) - quantifiers));
   }
 }

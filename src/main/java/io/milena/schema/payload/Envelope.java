@@ -103,6 +103,11 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
     return new Payload(chosen, apart == null ? in : apart);
   }
 
+  /** Returns whether a registry assigns such an identifier. Binary numbers often yield the ID 0. */
+  public boolean isPlausible() {
+    return guid != null || id > 0;
+  }
+
   /** Returns the ID or GUID as text for error messages. */
   public String schema() {
     return guid == null ? Integer.toString(id) : guid.toString();

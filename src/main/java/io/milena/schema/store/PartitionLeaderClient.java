@@ -7,7 +7,6 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -111,13 +110,11 @@ final class PartitionLeaderClient implements AutoCloseable {
       return appends.inTurn(expectedEnd, records).join();
     }
     NodeImage.Endpoint endpoint = leader.endpointForNodes();
-    return SchemaAppendApi.Outcome.of(
-        nodes.call(
-            new InetSocketAddress(endpoint.host(), endpoint.port()),
-            PrivateApiKeys.SCHEMA_APPEND,
-            SchemaAppendApi.VERSION,
-            SchemaAppendApi.request(expectedEnd, records),
-            2 * SchemaAppendApi.TIMEOUT_MS));
+    return SchemaAppendApi.RPC.call(
+        nodes,
+        new InetSocketAddress(endpoint.host(), endpoint.port()),
+        new SchemaAppendApi.Request(expectedEnd, records.buffer()),
+        2 * SchemaAppendApi.TIMEOUT_MS);
   }
 
   /** Schedules a task on the response thread. */

@@ -1,40 +1,35 @@
 package io.milena.schema.store;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
-import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.Schemas;
 import io.milena.schema.type.ReferencedSchema;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles SCHEMA, which gives {@code bin/milena produce} and {@code consume} access to the registry
- * through the listener and credentials that they already use. The {@link SchemaRequest} and {@link
- * SchemaResponse} are encoded as JSON.
+ * through the listener and credentials that they already use.
  */
-public final class SchemaApi extends SingleVersionApi {
+public final class SchemaApi extends RpcHandler<SchemaApi.SchemaRequest, SchemaApi.SchemaResponse> {
 
-  private static final short VERSION = 0;
-  private static final int REQUEST_BYTES_MAX = 4 << 20;
+  public static final Rpc<SchemaRequest, SchemaResponse> RPC =
+      Rpc.json(
+          PrivateApiKeys.SCHEMA,
+          "SCHEMA",
+          AccessLevel.USER,
+          SchemaRequest.class,
+          SchemaResponse.class);
 
   private final Supplier<SchemaStore> store;
 
@@ -64,43 +59,21 @@ public final class SchemaApi extends SingleVersionApi {
       @Nullable String errorMessage,
       int errorCode) {}
 
-  /** Holds the mapper, so that it is created on first use rather than at startup. */
-  private static final class Json {
-    static final JsonMapper MAPPER =
-        JsonMapper.builder()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .defaultPropertyInclusion(
-                JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, null))
-            .build();
-
-    private Json() {}
-  }
-
   SchemaApi(Supplier<SchemaStore> store) {
-    super(PrivateApiKeys.SCHEMA, "SCHEMA", VERSION, AccessLevel.USER);
+    super(RPC);
     this.store = store;
   }
 
-  /** Sends a request to a node using {@link PrivateClient#call}. */
-  public static SchemaResponse call(
-      PrivateClient client, InetSocketAddress node, SchemaRequest request, int timeoutMs)
-      throws IOException {
-    ByteBuffer body = ByteBuffer.wrap(Json.MAPPER.writeValueAsBytes(request));
-    return Json.MAPPER.readValue(
-        Utils.toArray(client.call(node, PrivateApiKeys.SCHEMA, VERSION, body, timeoutMs)),
-        SchemaResponse.class);
+  @Override
+  protected boolean hasLargeRequests() {
+    return true;
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    if (body.remaining() > REQUEST_BYTES_MAX) {
-      throw new MalformedFrameException(
-          "the SCHEMA request exceeds the limit of " + REQUEST_BYTES_MAX + " bytes");
-    }
-    byte[] request = Utils.toArray(body);
+  protected CompletionStage<SchemaResponse> respond(
+      ConnectionContext context, SchemaRequest request) {
     return CompletableFuture.completedFuture((Caller) context)
-        .thenComposeAsync(caller -> respond(caller, request))
+        .thenCompose(caller -> find(caller, request))
         .exceptionally(failure ->
             new SchemaResponse(
                 -1,
@@ -111,39 +84,31 @@ public final class SchemaApi extends SingleVersionApi {
                 String.valueOf(Errors.maybeUnwrapException(failure).getMessage()),
                 Errors.maybeUnwrapException(failure) instanceof RegistryException rejected
                     ? rejected.code()
-                    : 0))
-        .thenApply(response ->
-            PrivateResponse.of(Utils.utf8(Json.MAPPER.valueToTree(response).toString())));
+                    : 0));
   }
 
-  private CompletionStage<SchemaResponse> respond(Caller caller, byte[] json) {
-    SchemaRequest request;
-    try {
-      request = Json.MAPPER.readValue(json, SchemaRequest.class);
-    } catch (IOException wrong) {
-      return CompletableFuture.failedFuture(wrong);
-    }
+  private CompletionStage<SchemaResponse> find(Caller caller, SchemaRequest request) {
     SchemaContent candidate = request.candidate();
     if (candidate != null) {
       return request
           .choice()
           .check(store.get(), caller, request.topic(), candidate)
-          .thenApply(found -> respond(-1, -1, found.content()));
+          .thenApply(found -> response(-1, -1, found.content()));
     }
     UUID guid = request.guid();
     return guid == null
         ? request
             .choice()
             .resolve(store.get(), caller, request.topic())
-            .thenApply(found -> respond(found.id(), found.version(), found.content()))
+            .thenApply(found -> response(found.id(), found.version(), found.content()))
         : store
             .get()
             .read(registry ->
                 new SubjectPermissions(caller, registry).visible(registry.schema(guid), guid))
-            .thenApply(found -> respond(found.id(), -1, found.content()));
+            .thenApply(found -> response(found.id(), -1, found.content()));
   }
 
-  private SchemaResponse respond(int id, int version, SchemaContent content) {
+  private SchemaResponse response(int id, int version, SchemaContent content) {
     return new SchemaResponse(
         id,
         version,

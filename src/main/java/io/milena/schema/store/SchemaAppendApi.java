@@ -3,8 +3,9 @@ package io.milena.schema.store;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
+import io.milena.network.rpc.Remainder;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -23,19 +24,21 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * log end offset is the offset that the requesting node has read up to, which guarantees that the
  * node based its change on the entire log.
  *
- * <pre>
- * request   int64 expected log end offset | record batch
- * response  int16 error | int64 log end offset
- * </pre>
- *
  * <p>If the log end offset differs, the error is OFFSET_OUT_OF_RANGE, and the node must catch up
  * and compute the change again. NONE means that every in-sync replica has flushed the records.
  * Without the flush, a power failure could cause a schema ID to be assigned again while durable
  * records still refer to it.
  */
-final class SchemaAppendApi extends SingleVersionApi {
+final class SchemaAppendApi extends RpcHandler<SchemaAppendApi.Request, SchemaAppendApi.Outcome> {
 
-  static final short VERSION = 0;
+  public static final Rpc<Request, Outcome> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.SCHEMA_APPEND,
+          "SCHEMA_APPEND",
+          AccessLevel.NODE,
+          Request.class,
+          Outcome.class);
+
   static final int TIMEOUT_MS = 10_000;
 
   private static final short ALL_IN_SYNC_REPLICAS = -1;
@@ -45,42 +48,23 @@ final class SchemaAppendApi extends SingleVersionApi {
   /** The most recent append. The next one starts when it completes. */
   private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
+  record Request(long expectedEnd, @Remainder ByteBuffer batch) {}
+
   /** The result of a request. */
-  record Outcome(Errors error, long endOffset) {
-    static final int BYTES = Short.BYTES + Long.BYTES;
-
-    byte[] toBytes() {
-      return ByteBuffer.allocate(BYTES).putShort(error.code()).putLong(endOffset).array();
-    }
-
-    static Outcome of(ByteBuffer response) {
-      return new Outcome(Errors.forCode(response.getShort()), response.getLong());
-    }
-  }
+  record Outcome(Errors error, long endOffset) {}
 
   SchemaAppendApi(ReplicaDirectory replicas) {
-    super(PrivateApiKeys.SCHEMA_APPEND, "SCHEMA_APPEND", VERSION, AccessLevel.NODE);
+    super(RPC);
     this.replicas = replicas;
   }
 
-  /** Encodes the body of a request. */
-  static ByteBuffer request(long expectedEnd, MemoryRecords records) {
-    return ByteBuffer.allocate(Long.BYTES + records.sizeInBytes())
-        .putLong(expectedEnd)
-        .put(records.buffer().duplicate())
-        .flip();
-  }
-
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    if (body.remaining() <= Long.BYTES) {
+  protected CompletionStage<Outcome> respond(ConnectionContext context, Request request)
+      throws MalformedFrameException {
+    if (!request.batch().hasRemaining()) {
       throw new MalformedFrameException("the SCHEMA_APPEND request contains no records");
     }
-    long expectedEnd = body.getLong();
-    ByteBuffer batch = ByteBuffer.allocate(body.remaining()).put(body).flip();
-    return inTurn(expectedEnd, MemoryRecords.readableRecords(batch))
-        .thenApply(outcome -> PrivateResponse.of(outcome.toBytes()));
+    return inTurn(request.expectedEnd(), MemoryRecords.readableRecords(request.batch()));
   }
 
   synchronized CompletableFuture<Outcome> inTurn(long expectedEnd, MemoryRecords records) {

@@ -73,6 +73,9 @@ final class SchemaLog implements MetadataService.MetadataListener {
 
   private Source source = Source.NONE;
 
+  /** Whether a fetch has reached the end of the log, so that the following ones may wait. */
+  private boolean hasReachedEnd;
+
   /**
    * A snapshot of the applied log.
    *
@@ -242,7 +245,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
                         .setPartitionMaxBytes(FETCH_BYTES)));
     FetchRequestData request =
         new FetchRequestData()
-            .setMaxWaitMs(loaded.isDone() ? WAIT_MS : 0)
+            .setMaxWaitMs(hasReachedEnd ? WAIT_MS : 0)
             .setMinBytes(1)
             .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
             .setMaxBytes(FETCH_BYTES)
@@ -280,6 +283,8 @@ final class SchemaLog implements MetadataService.MetadataListener {
     List<AbortedTransaction> aborted =
         new ArrayList<>(Objects.requireNonNullElse(data.abortedTransactions(), List.of()));
     for (RecordBatch batch : records.batches()) {
+      // A corrupt record would be skipped as invalid for good. A failed fetch is repeated instead.
+      batch.ensureValid();
       for (Record each : counts(batch, aborted) ? batch : List.<Record>of()) {
         registry = each.offset() < position ? registry : applied(registry, each);
       }
@@ -287,9 +292,27 @@ final class SchemaLog implements MetadataService.MetadataListener {
     }
     state = new State(from.topicId(), next, registry);
     completeWaiters();
-    if (next >= data.lastStableOffset()) {
-      loaded.complete(null);
+    if (next >= data.lastStableOffset() && !hasReachedEnd) {
+      hasReachedEnd = true;
+      completeLoad();
     }
+  }
+
+  /**
+   * A new leader's high watermark may be below records that are already committed, so the end of a
+   * fetch does not prove that the load is complete. ListOffsets fails in that state (KIP-207).
+   */
+  private void completeLoad() {
+    var _ =
+        end()
+            .thenCompose(this::reaches)
+            .whenComplete((_, failure) -> {
+              if (failure == null) {
+                loaded.complete(null);
+              } else if (!loaded.isDone()) {
+                leaders.after(PAUSE_MS, this::completeLoad);
+              }
+            });
   }
 
   /**

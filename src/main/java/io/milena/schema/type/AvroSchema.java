@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.common.notation.StrictJson;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -68,7 +69,9 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
       while (json.nextToken() != null) {
         if (("name".equals(json.currentName()) || "namespace".equals(json.currentName()))
             && json.getTextLength() > NAME_MAX) {
-          throw new InvalidSchemaException("a name has more than " + NAME_MAX + " characters");
+          throw new InvalidSchemaException(
+              "the %s '%s' has more than %d characters: shorten it"
+                  .formatted(json.currentName(), StrictJson.abbreviate(json.getText()), NAME_MAX));
         }
       }
     } catch (IOException _) {

@@ -12,6 +12,7 @@ import com.squareup.wire.schema.internal.parser.OneOfElement;
 import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import com.squareup.wire.schema.internal.parser.ProtoParser;
 import com.squareup.wire.schema.internal.parser.TypeElement;
+import io.milena.common.notation.StrictJson;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -123,10 +124,9 @@ public record ProtobufSchema(
     try {
       ProtoFileElement file =
           ProtoParser.Companion.parse(Location.get("schema.proto"), withoutOctals(text));
-      if (prefix(file).length() > FULL_NAME_MAX
-          || file.getServices().stream()
-              .anyMatch(each -> each.getName().length() > FULL_NAME_MAX)) {
-        throw new InvalidSchemaException("a name has more than " + FULL_NAME_MAX + " characters");
+      requireShortName("package", prefix(file));
+      for (var service : file.getServices()) {
+        requireShortName("service", service.getName());
       }
       return file;
     } catch (IllegalStateException | IllegalArgumentException | IndexOutOfBoundsException wrong) {
@@ -332,5 +332,13 @@ public record ProtobufSchema(
   @Override
   public List<String> incompatibilities(ParsedSchema writer) {
     return new ProtobufComparison((ProtobufSchema) writer, this).differences();
+  }
+
+  private static void requireShortName(String kind, String name) throws InvalidSchemaException {
+    if (name.length() > FULL_NAME_MAX) {
+      throw new InvalidSchemaException(
+          "the %s name '%s' has more than %d characters: shorten it"
+              .formatted(kind, StrictJson.abbreviate(name), FULL_NAME_MAX));
+    }
   }
 }

@@ -109,8 +109,7 @@ final class ServerJava {
     try (Stream<Path> flink = Files.list(libraries)) {
       flink.sorted().forEach(classPath::add);
     }
-    // Milena's jar comes after kafka-clients, because it has a replacement for one of its classes.
-    classPath.add(Installation.classes());
+    classPath.addAll(Installation.classesWith("sql"));
     classPath.addAll(
         ServiceJava.nodeLibraries("jackson-datatype-\\w+|bc\\w+-jdk18on|conscrypt-openjdk-uber"));
     return classPath;

@@ -9,9 +9,9 @@ import io.milena.sql.flink.ResultBuffer;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.format.RecordText;
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.kafka.CachedSchemas;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.MaterializedTable;
-import io.milena.sql.kafka.SchemaCache;
 import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
@@ -302,7 +302,7 @@ final class ClientQueries {
             AclOperation.READ);
     Map<TopicPartition, Long> starts =
         print.fromBeginning() ? Map.of() : cluster.endOffsets(topic.partitions());
-    RecordText text = new RecordText(topic.name(), new SchemaCache(cluster.schemas()));
+    RecordText text = new RecordText(topic.name(), new CachedSchemas(cluster.schemas()));
     KafkaConsumer<byte[], byte[]> consumer = cluster.consumer(topic.partitions());
     String id = null;
     try {

@@ -10,6 +10,7 @@ import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.catalog.StoredSource;
 import io.milena.sql.catalog.StoredType;
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.format.SchemaLookup;
 import io.milena.sql.format.SchemaTypes;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.Topic;
@@ -149,7 +150,7 @@ final class Definitions {
         .cluster()
         .schemas()
         .latest(topic, isKey)
-        .filter(schema -> schema.format() == format)
+        .filter(schema -> SchemaLookup.formatOf(schema) == format)
         .map(schema -> SchemaTypes.columns(schema, isKey))
         .orElse(List.of());
   }

@@ -3,8 +3,8 @@ package io.milena.sql.flink;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.kafka.CachedSchemas;
 import io.milena.sql.kafka.Cluster;
-import io.milena.sql.kafka.SchemaCache;
 import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
@@ -143,7 +143,7 @@ public final class JobContext {
   }
 
   RowCodec codec(Definition definition) {
-    return new RowCodec(definition, new SchemaCache(cluster.schemas()));
+    return new RowCodec(definition, new CachedSchemas(cluster.schemas()));
   }
 
   TableCache.Lease lease(Definition table) {

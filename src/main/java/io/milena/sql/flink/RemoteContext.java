@@ -2,7 +2,7 @@ package io.milena.sql.flink;
 
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.Credentials;
-import io.milena.sql.kafka.RegistryClient;
+import io.milena.sql.kafka.RegistrySchemas;
 import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
@@ -54,7 +54,7 @@ final class RemoteContext implements AutoCloseable {
     this.cluster =
         new Cluster(
             settings,
-            new RegistryClient(
+            new RegistrySchemas(
                 settings.getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, ""),
                 () -> Credentials.privateClient(currentSettings(run))));
     this.context = new JobContext(cluster, tables, new SkippedRecords(cluster.deadLetters(), true));

@@ -2,8 +2,7 @@ package io.milena.sql.format;
 
 import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.Utf8;
-import io.milena.schema.payload.Envelope;
-import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.client.DataDecoder;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -27,17 +26,13 @@ public record RecordText(String topic, SchemaLookup schemas) {
       return null;
     }
     ByteBuffer bytes = ByteBuffer.wrap(data);
-    try {
-      Optional<Envelope> envelope = Envelope.of(bytes, record.headers().toArray(), isKey);
-      if (envelope.isPresent()) {
-        return envelope.get().open(schemas.of(topic, envelope.get()).codec()).json();
-      }
-    } catch (InvalidPayloadException _) {
-      // Binary numbers can look like data with a schema ID.
-    }
-    DataFormat number = DataFormat.guess(bytes);
-    if (number != null) {
-      return number.deserialize(bytes);
+    DataDecoder decoder =
+        new DataDecoder(
+            envelope -> Optional.of(DataDecoder.Schema.of(schemas.of(topic, envelope))));
+    String decoded =
+        decoder.decode(bytes, record.headers().toArray(), isKey, DataFormat.AUTO).text();
+    if (decoded != null) {
+      return decoded;
     }
     String windowed = isKey ? windowedKey(data) : null;
     if (windowed != null) {

@@ -3,6 +3,7 @@ package io.milena.sql.format;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.AvroSchema;
 import io.milena.schema.type.InvalidSchemaException;
@@ -94,10 +95,11 @@ public final class SchemaTypes {
    * Returns the columns of a CREATE statement that declares none. As in ksqlDB, all names are in
    * upper case, and a key is the single column ROWKEY, except in Protobuf.
    */
-  public static List<Column> columns(SchemaLookup.Entry schema, boolean isKey) {
+  public static List<Column> columns(LoadedSchema schema, boolean isKey) {
     SqlType type = inUpperCase(of(schema.schema()));
     List<SqlType.Field> fields =
-        type instanceof SqlType.Struct struct && (!isKey || schema.format() == Format.PROTOBUF)
+        type instanceof SqlType.Struct struct
+                && (!isKey || SchemaLookup.formatOf(schema) == Format.PROTOBUF)
             ? struct.fields()
             : List.of(new SqlType.Field(isKey ? "ROWKEY" : "ROWVAL", type));
     return fields.stream()

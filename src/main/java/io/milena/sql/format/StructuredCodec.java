@@ -2,6 +2,7 @@ package io.milena.sql.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.ParsedSchema;
@@ -25,7 +26,7 @@ final class StructuredCodec implements FieldsCodec {
   private static final int SCHEMA_ID_PREFIX_BYTES = 5;
 
   /** The schema for writing, and the type of the data with the field names of that schema. */
-  private record Target(SchemaLookup.Entry schema, SqlType type) {}
+  private record Target(LoadedSchema schema, SqlType type) {}
 
   /** The cache of readers is cleared when it has this many. */
   private static final int READERS_MAX = 1_000;
@@ -81,11 +82,11 @@ final class StructuredCodec implements FieldsCodec {
             .orElseThrow(() ->
                 new InvalidPayloadException(
                     "it has no schema ID, which the format " + layout.format() + " requires"));
-    SchemaLookup.Entry schema = schemas.of(layout.topic(), envelope);
-    if (schema.format() != layout.format()) {
+    LoadedSchema schema = schemas.of(layout.topic(), envelope);
+    if (SchemaLookup.formatOf(schema) != layout.format()) {
       throw new InvalidPayloadException(
           "schema %s has the format %s instead of %s"
-              .formatted(envelope.schema(), schema.format(), layout.format()));
+              .formatted(envelope.schema(), SchemaLookup.formatOf(schema), layout.format()));
     }
     Envelope.Payload payload = envelope.open(schema.codec());
     if (readers.size() == READERS_MAX) {
@@ -115,7 +116,7 @@ final class StructuredCodec implements FieldsCodec {
     if (versions == null) {
       versions =
           schemas.versions(layout.topic(), layout.isKey()).stream()
-              .map(SchemaLookup.Entry::schema)
+              .map(LoadedSchema::schema)
               .toList();
     }
     return versions;
@@ -163,13 +164,13 @@ final class StructuredCodec implements FieldsCodec {
   private Optional<Target> latestTarget() {
     return schemas
         .latest(layout.topic(), layout.isKey())
-        .filter(latest -> latest.format() == layout.format())
+        .filter(latest -> SchemaLookup.formatOf(latest) == layout.format())
         .flatMap(latest ->
             withNamesOf(SchemaTypes.of(latest.schema()), layout.type())
                 .map(type -> new Target(latest, type)));
   }
 
-  private SchemaLookup.Entry register() {
+  private LoadedSchema register() {
     return schemas.register(layout.topic(), layout.isKey(), schemaType(), schemaText());
   }
 

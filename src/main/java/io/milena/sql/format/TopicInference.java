@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.Utf8;
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.ExactJson;
@@ -184,11 +185,11 @@ public final class TopicInference {
   private @Nullable Shape shape(boolean isKey) {
     List<byte[]> data = data(isKey);
     List<Envelope> envelopes = envelopes(isKey);
-    Optional<SchemaLookup.Entry> schema =
+    Optional<LoadedSchema> schema =
         envelopes.size() * 2 < data.size() ? Optional.empty() : schema(isKey, envelopes);
     if (schema.isPresent()) {
       return new Shape(
-          schema.get().format(),
+          SchemaLookup.formatOf(schema.get()),
           SchemaTypes.of(schema.get().schema(), messageName(envelopes)),
           List.of());
     }
@@ -227,7 +228,7 @@ public final class TopicInference {
   }
 
   /** Returns the subject's latest schema, or else that of the last record. */
-  private Optional<SchemaLookup.Entry> schema(boolean isKey, List<Envelope> envelopes) {
+  private Optional<LoadedSchema> schema(boolean isKey, List<Envelope> envelopes) {
     return schemas
         .latest(topic, isKey)
         .or(() -> {

@@ -1,10 +1,9 @@
 package io.milena.sql.http;
 
 import io.milena.http.HttpFailure;
-import io.milena.http.sql.RelayMessage;
-import io.milena.http.sql.RelayMessage.Poll;
-import io.milena.http.sql.RelayMessage.Request;
 import io.milena.network.handler.Caller;
+import io.milena.sql.http.RelayMessage.Poll;
+import io.milena.sql.http.RelayMessage.Request;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.UUID;

@@ -1,7 +1,7 @@
 package io.milena.sql.http;
 
-import io.milena.http.sql.RelayMessage.Chunk;
-import io.milena.http.sql.RelayMessage.Signal;
+import io.milena.sql.http.RelayMessage.Chunk;
+import io.milena.sql.http.RelayMessage.Signal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -15,8 +15,8 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.StreamingResponse;
-import io.milena.http.sql.RelayMessage.Chunk;
-import io.milena.http.sql.RelayMessage.Request;
+import io.milena.sql.http.RelayMessage.Chunk;
+import io.milena.sql.http.RelayMessage.Request;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -50,10 +50,12 @@ public final class SqlEndpoints {
           .thenComparing(server -> server.registration().server());
 
   private final HttpNode node;
+  private final SqlRelayApi relay;
   private final Bodies bodies;
   private final Semaphore capacity = new Semaphore(CALLS_MAX);
 
-  public SqlEndpoints(HttpNode node, Bodies bodies) {
+  public SqlEndpoints(HttpNode node, SqlRelayApi relay, Bodies bodies) {
+    this.relay = relay;
     this.node = node;
     this.bodies = bodies;
   }
@@ -82,7 +84,7 @@ public final class SqlEndpoints {
 
   private ConnectedServer select(Exchange exchange) {
     Client client = exchange.client();
-    List<ConnectedServer> connected = node.sqlRelay().servers();
+    List<ConnectedServer> connected = relay.servers();
     List<ConnectedServer> eligible =
         connected.stream().filter(server -> server.mayActAs(client.principal())).toList();
     String service = exchange.query("service").orElseGet(() -> defaultService(eligible));

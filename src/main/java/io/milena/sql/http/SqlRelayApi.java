@@ -1,18 +1,16 @@
 package io.milena.sql.http;
 
-import io.milena.http.sql.RelayMessage;
-import io.milena.http.sql.RelayMessage.Chunk;
-import io.milena.http.sql.RelayMessage.Poll;
-import io.milena.http.sql.RelayMessage.Rejection;
-import io.milena.http.sql.RelayMessage.Signal;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import io.milena.network.handler.SingleVersionApi;
-import java.io.IOException;
-import java.nio.ByteBuffer;
+import io.milena.network.rpc.BinaryCodec;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
+import io.milena.sql.http.RelayMessage.Chunk;
+import io.milena.sql.http.RelayMessage.Poll;
+import io.milena.sql.http.RelayMessage.Rejection;
+import io.milena.sql.http.RelayMessage.Signal;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,9 +29,29 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * send the responses. A server needs the permission Write on the topic of its service. The state of
  * a call does not belong to a connection, because connections end when their SASL sessions expire.
  */
-public final class SqlRelayApi extends SingleVersionApi {
+public final class SqlRelayApi extends RpcHandler<RelayMessage, RelayMessage> {
 
-  public static final short VERSION = 0;
+  private static final BinaryCodec<RelayMessage> CODEC =
+      BinaryCodec.fixed(RelayMessage.class)
+          .tagged(
+              Map.of(
+                  'P',
+                  Poll.class,
+                  'Q',
+                  RelayMessage.Request.class,
+                  'C',
+                  Chunk.class,
+                  'R',
+                  Rejection.class,
+                  'A',
+                  Signal.ACCEPTED,
+                  'W',
+                  Signal.AGAIN,
+                  'X',
+                  Signal.CANCELLED));
+
+  public static final Rpc<RelayMessage, RelayMessage> RPC =
+      Rpc.of(PrivateApiKeys.SQL_RELAY, "SQL_RELAY", AccessLevel.USER, CODEC, CODEC);
 
   /** The longest time for which a node delays a response. */
   public static final int WAIT_MS = 10_000;
@@ -49,7 +67,7 @@ public final class SqlRelayApi extends SingleVersionApi {
   private final Map<Key, ConnectedServer> servers = new ConcurrentHashMap<>();
 
   public SqlRelayApi() {
-    super(PrivateApiKeys.SQL_RELAY, "SQL_RELAY", VERSION, AccessLevel.USER);
+    super(RPC);
   }
 
   /** Returns the topic in which the servers of a service store their definitions. */
@@ -67,29 +85,19 @@ public final class SqlRelayApi extends SingleVersionApi {
   }
 
   @Override
-  public CompletionStage<? extends PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    CompletableFuture<? extends RelayMessage> response =
-        switch (decode(body)) {
-          case Poll poll when isServiceId(poll.service()) -> poll(context, poll);
-          case Chunk chunk
-              when chunk.data().length <= Chunk.BYTES_MAX
-                  && chunk.status() >= 200
-                  && chunk.status() < 600 ->
-              deliver((Caller) context, chunk);
-          default ->
-              throw new MalformedFrameException(
-                  "the SQL_RELAY request is neither a valid poll nor a valid chunk");
-        };
-    return response.thenApply(message -> PrivateResponse.of(message.encode()));
-  }
-
-  private static RelayMessage decode(ByteBuffer body) throws MalformedFrameException {
-    try {
-      return RelayMessage.decode(body);
-    } catch (IOException malformed) {
-      throw new MalformedFrameException("the SQL_RELAY request cannot be parsed: " + malformed);
-    }
+  protected CompletionStage<? extends RelayMessage> respond(
+      ConnectionContext context, RelayMessage request) throws MalformedFrameException {
+    return switch (request) {
+      case Poll poll when isServiceId(poll.service()) -> poll(context, poll);
+      case Chunk chunk
+          when chunk.data().length <= Chunk.BYTES_MAX
+              && chunk.status() >= 200
+              && chunk.status() < 600 ->
+          deliver((Caller) context, chunk);
+      default ->
+          throw new MalformedFrameException(
+              "the SQL_RELAY request is neither a valid poll nor a valid chunk");
+    };
   }
 
   private CompletableFuture<RelayMessage> poll(ConnectionContext context, Poll poll) {

@@ -94,7 +94,7 @@ public final class MaterializedTable implements AutoCloseable {
       Cluster cluster, Definition definition, Topic topic, LongConsumer memory) {
     this.cluster = cluster;
     this.topic = topic.name();
-    this.codec = new RowCodec(definition, new SchemaCache(cluster.schemas()));
+    this.codec = new RowCodec(definition, new CachedSchemas(cluster.schemas()));
     this.keyColumns = RowCodec.identityIndexes(definition);
     this.skipped = new SkippedRecords(cluster.deadLetters(), false);
     this.memory = memory;

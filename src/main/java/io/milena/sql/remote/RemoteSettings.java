@@ -1,7 +1,7 @@
 package io.milena.sql.remote;
 
 import io.milena.sql.kafka.Credentials;
-import io.milena.sql.kafka.RegistryClient;
+import io.milena.sql.kafka.RegistrySchemas;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -103,7 +103,7 @@ public record RemoteSettings(
   private static void requireReachableNodes(String flinkHost, Map<String, String> client) {
     String bootstrap = client.getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, "");
     if (!isLoopback(new InetSocketAddress(flinkHost, 0))
-        && RegistryClient.addresses(bootstrap).stream().allMatch(RemoteSettings::isLoopback)) {
+        && RegistrySchemas.addresses(bootstrap).stream().allMatch(RemoteSettings::isLoopback)) {
       throw new ConfigException(
           "Flink on %s cannot reach the nodes at %s: specify their public address with --bootstrap"
               .formatted(flinkHost, bootstrap));

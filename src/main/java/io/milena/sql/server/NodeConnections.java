@@ -1,9 +1,8 @@
 package io.milena.sql.server;
 
-import io.milena.http.sql.RelayMessage;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PrivateClient;
+import io.milena.sql.http.RelayMessage;
 import io.milena.sql.http.SqlRelayApi;
 import java.io.Closeable;
 import java.io.IOException;
@@ -65,14 +64,9 @@ final class NodeConnections implements Closeable {
       throws IOException {
     boolean isPooled = false;
     try {
-      ByteBuffer response =
-          connection.call(
-              PrivateApiKeys.SQL_RELAY,
-              SqlRelayApi.VERSION,
-              ByteBuffer.wrap(request.encode()),
-              BlockingPeerConnection.deadlineIn(REQUEST_TIMEOUT_MS));
+      ByteBuffer response = SqlRelayApi.RPC.send(connection, request, REQUEST_TIMEOUT_MS);
       isPooled = idle.offerFirst(connection);
-      return RelayMessage.decode(response);
+      return SqlRelayApi.RPC.decodeResponse(response);
     } finally {
       if (!isPooled) {
         open.remove(connection);

@@ -1,10 +1,10 @@
 package io.milena.sql.server;
 
-import io.milena.http.sql.RelayMessage;
-import io.milena.http.sql.RelayMessage.Poll;
-import io.milena.http.sql.RelayMessage.Rejection;
-import io.milena.http.sql.RelayMessage.Request;
 import io.milena.network.peer.PrivateClient;
+import io.milena.sql.http.RelayMessage;
+import io.milena.sql.http.RelayMessage.Poll;
+import io.milena.sql.http.RelayMessage.Rejection;
+import io.milena.sql.http.RelayMessage.Request;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;

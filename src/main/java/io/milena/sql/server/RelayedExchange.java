@@ -1,9 +1,9 @@
 package io.milena.sql.server;
 
-import io.milena.http.sql.RelayMessage;
-import io.milena.http.sql.RelayMessage.Chunk;
-import io.milena.http.sql.RelayMessage.Request;
-import io.milena.http.sql.RelayMessage.Signal;
+import io.milena.sql.http.RelayMessage;
+import io.milena.sql.http.RelayMessage.Chunk;
+import io.milena.sql.http.RelayMessage.Request;
+import io.milena.sql.http.RelayMessage.Signal;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -89,7 +89,8 @@ record RelayedExchange(Request request, NodeConnections node) implements Exchang
       // A chunk that fails ends the response, so that the client cannot miss rows unnoticed.
       isClosed = true;
       Chunk chunk =
-          new Chunk(request.id(), sequence++, status, isDelimited, isLast, buffer.toByteArray());
+          new Chunk(
+              request.id(), sequence++, (short) status, isDelimited, isLast, buffer.toByteArray());
       buffer.reset();
       RelayMessage response;
       do {

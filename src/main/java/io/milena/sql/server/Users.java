@@ -4,7 +4,7 @@ import io.milena.network.peer.PrivateClient;
 import io.milena.sql.engine.User;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.Credentials;
-import io.milena.sql.kafka.RegistryClient;
+import io.milena.sql.kafka.RegistrySchemas;
 import io.milena.sql.kafka.StatementException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -60,7 +60,7 @@ final class Users {
       Map<String, String> properties, Supplier<Map<String, String>> currentCredentials) {
     return new Cluster(
         properties,
-        new RegistryClient(
+        new RegistrySchemas(
             settings.bootstrap(), () -> Credentials.privateClient(currentCredentials.get())));
   }
 
@@ -129,7 +129,7 @@ final class Users {
       PrivateClient client =
           Credentials.privateClient(
               Credentials.withPassword(settings.client(), mechanism, name, password));
-      for (InetSocketAddress node : RegistryClient.addresses(settings.bootstrap())) {
+      for (InetSocketAddress node : RegistrySchemas.addresses(settings.bootstrap())) {
         try {
           client.connect(node, TIMEOUT_MS).close();
           verified.put(name, new Verified(hash, System.nanoTime()));

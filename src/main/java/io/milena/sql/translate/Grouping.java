@@ -18,7 +18,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Writes the SQL that groups rows. Afterward they have only the keys, bounds and results. */
+/**
+ * Translates GROUP BY by wrapping the Flink SQL of a {@link Stage} in an aggregation. Afterward,
+ * the rows have only the keys, the window bounds and the results of the aggregate functions. Each
+ * of these is a {@link Slot}, whose column is named after it and its index. For example, {@code
+ * SELECT region, COUNT(*) FROM orders GROUP BY region} has one key and one {@link Measure}, and
+ * becomes:
+ *
+ * <pre>
+ * SELECT `REGION_2`, COUNT(1) AS `AGGREGATE_7` FROM (the SQL so far) GROUP BY `REGION_2`
+ * </pre>
+ *
+ * A window adds its bounds to the keys. Where Flink's aggregation cannot emit what ksqlDB does, a
+ * {@link Processor} takes the place of GROUP BY.
+ */
 final class Grouping {
   private final Plan plan;
   private final Relation input;

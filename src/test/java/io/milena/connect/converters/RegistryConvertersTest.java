@@ -12,6 +12,7 @@ import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.transforms.PlainJson;
 import io.milena.node.TestNode;
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import java.io.IOException;
@@ -211,7 +212,7 @@ class RegistryConvertersTest {
         "second-value",
         "syntax='proto3'; message A { int32 a=1; } message B { message C { string c=1; } }",
         "");
-    RegistryClient.Entry entry = client("PROTOBUF").latest("second-value");
+    LoadedSchema entry = client("PROTOBUF").latest("second-value");
     byte[] bytes = Envelope.write(entry.id(), entry.codec().message("B.C"), "{\"c\":\"x\"}");
     assertThat(json(converter("PROTOBUF", "").toConnectData("second", bytes)))
         .isEqualTo("{\"c\":\"x\"}");
@@ -437,8 +438,8 @@ class RegistryConvertersTest {
     return new PlainJson().of(data.schema(), data.value());
   }
 
-  private static RegistryClient client(String type) {
-    return new RegistryClient(converter(type, "").settings(), type);
+  private static HttpRegistryClient client(String type) {
+    return new HttpRegistryClient(converter(type, "").settings(), type);
   }
 
   private static JsonNode send(String path, JsonNode body) {
@@ -466,7 +467,7 @@ class RegistryConvertersTest {
 
   /** Encodes JSON with the registry's own codec, which shares no code with the converters. */
   private static byte[] produce(String type, String topic, String json) {
-    RegistryClient.Entry entry = client(type).latest(topic + "-value");
+    LoadedSchema entry = client(type).latest(topic + "-value");
     return Envelope.write(entry.id(), entry.codec(), quoted(json));
   }
 

@@ -104,7 +104,7 @@ class ProduceValidationTest {
     SchemaChoice choice =
         new SchemaChoice(false, subject, SubjectStrategy.TOPIC_NAME, schema(name), -1, -1, null);
     SchemaApi.SchemaResponse response =
-        SchemaApi.call(
+        SchemaApi.RPC.call(
             PrivateClient.ANONYMOUS,
             new InetSocketAddress("127.0.0.1", port),
             new SchemaApi.SchemaRequest("", choice, null, null),

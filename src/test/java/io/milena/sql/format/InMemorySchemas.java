@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.common.Clock;
+import io.milena.schema.client.LoadedSchema;
+import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.InvalidSchemaException;
@@ -22,21 +25,21 @@ import org.apache.kafka.common.record.TimestampType;
 /** A schema registry that accepts every valid schema. */
 final class InMemorySchemas implements SchemaLookup {
 
-  private final List<SchemaLookup.Entry> byId = new ArrayList<>();
-  private final Map<String, List<SchemaLookup.Entry>> versions = new HashMap<>();
+  private final List<LoadedSchema> byId = new ArrayList<>();
+  private final Map<String, List<LoadedSchema>> versions = new HashMap<>();
 
   @Override
-  public Optional<SchemaLookup.Entry> latest(String topic, boolean isKey) {
+  public Optional<LoadedSchema> latest(String topic, boolean isKey) {
     return versions(topic, isKey).stream().findFirst();
   }
 
   @Override
-  public List<SchemaLookup.Entry> versions(String topic, boolean isKey) {
+  public List<LoadedSchema> versions(String topic, boolean isKey) {
     return versions.getOrDefault(topic + isKey, List.of());
   }
 
   @Override
-  public SchemaLookup.Entry of(String topic, Envelope envelope) {
+  public LoadedSchema of(String topic, Envelope envelope) {
     if (envelope.id() < 1 || envelope.id() > byId.size()) {
       throw new InvalidPayloadException("no schema " + envelope.id());
     }
@@ -44,10 +47,9 @@ final class InMemorySchemas implements SchemaLookup {
   }
 
   @Override
-  public SchemaLookup.Entry register(String topic, boolean isKey, String type, String text) {
+  public LoadedSchema register(String topic, boolean isKey, String type, String text) {
     try {
-      byId.add(
-          SchemaLookup.Entry.of(byId.size() + 1, ParsedSchema.of(type, text, List.of(), true)));
+      byId.add(SchemaLookup.withSqlCodec(parseStrictly(byId.size() + 1, type, text)));
     } catch (InvalidSchemaException invalid) {
       throw new InvalidPayloadException(invalid.getMessage() + " in " + text);
     }
@@ -64,7 +66,7 @@ final class InMemorySchemas implements SchemaLookup {
 
   /** Registers a schema for the values of topic "t", and encodes JSON with it. */
   byte[] value(String type, String schema, String json) {
-    SchemaLookup.Entry entry = register("t", false, type, schema);
+    LoadedSchema entry = register("t", false, type, schema);
     return Envelope.write(entry.id(), entry.codec(), json);
   }
 
@@ -101,5 +103,11 @@ final class InMemorySchemas implements SchemaLookup {
       }
     }
     return (decoded.isTombstone() ? "-" : "") + JsonValues.toText(row).replace('"', '\'');
+  }
+
+  private static LoadedSchema parseStrictly(int id, String type, String text)
+      throws InvalidSchemaException {
+    ParsedSchema schema = ParsedSchema.of(type, text, List.of(), true);
+    return new LoadedSchema(id, type, schema, Codec.of(schema, Clock.system()));
   }
 }

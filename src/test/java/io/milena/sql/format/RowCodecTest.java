@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
@@ -105,7 +106,7 @@ class RowCodecTest {
   void writesWithTheLatestSchemaIfItHasAllColumns() {
     String schema =
         "{'type':'record','name':'Order','fields':[{'name':'unitPrice','type':'int'},{'name':'note','type':'string','default':''}]}";
-    SchemaLookup.Entry latest = schemas.register("t", false, "AVRO", schema.replace('\'', '"'));
+    LoadedSchema latest = schemas.register("t", false, "AVRO", schema.replace('\'', '"'));
 
     byte[] value =
         assertRoundTrip(define("STREAM", "unitprice INT", "VALUE_FORMAT = 'AVRO'"), List.of(5))
@@ -114,7 +115,7 @@ class RowCodecTest {
     assertThat(schemas.count()).isEqualTo(1);
     assertThat(new RecordText("t", schemas).of(record(null, value), false))
         .isEqualTo("{\"unitPrice\":5,\"note\":\"\"}");
-    assertThat(latest.format()).isEqualTo(Format.AVRO);
+    assertThat(SchemaLookup.formatOf(latest)).isEqualTo(Format.AVRO);
   }
 
   @Test
@@ -296,7 +297,7 @@ class RowCodecTest {
     String schema =
         "syntax = \"proto3\"; message M { int32 a = 1; %s } message N { string other = 1; }";
     byte[] older = schemas.value("PROTOBUF", schema.formatted(""), "{\"a\":1}");
-    SchemaLookup.Entry latest =
+    LoadedSchema latest =
         schemas.register("t", false, "PROTOBUF", schema.formatted("int32 added = 2;"));
     byte[] other = Envelope.write(latest.id(), latest.codec().message("N"), "{\"other\":\"x\"}");
     Definition definition = define("STREAM", "added INT", "VALUE_FORMAT = 'PROTOBUF'");

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
@@ -117,7 +118,7 @@ class TopicInferenceTest {
 
   @Test
   void usesTheProtobufMessageOfTheRecords() {
-    SchemaLookup.Entry schema =
+    LoadedSchema schema =
         schemas.register(
             "t",
             false,

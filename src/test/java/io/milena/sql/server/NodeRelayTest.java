@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.milena.http.HttpClients;
-import io.milena.http.sql.RelayMessage.Chunk;
-import io.milena.http.sql.RelayMessage.Poll;
-import io.milena.http.sql.RelayMessage.Rejection;
-import io.milena.http.sql.RelayMessage.Request;
-import io.milena.http.sql.RelayMessage.Signal;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.SaslConfig;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
+import io.milena.sql.http.RelayMessage.Chunk;
+import io.milena.sql.http.RelayMessage.Poll;
+import io.milena.sql.http.RelayMessage.Rejection;
+import io.milena.sql.http.RelayMessage.Request;
+import io.milena.sql.http.RelayMessage.Signal;
 import io.milena.sql.http.SqlEndpoints;
 import java.io.IOException;
 import java.io.InputStream;
@@ -247,7 +247,9 @@ class NodeRelayTest {
       var response = send(post("ana", "/ksql?service=forged"));
       RelayedExchange exchange = server.requests.take();
 
-      assertThat(eve.call(new Chunk(exchange.request().id(), 0, 200, false, true, new byte[1])))
+      assertThat(
+              eve.call(
+                  new Chunk(exchange.request().id(), 0, (short) 200, false, true, new byte[1])))
           .isEqualTo(Signal.CANCELLED);
 
       exchange.respond(404, false).close();
@@ -262,7 +264,8 @@ class NodeRelayTest {
       RelayedExchange exchange = server.requests.take();
       for (int sequence : List.of(0, 0, 1, 1, 2)) {
         byte[] text = Integer.toString(sequence).getBytes(UTF_8);
-        Chunk chunk = new Chunk(exchange.request().id(), sequence, 200, true, sequence == 2, text);
+        Chunk chunk =
+            new Chunk(exchange.request().id(), sequence, (short) 200, true, sequence == 2, text);
         Await.until(() -> exchange.node().call(chunk) == Signal.ACCEPTED, "the chunk is accepted");
       }
       assertThat(response.join().body()).isEqualTo("012");

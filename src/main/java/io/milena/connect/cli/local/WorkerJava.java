@@ -49,7 +49,8 @@ final class WorkerJava {
       throw new CliException(
           ExitCode.FAILURE, connect + " does not exist: build it with 'mvn package -DskipTests'");
     }
-    List<Path> all = new ArrayList<>(List.of(Installation.classes(), connect.resolve("*")));
+    List<Path> all = new ArrayList<>(Installation.classesWith("connect"));
+    all.add(connect.resolve("*"));
     // Plugins can see these libraries, so the list must stay minimal.
     all.addAll(ServiceJava.nodeLibraries("kafka-clients"));
     // Kafka 4.4 moved classes that many connectors use, such as AppInfoParser and Sanitizer. The

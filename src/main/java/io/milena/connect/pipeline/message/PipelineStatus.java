@@ -1,6 +1,5 @@
 package io.milena.connect.pipeline.message;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
@@ -10,7 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The status of a pipeline. Aliases are the names that earlier builds stored in the reports topic.
+ * The status of a pipeline.
  *
  * @param type "source" or "sink", or empty if unknown
  * @param connector the simple name of the connector class
@@ -30,7 +29,7 @@ public record PipelineStatus(
     String deadLetterTopic,
     long deadLetters,
     @JsonSetter(nulls = Nulls.AS_EMPTY) Map<String, Long> skippedByWorker,
-    @JsonAlias("remark") String note,
+    String note,
     List<Part> parts) {
 
   /** The states, from best to worst. A pipeline has the state of its worst part. */
@@ -43,7 +42,6 @@ public record PipelineStatus(
     /** Failed, and will be retried automatically. */
     RETRYING,
     /** The pipeline's file has errors. */
-    @JsonAlias("REFUSED")
     REJECTED,
     /** Failed, and needs an operator to intervene. */
     FAILED

@@ -1,6 +1,5 @@
 package io.milena.connect.pipeline.message;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import io.milena.connect.pipeline.Finding;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -25,7 +24,6 @@ public record Verdict(
     CHANGED,
     UNCHANGED,
     REMOVED,
-    @JsonAlias("REFUSED")
     REJECTED
   }
 

@@ -1,6 +1,5 @@
 package io.milena.connect.pipeline.message;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import java.util.List;
 
 /**
@@ -10,8 +9,7 @@ import java.util.List;
  *     error code if the request failed
  * @param errorMessage the error message, or empty on success
  */
-public record WorkerResponse(
-    int status, @JsonAlias("refusal") String errorMessage, List<Verdict> pipelines) {
+public record WorkerResponse(int status, String errorMessage, List<Verdict> pipelines) {
 
   /** Returns a successful response. */
   public static WorkerResponse success(List<Verdict> pipelines) {

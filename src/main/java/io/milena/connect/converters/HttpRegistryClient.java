@@ -4,11 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.milena.common.Clock;
-import io.milena.schema.payload.Codec;
+import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Envelope;
-import io.milena.schema.type.InvalidSchemaException;
-import io.milena.schema.type.ParsedSchema;
+import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.ReferencedSchema;
 import java.net.URLEncoder;
 import java.util.ArrayList;
@@ -20,26 +18,19 @@ import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registry operations that a converter needs. Each throws {@link DataException} if the registry
- * does not know or accept the schema, and {@link RegistryUnavailableError} for other failures.
+ * The registry operations that a converter needs. They use the REST API, because the registry may
+ * be another vendor's. Each throws {@link DataException} if the registry does not know or accept
+ * the schema, and {@link RegistryUnavailableError} for other failures.
  */
-final class RegistryClient {
+final class HttpRegistryClient {
 
   private static final int REFERENCES_MAX = 1_000;
-
-  /**
-   * A parsed schema.
-   *
-   * @param id its ID, or -1 if that is not known
-   * @param hasRules whether it has rules that a writer must execute, such as field encryption
-   */
-  record Entry(int id, ParsedSchema schema, Codec codec, boolean hasRules) {}
 
   private final RegistryConnection connection;
   private final String type;
   private final boolean isNormalized;
 
-  RegistryClient(ConverterSettings settings, String type) {
+  HttpRegistryClient(ConverterSettings settings, String type) {
     this.connection = new RegistryConnection(settings, ClusterRegistry.current());
     this.type = type;
     this.isNormalized = settings.is(ConverterSettings.NORMALIZE);
@@ -51,8 +42,8 @@ final class RegistryClient {
   }
 
   /** Parses a schema that has no references and is not registered yet. */
-  Entry parse(String text) {
-    return entry(-1, body(text));
+  LoadedSchema parse(String text) {
+    return resolve(-1, body(text));
   }
 
   int register(String subject, String text) {
@@ -93,23 +84,46 @@ final class RegistryClient {
     }
   }
 
-  Entry latest(String subject) {
+  LoadedSchema latest(String subject) {
     JsonNode found = version(subject, "latest");
-    return entry(found.path("id").asInt(), found);
+    return resolve(found.path("id").asInt(), found);
   }
 
-  Entry byId(int id) {
-    return entry(id, get("/schemas/ids/" + id, "schema " + id));
+  /** Like {@link #latest}, for a schema that records will be written with. */
+  LoadedSchema latestForWriting(String subject) {
+    JsonNode found = version(subject, "latest");
+    return writable(found.path("id").asInt(), found);
   }
 
-  Entry of(Envelope envelope) {
+  /** Returns the schema with an ID, which records will be written with. */
+  LoadedSchema forWriting(int id) {
+    return writable(id, byId(id));
+  }
+
+  private JsonNode byId(int id) {
+    return get("/schemas/ids/" + id, "schema " + id);
+  }
+
+  /** Rejects a schema with rules that a writer must execute, such as field encryption. */
+  private LoadedSchema writable(int id, JsonNode found) {
+    LoadedSchema schema = resolve(id, found);
+    if (!found.at("/ruleSet/domainRules").isEmpty()
+        || !found.at("/ruleSet/encodingRules").isEmpty()) {
+      throw new RegistryUnavailableError(
+          "Schema %d has a rule set, which Milena's converters do not execute: remove the rules, or install a converter that does"
+              .formatted(id));
+    }
+    return schema;
+  }
+
+  LoadedSchema of(Envelope envelope) {
     if (envelope.guid() == null && envelope.id() < 0) {
       // A registry may reject such a path in a way that looks like an outage.
       throw new DataException("The record has the invalid schema ID " + envelope.id());
     }
     return envelope.guid() == null
-        ? byId(envelope.id())
-        : entry(-1, get("/schemas/guids/" + envelope.guid(), "schema " + envelope.guid()));
+        ? resolve(envelope.id(), byId(envelope.id()))
+        : resolve(-1, get("/schemas/guids/" + envelope.guid(), "schema " + envelope.guid()));
   }
 
   /** Returns the version that a schema has in a subject, or null if it has none. */
@@ -135,7 +149,7 @@ final class RegistryClient {
     return require(connection.send(path, null), "Cannot fetch " + description);
   }
 
-  private Entry entry(int id, JsonNode found) {
+  private LoadedSchema resolve(int id, JsonNode found) {
     String actual = found.path("schemaType").asText("AVRO");
     if (!actual.equals(type)) {
       throw new DataException(
@@ -145,13 +159,9 @@ final class RegistryClient {
     List<ReferencedSchema> referred = new ArrayList<>();
     addReferences(found, referred, new HashSet<>());
     try {
-      ParsedSchema schema = ParsedSchema.of(type, found.path("schema").asText(), referred, false);
-      boolean hasRules =
-          !found.at("/ruleSet/domainRules").isEmpty()
-              || !found.at("/ruleSet/encodingRules").isEmpty();
-      return new Entry(id, schema, Codec.of(schema, Clock.system()), hasRules);
-    } catch (InvalidSchemaException failure) {
-      throw new DataException("The schema is invalid: " + failure.getMessage());
+      return LoadedSchema.parse(id, type, found.path("schema").asText(), referred);
+    } catch (InvalidPayloadException unusable) {
+      throw new DataException("The record cannot be converted: " + unusable.getMessage());
     }
   }
 
