@@ -77,6 +77,19 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaNodeFenced", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
+      - {series: 'milena_node_fencings_total{instance="n1"}', values: 0x16 1x9}
+      - {series: 'milena_node_fencings_total{instance="n2"}', values: 0x18 1x7}
+      - {series: 'milena_node_fencings_total{instance="n3"}', values: 0x22 1x3}
+    alert_rule_test: [{alertname: MilenaNodesFlapping, eval_time: 22m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaNodesFlapping", alertstate="firing"})', eval_time: 24m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_metadata_elections_total{instance="n1"}', values: 1x15 3+2x8}
+      - {series: 'milena_metadata_elections_total{instance="n2"}', values: 1x15 3+2x8}
+    alert_rule_test: [{alertname: MilenaMetadataLeaderFlapping, eval_time: 18m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaMetadataLeaderFlapping", alertstate="firing"})', eval_time: 22m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
       - {series: 'milena_group_lag_seconds{group="slow", topic="t", partition="0"}', values: 900x15}
       - {series: 'milena_group_lag_seconds{group="delayed", topic="t", partition="0"}', values: 900x15}
       - {series: 'milena_share_jobs{group="delayed", topic="t", partition="0", state="delayed"}', values: 1x15}

@@ -31,8 +31,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.instance }} has been starting for 10 minutes"
-          description: "GET /health/ready reports how many partition logs are open. The node's log shows what it is recovering."
+          summary: "Node {{ $labels.instance }} has not been ready for 10 minutes"
+          description: "GET /health/ready reports whether it is starting, fenced or isolated. The node's log has the details."
           runbook_url: docs/operations/runbook.md#milenanodenotready
       - alert: MilenaPartitionsOffline
         expr: max by (namespace, milena_cluster) (milena_offline_partitions) > 0
@@ -119,8 +119,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} nodes are fenced"
-          description: "These nodes are registered, but the leader of the metadata quorum is not receiving their heartbeats."
+          description: "These nodes are registered, but they do not follow the metadata quorum."
           runbook_url: docs/operations/runbook.md#milenanodefenced
+      - alert: MilenaNodesFlapping
+        # increase() extrapolates, so two fencings can count as slightly more than 2.
+        expr: sum by (namespace, milena_cluster) (increase(milena_node_fencings_total[15m])) > 2.5
+        labels: {severity: warning}
+        annotations:
+          summary: "Running nodes are fenced repeatedly"
+          description: "Nodes pause, are overloaded or lose their network for longer than milena.cluster.session.timeout."
+          runbook_url: docs/operations/runbook.md#milenanodesflapping
+      - alert: MilenaMetadataLeaderFlapping
+        expr: max by (namespace, milena_cluster) (increase(milena_metadata_elections_total[15m])) >= 10
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of the metadata quorum changes repeatedly"
+          description: "Voters pause, are overloaded or wait for their disks for a second or more."
+          runbook_url: docs/operations/runbook.md#milenametadataleaderflapping
       - alert: MilenaConsumerGroupBehind
         # The oldest job of a share group is old by design while jobs are delayed.
         expr: |

@@ -83,7 +83,10 @@ spec:
           readinessProbe:
             httpGet: {path: /health/ready, port: http, scheme: {{ $scheme }}}
             periodSeconds: 2
-            timeoutSeconds: 2
+            # A pause that the cluster waits for must not fail the probe. One failure is then enough, so that the disruption budget
+            # protects the other pods as soon as this one is fenced.
+            timeoutSeconds: 4
+            failureThreshold: 1
           {{- if .Values.safeToStopWaitSeconds }}
           lifecycle:
             preStop:

@@ -1,8 +1,10 @@
 package io.milena;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,23 +29,40 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Checks the compiled classes against the layering and purity rules of docs/architecture.md. */
+/** Checks the compiled classes against the dependency and purity rules of docs/architecture.md. */
 @AnalyzeClasses(packages = "io.milena", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
 
-  /** The metadata packages without their actors. */
-  private static final String METADATA_RULES =
-      "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership|.balance)";
+  /** The top-level packages. Each may use only those that precede it. */
+  private static final List<String> ORDER =
+      List.of(
+          "common",
+          "storage",
+          "metadata",
+          "security",
+          "network",
+          "replication",
+          "cluster",
+          "broker",
+          "schema",
+          "http",
+          "cli",
+          "feature",
+          "share",
+          "connect",
+          "sql",
+          "node");
 
-  /** The group packages without their actors. */
-  private static final String GROUP_RULES =
-      "io.milena.group(|.assignor|.classic|.consumer|.heartbeat|.share|.streams)";
-
-  /** The share packages without their actors. */
-  private static final String SHARE_RULES = "io.milena.share(|.partition|.state)";
-
-  /** The schema registry without its store. */
-  private static final String SCHEMA_RULES = "io.milena.schema(|.json|.payload|.type)";
+  /** The state machines of the protocols. */
+  private static final String[] PURE_CORES = {
+    "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership|.balance)",
+    "io.milena.metadata.raft..",
+    "io.milena.replication",
+    "io.milena.broker.[coordinator|transaction]",
+    "io.milena.broker.group(|.assignor|.classic|.consumer|.heartbeat|.share|.streams)",
+    "io.milena.share(|.partition|.state)",
+    "io.milena.schema"
+  };
 
   /** The parser and the translator of ksqlDB's dialect, which do not depend on Flink. */
   private static final String SQL_DIALECT =
@@ -60,16 +79,7 @@ class ArchitectureTest {
   /** The packages whose subpackages must not form dependency cycles. */
   private static final List<String> DIVIDED =
       List.of(
-          "log",
-          "raft",
-          "cluster",
-          "metadata",
-          "group",
-          "network",
-          "api",
-          "node",
-          "connect",
-          "sql");
+          "storage", "cluster", "metadata", "network", "broker", "share", "node", "connect", "sql");
 
   private static final Pattern IMPORT =
       Pattern.compile("(?m)^import (?:static )?(io\\.milena[a-z.]*)\\.[A-Z]");
@@ -88,141 +98,55 @@ class ArchitectureTest {
         }
       };
 
+  /** Checks the imports too, because inlined constants leave no trace in class files. */
   @ArchTest
-  static final ArchRule dependenciesFollowTheLayers =
-      layeredArchitecture()
-          .consideringOnlyDependenciesInLayers()
-          .ensureAllClassesAreContainedInArchitecture()
-          .layer("common")
-          .definedBy("io.milena.common")
-          .layer("notation")
-          .definedBy("io.milena.notation")
-          .layer("files")
-          .definedBy("io.milena.files")
-          .layer("log")
-          .definedBy("io.milena.log..")
-          .layer("raft")
-          .definedBy("io.milena.raft..")
-          .layer("metadata")
-          .definedBy(METADATA_RULES)
-          .layer("replication")
-          .definedBy("io.milena.replication")
-          .layer("security")
-          .definedBy("io.milena.security", "io.milena.quota")
-          .layer("coordinator")
-          .definedBy("io.milena.coordinator")
-          .layer("group")
-          .definedBy(GROUP_RULES)
-          .layer("transaction")
-          .definedBy("io.milena.transaction")
-          .layer("share")
-          .definedBy(SHARE_RULES)
-          .layer("journal")
-          .definedBy("io.milena.journal")
-          .layer("actors")
-          .definedBy(
-              "io.milena.metadata.actor",
-              "io.milena.replication.actor..",
-              "io.milena.coordinator.actor",
-              "io.milena.group.actor",
-              "io.milena.share.actor",
-              "io.milena.transaction.actor")
-          .layer("cluster")
-          .definedBy("io.milena.cluster..", "io.milena.monitor", "io.milena.monitor.health")
-          .layer("schema")
-          .definedBy(SCHEMA_RULES)
-          .layer("dialect")
-          .definedBy(SQL_DIALECT)
-          .layer("sql")
-          .definedBy(SQL_SERVER, "io.milena.sql.[client|format]")
-          .layer("pipeline")
-          .definedBy("io.milena.connect.pipeline..")
-          .layer("connect")
-          .definedBy(WORKER)
-          .layer("network")
-          .definedBy("io.milena.network..")
-          .layer("edges")
-          .definedBy(
-              "io.milena.api..",
-              "io.milena.http..",
-              "io.milena.replication.transport",
-              "io.milena.schema.store",
-              "io.milena.monitor.[report|broker|jmx]")
-          .layer("node")
-          .definedBy("io.milena.node..")
-          .layer("cli")
-          .definedBy("io.milena.cli..")
-          .whereLayer("dialect")
-          .mayNotAccessAnyLayer()
-          .whereLayer("common")
-          .mayNotAccessAnyLayer()
-          .whereLayer("log")
-          .mayOnlyAccessLayers("common", "files")
-          .whereLayer("files")
-          .mayNotAccessAnyLayer()
-          .whereLayer("files")
-          .mayOnlyBeAccessedByLayers(
-              "log", "journal", "actors", "cluster", "connect", "sql", "network", "edges", "node",
-              "cli")
-          .whereLayer("network")
-          .mayOnlyAccessLayers("common", "files", "security")
-          .whereLayer("network")
-          .mayOnlyBeAccessedByLayers("sql", "edges", "node", "cli")
-          .whereLayer("pipeline")
-          .mayOnlyAccessLayers("common")
-          .whereLayer("pipeline")
-          .mayOnlyBeAccessedByLayers("connect", "edges", "cli")
-          .whereLayer("connect")
-          .mayOnlyAccessLayers("common", "files", "pipeline", "schema")
-          .whereLayer("connect")
-          .mayNotBeAccessedByAnyLayer()
-          .whereLayer("cli")
-          .mayNotBeAccessedByAnyLayer()
-          .whereLayer("node")
-          .mayOnlyBeAccessedByLayers("cli")
-          .whereLayer("sql")
-          .mayOnlyBeAccessedByLayers("cli")
-          .whereLayer("edges")
-          .mayOnlyBeAccessedByLayers("sql", "node", "cli")
-          .whereLayer("notation")
-          .mayOnlyBeAccessedByLayers("sql", "actors", "edges", "node", "cli")
-          .whereLayer("security")
-          .mayOnlyBeAccessedByLayers("sql", "network", "edges", "node", "cli")
-          .whereLayer("schema")
-          .mayOnlyBeAccessedByLayers("sql", "connect", "edges", "cli")
-          .whereLayer("cluster")
-          .mayOnlyBeAccessedByLayers("edges", "node", "cli")
-          .whereLayer("actors")
-          .mayOnlyBeAccessedByLayers("cluster", "edges", "node", "cli")
-          .whereLayer("journal")
-          .mayOnlyBeAccessedByLayers("actors", "cluster", "edges", "node", "cli")
-          .whereLayer("group")
-          .mayOnlyBeAccessedByLayers("actors", "cluster", "edges", "node", "cli")
-          .whereLayer("share")
-          .mayOnlyBeAccessedByLayers("group", "actors", "cluster", "edges", "node", "cli")
-          .whereLayer("transaction")
-          .mayOnlyBeAccessedByLayers("actors", "cluster", "edges", "node", "cli")
-          .whereLayer("coordinator")
-          .mayOnlyBeAccessedByLayers(
-              "group", "transaction", "share", "actors", "cluster", "edges", "node", "cli")
-          .whereLayer("raft")
-          .mayOnlyBeAccessedByLayers(
-              "metadata", "journal", "actors", "cluster", "edges", "node", "cli");
+  static void packagesUseOnlyEarlierOnes(JavaClasses classes) {
+    Map<String, Set<String>> used = new TreeMap<>();
+    for (JavaClass type : classes) {
+      Set<String> targets =
+          used.computeIfAbsent(type.getPackageName(), ArchitectureTest::importsOf);
+      type.getDirectDependenciesFromSelf().stream()
+          .map(dependency -> dependency.getTargetClass().getPackageName())
+          .filter(name -> name.startsWith("io.milena."))
+          .forEach(targets::add);
+    }
+    assertThat(used.keySet().stream().map(ArchitectureTest::topLevel).distinct())
+        .containsExactlyInAnyOrderElementsOf(ORDER);
+    List<String> violations = new ArrayList<>();
+    used.forEach((name, targets) ->
+        targets.stream()
+            .filter(target -> ORDER.indexOf(topLevel(target)) > ORDER.indexOf(topLevel(name)))
+            .forEach(target -> violations.add(name + " -> " + target)));
+    assertThat(violations).isEmpty();
+  }
+
+  private static String topLevel(String packageName) {
+    return packageName.split("\\.")[2];
+  }
 
   @ArchTest
-  static final ArchRule onlyActorsAndEdgesUseAkka =
+  static final ArchRule theSqlDialectIsSelfContained =
+      classes()
+          .that()
+          .resideInAPackage(SQL_DIALECT)
+          .should()
+          .onlyDependOnClassesThat(
+              resideInAPackage(SQL_DIALECT).or(resideOutsideOfPackage("io.milena..")));
+
+  @ArchTest
+  static final ArchRule coresAndOtherProcessesDoNotUseAkka =
       noClasses()
           .that()
-          .resideOutsideOfPackages(
-              "io.milena..actor..",
-              "io.milena.cluster..",
-              "io.milena.api..",
-              "io.milena.replication.transport",
-              "io.milena.schema.store",
-              "io.milena.monitor.report",
-              "io.milena.http..",
-              "io.milena.journal..",
-              "io.milena.node..")
+          .resideInAnyPackage(PURE_CORES)
+          .or()
+          .resideInAnyPackage(
+              "io.milena.[common|storage|security|network|cli]..",
+              "io.milena.schema.[json|payload|type]",
+              "io.milena.broker.monitor",
+              "io.milena.connect.pipeline..",
+              SQL_DIALECT,
+              SQL_SERVER,
+              WORKER)
           .should()
           .dependOnClassesThat()
           .resideInAPackage("akka..");
@@ -231,35 +155,29 @@ class ArchitectureTest {
   static final ArchRule pureCoresUseNoFilesOrSockets =
       noClasses()
           .that()
-          .resideInAnyPackage(
-              "io.milena.raft..",
-              METADATA_RULES,
-              "io.milena.replication",
-              "io.milena.coordinator",
-              GROUP_RULES,
-              "io.milena.transaction",
-              SHARE_RULES,
-              "io.milena.sql.[model|syntax|expression|state|plan|translate]",
-              "io.milena.schema")
+          .resideInAnyPackage(PURE_CORES)
+          .or()
+          .resideInAPackage("io.milena.sql.[model|syntax|expression|state|plan|translate]")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("java.nio.file..", "java.nio.channels..", "java.net..");
+          .resideInAnyPackage(
+              "java.nio.file..",
+              "java.nio.channels..",
+              "java.net..",
+              "io.milena.common.files",
+              "io.milena.network..",
+              "io.milena..actor..");
 
   @ArchTest
   static final ArchRule pureCoresReadNoClockAndStartNoThread =
       noClasses()
           .that()
+          .resideInAnyPackage(PURE_CORES)
+          .or()
           .resideInAnyPackage(
-              "io.milena.raft..",
-              METADATA_RULES,
-              "io.milena.replication",
-              "io.milena.coordinator",
-              "io.milena.quota",
-              GROUP_RULES,
-              "io.milena.transaction",
-              SHARE_RULES,
-              "io.milena.monitor",
-              SCHEMA_RULES)
+              "io.milena.schema.[json|payload|type]",
+              "io.milena.broker.monitor",
+              "io.milena.security.quota")
           .should()
           .callMethod(System.class, "currentTimeMillis")
           .orShould()
@@ -273,11 +191,26 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .areAssignableTo(java.util.concurrent.ExecutorService.class);
 
+  /** A worker is a separate process, which must not run parts of a node. */
+  @ArchTest
+  static final ArchRule workersUseOnlyCommonCodeAndSchemas =
+      classes()
+          .that()
+          .resideInAnyPackage(WORKER, "io.milena.connect.pipeline..")
+          .should()
+          .onlyDependOnClassesThat(
+              resideInAnyPackage(
+                      WORKER,
+                      "io.milena.connect.pipeline..",
+                      "io.milena.common..",
+                      "io.milena.schema..")
+                  .or(resideOutsideOfPackage("io.milena..")));
+
   @ArchTest
   static final ArchRule logsAndActorsReadTimeThroughClock =
       classes()
           .that()
-          .resideInAnyPackage("io.milena.log..", "io.milena..actor..")
+          .resideInAnyPackage("io.milena.storage..", "io.milena..actor..")
           .should(
               com.tngtech.archunit.lang.conditions.ArchConditions.not(
                   com.tngtech.archunit.lang.conditions.ArchConditions.callMethod(
@@ -299,7 +232,8 @@ class ArchitectureTest {
               "jakarta..",
               "org.eclipse.jetty..",
               "org.glassfish..",
-              "io.github.classgraph..");
+              "io.github.classgraph..",
+              WORKER);
 
   /** Flink is on the compile class path, but only on the SQL server's class path at run time. */
   @ArchTest
@@ -344,18 +278,6 @@ class ArchitectureTest {
             .filter(other -> imports.getOrDefault(other, Set.of()).contains(name))
             .forEach(other -> cycles.add(name + " <-> " + other)));
     assertThat(cycles).isEmpty();
-  }
-
-  /** The layers cannot detect the use of a constant, such as the API key of a feature. */
-  @ArchTest
-  static void networkImportsNoFeature(JavaClasses classes) {
-    assertThat(
-            classes.stream()
-                .map(JavaClass::getPackageName)
-                .filter(name -> name.startsWith("io.milena.network"))
-                .distinct()
-                .flatMap(name -> importsOf(name).stream()))
-        .allMatch(name -> name.matches("io.milena.(network.*|common|files|security|quota)"));
   }
 
   @ArchTest

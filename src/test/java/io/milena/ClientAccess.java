@@ -2,7 +2,7 @@ package io.milena;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.milena.node.certificates.ClientProperties;
+import io.milena.cli.ImplicitClientSettings;
 import io.milena.security.JoinToken;
 import io.milena.security.Pem;
 import java.io.IOException;
@@ -51,7 +51,8 @@ public record ClientAccess(Map<String, String> settings) {
    * directory.
    */
   public static ClientAccess administrator(String bootstrap, Path data) throws IOException {
-    return read(data.resolve(ClientProperties.NAME)).changed("bootstrap.servers", bootstrap);
+    return read(data.resolve(ImplicitClientSettings.FILE_NAME))
+        .changed("bootstrap.servers", bootstrap);
   }
 
   /** Reads the settings from a properties file. */

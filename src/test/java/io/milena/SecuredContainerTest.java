@@ -11,6 +11,7 @@ import io.milena.node.settings.DataLocation;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartOptions;
 import io.milena.node.settings.UnknownSettings;
+import io.milena.testing.process.FreePorts;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,9 +9,10 @@ import java.util.stream.LongStream;
  * Provides the seeds of fuzzers, property tests and simulations.
  *
  * <p>Seeds are derived from the commit that is checked out. Each commit therefore explores new
- * inputs, and running a test again repeats its failure instead of hiding it. Two system properties
- * override the default: {@code milena.seed} replays one seed, and {@code milena.seeds} sets how
- * many seeds a simulation runs. Tests include the seed in their failure messages.
+ * inputs, and running a test again repeats its failure instead of hiding it. System properties
+ * override the default: {@code milena.seed} replays one seed, {@code milena.seeds} sets how many
+ * seeds a simulation runs, and {@code milena.seeds.factor} multiplies each simulation's own number.
+ * Together, the first two select a fixed range. Tests include the seed in their failure messages.
  */
 public final class Seeds {
 
@@ -31,11 +32,15 @@ public final class Seeds {
    * @param defaultCount the number of seeds unless a system property overrides it
    */
   public static List<Long> range(int defaultCount) {
-    int count = isReplay() ? 1 : Integer.getInteger("milena.seeds", defaultCount);
+    int scaledCount = defaultCount * Integer.getInteger("milena.seeds.factor", 1);
+    int count = Integer.getInteger("milena.seeds", isReplay() ? 1 : scaledCount);
     return LongStream.range(single(), single() + count).boxed().toList();
   }
 
-  /** Returns whether one seed is being replayed, which is too few for statistical assertions. */
+  /**
+   * Returns whether chosen seeds are being replayed, which may be too few for statistical
+   * assertions.
+   */
   public static boolean isReplay() {
     return REPLAYED != null;
   }

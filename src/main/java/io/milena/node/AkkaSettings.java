@@ -10,6 +10,7 @@ import io.milena.cluster.runtime.AkkaHost;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.settings.LibraryDefaults;
 import io.milena.node.settings.NodeConfig;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -20,14 +21,44 @@ import java.util.Optional;
  */
 final class AkkaSettings {
 
+  private static final String PORT = "akka.remote.artery.canonical.port";
+
   private AkkaSettings() {}
 
-  static ActorSystemSetup of(NodeConfig config, DataDirectory data, MemberIdentity self) {
-    BootstrapSetup bootstrap =
-        BootstrapSetup.create(
-            Optional.of(LibraryDefaults.INSTANCE),
-            Optional.of(settings(config, data, self)),
-            Optional.empty());
+  /** Returns the setup of the system that runs the metadata quorum, replicas and coordinators. */
+  static ActorSystemSetup local(NodeConfig config, DataDirectory data) {
+    return ActorSystemSetup.create(
+        bootstrap(
+            config,
+            Map.of(
+                "akka.actor.provider",
+                "local",
+                "milena.journal.dir",
+                data.metadata().toAbsolutePath().toString())));
+  }
+
+  /** Returns the setup of the first system that runs remoting, cluster membership and sharding. */
+  static ActorSystemSetup cluster(NodeConfig config, MemberIdentity self) {
+    return cluster(config, self, Map.of(PORT, config.cluster().address().port()));
+  }
+
+  /**
+   * Returns the setup of a system that replaces a removed one. Its node may have the oldest
+   * registration, and must not form a second cluster only because the existing one responds slowly.
+   */
+  static ActorSystemSetup replacement(NodeConfig config, MemberIdentity self, int port) {
+    return cluster(config, self, Map.of(PORT, port, "akka.cluster.seed-node-timeout", "10s"));
+  }
+
+  private static ActorSystemSetup cluster(
+      NodeConfig config, MemberIdentity self, Map<String, ?> overrides) {
+    Map<String, Object> settings = new HashMap<>(overrides);
+    settings.put("akka.cluster.roles", self.roles());
+    settings.put(
+        "akka.remote.artery.canonical.hostname", AkkaHost.of(config.cluster().address().host()));
+    settings.put("akka.remote.artery.bind.hostname", bindHost(config));
+    settings.put("akka.remote.artery.transport", config.isSecured() ? "tls-tcp" : "tcp");
+    BootstrapSetup bootstrap = bootstrap(config, settings);
     if (!config.isSecured()) {
       return ActorSystemSetup.create(bootstrap);
     }
@@ -35,23 +66,11 @@ final class AkkaSettings {
     return ActorSystemSetup.create(bootstrap, SSLEngineProviderSetup.create(_ -> tls));
   }
 
-  private static Config settings(NodeConfig config, DataDirectory data, MemberIdentity self) {
-    return ConfigFactory.parseMap(
-            Map.of(
-                "milena.journal.dir",
-                data.metadata().toAbsolutePath().toString(),
-                "akka.cluster.roles",
-                self.roles(),
-                "akka.remote.artery.canonical.hostname",
-                AkkaHost.of(config.cluster().address().host()),
-                "akka.remote.artery.canonical.port",
-                config.cluster().address().port(),
-                "akka.remote.artery.bind.hostname",
-                bindHost(config),
-                "akka.remote.artery.transport",
-                config.isSecured() ? "tls-tcp" : "tcp"),
-            "the running node")
-        .withFallback(config.akka());
+  private static BootstrapSetup bootstrap(NodeConfig config, Map<String, ?> settings) {
+    Config merged =
+        ConfigFactory.parseMap(settings, "the running node").withFallback(config.akka());
+    return BootstrapSetup.create(
+        Optional.of(LibraryDefaults.INSTANCE), Optional.of(merged), Optional.empty());
   }
 
   private static String bindHost(NodeConfig config) {

@@ -1,5 +1,8 @@
 package io.milena.node;
 
+import static io.milena.cli.DataDirectory.BANNER_PREFIX;
+
+import io.milena.cli.DataDirectory;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.SecuredDefaults;
@@ -27,9 +30,6 @@ public record Banner(
     boolean isEncrypted,
     boolean isSecured) {
 
-  /** The prefix of the entries in {@code milena.ready} that only the banner uses. */
-  public static final String ENTRY_PREFIX = "banner.";
-
   private static final String DEFAULT_BOOTSTRAP = "127.0.0.1:" + ListenerSettings.DEFAULT_PORT;
 
   static Banner of(Node node, long startMs) {
@@ -44,28 +44,33 @@ public record Banner(
         node.isSecured());
   }
 
-  /** Returns the banner of the node that wrote these entries to its {@code milena.ready} file. */
-  public static Banner fromEntries(Path data, Map<String, String> entries) {
-    String kafka = entries.getOrDefault(ENTRY_PREFIX + "kafka", entries.getOrDefault("kafka", ""));
+  /** Returns the banner of a node process, or empty unless the node is ready. */
+  public static Optional<Banner> read(DataDirectory data, ProcessHandle node) {
+    Map<String, String> entries = data.readyEntries(node);
+    return entries.isEmpty() ? Optional.empty() : Optional.of(fromEntries(data.path(), entries));
+  }
+
+  private static Banner fromEntries(Path data, Map<String, String> entries) {
+    String kafka = entries.getOrDefault(BANNER_PREFIX + "kafka", entries.getOrDefault("kafka", ""));
     return new Banner(
         Integer.parseInt(entries.getOrDefault("node.id", "-1")),
         Long.parseLong(entries.getOrDefault("pid", "-1")),
-        Long.parseLong(entries.getOrDefault(ENTRY_PREFIX + "start.ms", "0")),
+        Long.parseLong(entries.getOrDefault(BANNER_PREFIX + "start.ms", "0")),
         List.of(kafka.split(",", -1)),
-        Optional.ofNullable(entries.get(ENTRY_PREFIX + "http")),
+        Optional.ofNullable(entries.get(BANNER_PREFIX + "http")),
         data,
-        Boolean.parseBoolean(entries.get(ENTRY_PREFIX + "encrypted")),
-        Boolean.parseBoolean(entries.get(ENTRY_PREFIX + "secured")));
+        Boolean.parseBoolean(entries.get(BANNER_PREFIX + "encrypted")),
+        Boolean.parseBoolean(entries.get(BANNER_PREFIX + "secured")));
   }
 
   /** Returns the lines that the banner adds to {@code milena.ready}. */
   String entries() {
     StringBuilder text = new StringBuilder();
-    text.append(ENTRY_PREFIX + "start.ms=").append(startMs).append('\n');
-    text.append(ENTRY_PREFIX + "kafka=").append(String.join(",", kafkaAddresses)).append('\n');
-    httpUrl.ifPresent(url -> text.append(ENTRY_PREFIX + "http=").append(url).append('\n'));
-    text.append(ENTRY_PREFIX + "encrypted=").append(isEncrypted).append('\n');
-    text.append(ENTRY_PREFIX + "secured=").append(isSecured).append('\n');
+    text.append(BANNER_PREFIX + "start.ms=").append(startMs).append('\n');
+    text.append(BANNER_PREFIX + "kafka=").append(String.join(",", kafkaAddresses)).append('\n');
+    httpUrl.ifPresent(url -> text.append(BANNER_PREFIX + "http=").append(url).append('\n'));
+    text.append(BANNER_PREFIX + "encrypted=").append(isEncrypted).append('\n');
+    text.append(BANNER_PREFIX + "secured=").append(isSecured).append('\n');
     return text.toString();
   }
 

@@ -1,5 +1,6 @@
 package io.milena.node;
 
+import akka.actor.setup.ActorSystemSetup;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.typed.Cluster;
@@ -12,12 +13,14 @@ import io.milena.cluster.NodeAddressInfo;
 import io.milena.cluster.OtherNodes;
 import io.milena.cluster.ReplicaSetLeaders;
 import io.milena.cluster.fencing.PeerCrashDetector;
-import io.milena.cluster.fencing.SelfFencingDetector;
+import io.milena.cluster.fencing.RejoinActor;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.placement.LeaderBalance;
 import io.milena.node.caching.WarmUp;
+import io.milena.node.disks.RegistrationFile;
 import io.milena.node.joining.ClusterIdentity;
+import io.milena.node.joining.ClusterSystem;
 import io.milena.node.joining.InitialUsers;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.joining.QuorumContactProbe;
@@ -27,10 +30,11 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.component.LeadershipSettings;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The steps that make a starting node a member of the cluster: creating its actor system, finding
+ * The steps that make a starting node a member of the cluster: creating its actor systems, finding
  * its peers, registering, and detecting that a peer has crashed or that this node was removed.
  */
 final class ClusterMembership {
@@ -47,12 +51,21 @@ final class ClusterMembership {
     this.nodeId = incarnation.nodeId();
   }
 
-  ActorSystem<Void> createSystem() {
+  ActorSystem<Void> createLocalSystem() {
+    return ActorSystem.create(
+        Behaviors.empty(), "milena", AkkaSettings.local(config, incarnation.data()));
+  }
+
+  ClusterSystem createClusterSystem() {
+    return new ClusterSystem(
+        nodeId,
+        createWithRemoting(AkkaSettings.cluster(config, incarnation.self())),
+        port -> createWithRemoting(AkkaSettings.replacement(config, incarnation.self(), port)));
+  }
+
+  private ActorSystem<Void> createWithRemoting(ActorSystemSetup setup) {
     try {
-      return ActorSystem.create(
-          Behaviors.empty(),
-          clusterIdentity.secret().systemName(),
-          AkkaSettings.of(config, incarnation.data(), incarnation.self()));
+      return ActorSystem.create(Behaviors.empty(), clusterIdentity.secret().systemName(), setup);
     } catch (RemoteTransportException failure) {
       throw StartupException.inUse(
           "cannot listen on cluster port "
@@ -99,32 +112,35 @@ final class ClusterMembership {
   }
 
   private boolean isAlone() {
-    return clusterIdentity.founder() && !clusterIdentity.hasOthers();
+    return clusterIdentity.founder()
+        && !clusterIdentity.hasOthers()
+        && !incarnation.metadataStorage().hasPeers();
   }
 
-  PeerDiscovery peerDiscovery(ActorSystem<Void> system, Services services) {
+  PeerDiscovery peerDiscovery(ClusterSystem cluster, Services services) {
     return new PeerDiscovery(
-        new NodeAddressInfo(clusterIdentity.clusterId(), nodeId, clusterAddress(system)),
+        new NodeAddressInfo(clusterIdentity.clusterId(), nodeId, clusterAddress(cluster)),
         config.cluster().join(),
         services.member(),
         services.nodes(),
         (address, other) ->
             DuplicateNodeCheck.isInUse(address)
-                && DuplicateNodeCheck.runsAt(address, other, system));
+                && DuplicateNodeCheck.runsAt(address, other, cluster.current()));
   }
 
-  PeerCrashDetector crashDetector(Services services, OtherNodes others) {
+  PeerCrashDetector crashDetector(ClusterSystem cluster, Services services, OtherNodes others) {
     return new PeerCrashDetector(
         nodeId,
         services.nodes()::awaitClose,
         (gone, nodeEpoch) -> {
           services.member().reportExit(gone, nodeEpoch);
           others.gone(gone, nodeEpoch);
+          cluster.reportExit(nodeEpoch);
         });
   }
 
   void register(
-      ActorSystem<Void> system,
+      ClusterSystem cluster,
       Registration registration,
       PeerDiscovery discovery,
       KafkaListeners kafka) {
@@ -135,39 +151,52 @@ final class ClusterMembership {
     try (discovery) {
       registration.register(
           KafkaListeners.endpoints(kafka.settings(), config.cluster().address().host()),
-          clusterAddress(system),
+          clusterAddress(cluster),
           incarnation.directories().mayHaveLostRecords(),
           incarnation.directories().hasLostDirectory(),
-          incarnation.data().root());
+          new RegistrationFile(incarnation.data().root(), incarnation.directories()));
       registration.addUsers(() -> InitialUsers.of(config));
     }
   }
 
   /**
-   * Returns a future that completes with the reason when the cluster has removed this incarnation.
+   * Makes the node rejoin whenever it is fenced.
+   *
+   * @return a future that completes with the reason when its registration was removed or replaced
    */
-  CompletableFuture<String> watchSelf(ActorSystem<Void> system, Services services) {
-    CompletableFuture<String> removed =
-        SelfFencingDetector.start(system, incarnation.self(), services.metadata());
-    QuorumContactProbe.watch(
-        system,
-        services.member(),
-        services.nodes(),
-        nodeId,
-        services.registration().nodeEpoch(),
-        MetadataSettings.isolationTimeout(config),
-        services.replicas()::onIsolated,
-        removed);
-    return removed;
+  CompletableFuture<String> watchSelf(
+      ActorSystem<Void> system, ClusterSystem cluster, Services services) {
+    CompletableFuture<String> unregistered =
+        RejoinActor.start(system, incarnation.self(), services.member());
+    new QuorumContactProbe(
+            system,
+            cluster,
+            services.member(),
+            services.nodes(),
+            nodeId,
+            services.registration().nodeEpoch(),
+            MetadataSettings.isolationTimeout(config),
+            services.replicas()::onIsolated,
+            unregistered)
+        .start();
+    return unregistered;
   }
 
-  ReplicaSetLeaders joinSharding(
-      ActorSystem<Void> system, Services services, KafkaListeners kafka) {
-    MetadataService metadata = services.metadata();
+  void joinSharding(ClusterSystem cluster, Services services, KafkaListeners kafka) {
     if (!isAlone()) {
       WarmUp.begin(kafka.settings().betweenNodes(), services.nodes());
-      ClusterJoiner.start(system, nodeId, metadata);
     }
+    AtomicBoolean hasJoinedItself = new AtomicBoolean(isAlone());
+    cluster.join((system, metadata) -> {
+      if (!hasJoinedItself.getAndSet(false)) {
+        ClusterJoiner.start(system, nodeId, metadata, services.lookup()::isIsolated);
+      }
+      return startSharding(system, metadata, services);
+    });
+  }
+
+  private ReplicaSetLeaders startSharding(
+      ActorSystem<Void> system, MetadataService metadata, Services services) {
     ReplicaSetLeaders leaders =
         ReplicaSetLeaders.start(
             system,
@@ -175,7 +204,7 @@ final class ClusterMembership {
             services.registration()::nodeEpoch,
             metadata,
             new LeaderBalance(
-                LeadershipSettings.preferred(config), incarnation.clusterLoad()::hasLongJobs));
+                LeadershipSettings.preferred(config), incarnation.clusterLoad()::hasLongLocks));
     LoadBalancer.start(
         system,
         nodeId,
@@ -186,8 +215,7 @@ final class ClusterMembership {
     return leaders;
   }
 
-  ClusterAddress clusterAddress(ActorSystem<Void> system) {
-    return new ClusterAddress(
-        config.cluster().address().host(), system.address().getPort().orElseThrow());
+  ClusterAddress clusterAddress(ClusterSystem cluster) {
+    return new ClusterAddress(config.cluster().address().host(), cluster.port());
   }
 }

@@ -1,10 +1,11 @@
 package io.milena.node;
 
-import akka.cluster.typed.Cluster;
-import akka.cluster.typed.Leave;
 import io.milena.cluster.MetadataMember;
+import io.milena.cluster.OtherNodes;
+import io.milena.cluster.ShutdownIsrCheck;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.node.joining.ClusterSystem;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -52,28 +53,36 @@ final class ControlledShutdown {
    */
   private static final Duration NO_LEADER_TIMEOUT = Duration.ofSeconds(2);
 
-  private final Node.Parts parts;
+  private final int nodeId;
+  private final Services services;
+  private final ClusterSystem cluster;
+  private final ShutdownIsrCheck isrCheck;
   private final long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
   private final CompletableFuture<?> noOtherNodes;
 
-  private ControlledShutdown(Node.Parts parts) {
-    this.parts = parts;
-    this.noOtherNodes = parts.others().whenNoneRemains().toCompletableFuture();
+  /** Starts the timeout of the shutdown. */
+  ControlledShutdown(
+      int nodeId,
+      Services services,
+      ClusterSystem cluster,
+      OtherNodes others,
+      ShutdownIsrCheck isrCheck) {
+    this.nodeId = nodeId;
+    this.services = services;
+    this.cluster = cluster;
+    this.isrCheck = isrCheck;
+    this.noOtherNodes = others.whenNoneRemains().toCompletableFuture();
   }
 
   /** Performs the shutdown steps, unless no other node remains. */
-  static void leave(Node.Parts parts) {
-    new ControlledShutdown(parts).leave();
-  }
-
-  private void leave() {
-    MetadataMember metadata = parts.metadata();
+  void leave() {
+    MetadataMember metadata = services.member();
     if (!noOtherNodes.isDone() && metadata.isDisconnectedFor(NO_LEADER_TIMEOUT)) {
       LOG.warn(
           "The metadata quorum has no leader, so this node stops without a controlled shutdown");
       return;
     }
-    step("Waiting for other replicas to be in sync", ISR_TIMEOUT, parts.isrCheck()::whenReady);
+    step("Waiting for other replicas to be in sync", ISR_TIMEOUT, isrCheck::whenReady);
     boolean isLeading = isLeading(metadata.service().image());
     step(
         "Handing over partition leadership",
@@ -81,26 +90,20 @@ final class ControlledShutdown {
             metadata
                 .service()
                 .submit(
-                    new MetadataCommand.BeginShutdown(parts.self().nodeId(), parts.nodeEpoch())));
+                    new MetadataCommand.BeginShutdown(
+                        nodeId, services.registration().nodeEpoch())));
     if (isLeading) {
       step(
           "Waiting for clients to switch to the new leaders",
           ControlledShutdown::awaitClientSwitch);
     }
     step("Handing over the metadata leadership", metadata::resign);
-    step("Handing over replica sets", () -> parts.leaders().handOver(TIMEOUT));
-    step(
-        "Leaving the cluster",
-        () -> {
-          Cluster cluster = Cluster.get(parts.system());
-          cluster.manager().tell(Leave.create(cluster.selfMember().address()));
-          return parts.removed();
-        });
+    step("Handing over replica sets", () -> cluster.handOver(TIMEOUT));
+    step("Leaving the cluster", cluster::leave);
   }
 
   private boolean isLeading(MetadataImage image) {
-    return image.replicaSets().values().stream()
-        .anyMatch(set -> set.leader() == parts.self().nodeId());
+    return image.replicaSets().values().stream().anyMatch(set -> set.leader() == nodeId);
   }
 
   private static CompletionStage<?> awaitClientSwitch() {

@@ -22,6 +22,7 @@ import io.milena.broker.nodes.DescribeClusterHandler;
 import io.milena.broker.nodes.DescribeLogDirsHandler;
 import io.milena.broker.nodes.DescribeQuorumHandler;
 import io.milena.broker.nodes.NodeAddressApi;
+import io.milena.broker.nodes.QuarantinedLogsApi;
 import io.milena.broker.nodes.QuotaUtilizationApi;
 import io.milena.broker.nodes.ReplicaStallsApi;
 import io.milena.broker.nodes.UnregisterBrokerHandler;
@@ -33,6 +34,8 @@ import io.milena.broker.records.FetchHandler;
 import io.milena.broker.records.ListOffsetsHandler;
 import io.milena.broker.records.OffsetForLeaderEpochHandler;
 import io.milena.broker.records.ProduceHandler;
+import io.milena.broker.scrub.LogSummariesApi;
+import io.milena.broker.scrub.ReplicaBatchesApi;
 import io.milena.broker.security.AclHandlers;
 import io.milena.broker.security.QuotaHandlers;
 import io.milena.broker.security.SaslHandlers;
@@ -50,25 +53,20 @@ import io.milena.broker.topics.ElectLeadersHandler;
 import io.milena.broker.topics.ListPartitionReassignmentsHandler;
 import io.milena.broker.topics.MetadataHandler;
 import io.milena.broker.topics.TopicAutoCreation;
-import io.milena.cluster.ClusterLoad;
 import io.milena.common.Clock;
+import io.milena.feature.Feature;
 import io.milena.http.peer.HttpAddressApi;
 import io.milena.metadata.command.MetadataService;
-import io.milena.monitor.report.QueueReader;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
+import io.milena.node.certificates.CertificateCheck;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.monitoring.LogbackLevels;
 import io.milena.node.settings.NodeConfig;
-import io.milena.share.actor.SharePartitions;
-import io.milena.share.api.UnblockKeyApi;
-import io.milena.share.group.LeaderOffsets;
-import io.milena.share.group.ShareGroupHandler;
-import io.milena.share.state.api.ShareStateApi;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
-import org.apache.kafka.common.Uuid;
 
 /** Creates the handlers of all APIs that a node serves on its Kafka listeners. */
 final class Handlers {
@@ -79,51 +77,57 @@ final class Handlers {
   /** Kafka's default of {@code telemetry.max.bytes}. */
   private static final int TELEMETRY_MAX_BYTES = 1024 * 1024;
 
-  private Handlers() {}
+  private final Incarnation incarnation;
+  private final Services services;
+  private final NodeAccess access;
+  private final List<Feature.Service> features;
 
-  /** Returns the inter-node APIs. */
-  static List<PrivateApi> interNodeApis(
-      int nodeId,
+  Handlers(
+      Incarnation incarnation,
       Services services,
-      ClusterLoad clusterLoad,
-      Supplier<String> httpAddress,
-      PeerDiscovery rollCall,
-      QuotaUtilizationApi quotaUses,
-      SharePartitions sharePartitions,
-      QueueReader queues) {
+      NodeAccess access,
+      List<Feature.Service> features) {
+    this.incarnation = incarnation;
+    this.services = services;
+    this.access = access;
+    this.features = features;
+  }
+
+  /** Returns the APIs for other nodes and for the command line. */
+  List<PrivateApi> privateApis(Supplier<String> httpAddress, PeerDiscovery discovery) {
+    Clock clock = incarnation.clock();
+    ExecutorService io = incarnation.threads().io();
     List<PrivateApi> apis = new ArrayList<>(services.replication().apis());
-    apis.add(new NodeAddressApi(rollCall::respond));
-    apis.add(new ClusterLoadApi(services.metadata(), clusterLoad));
-    apis.add(new ReplicaStallsApi(nodeId, services.replicas()));
+    apis.add(new NodeAddressApi(discovery::respond));
+    apis.add(new ClusterLoadApi(services.metadata(), incarnation.clusterLoad()));
+    apis.add(new ReplicaStallsApi(incarnation.nodeId(), services.replicas()));
     apis.add(services.transactions().report());
-    apis.add(new ShareStateApi(services.shareState().coordinator()));
-    apis.add(services.expiredMembers());
     apis.add(new HttpAddressApi(httpAddress));
     apis.add(new BacklogApi(services.replicas()));
-    apis.add(quotaUses);
+    apis.add(new QuotaUtilizationApi(access.guard().quotas(), clock));
     apis.addAll(services.schemas().apis());
     apis.add(services.reporter());
-    apis.add(queues);
-    apis.add(new GroupReportApi(services.reporter(), queues));
-    apis.add(new UnblockKeyApi(services.lookup(), sharePartitions));
+    apis.add(new GroupReportApi(services.reporter()));
+    apis.add(new QuarantinedLogsApi(incarnation.directories()::quarantined, io));
+    apis.add(new ReplicaBatchesApi(services.replicas(), io));
+    apis.add(new LogSummariesApi(services.replicas()));
+    apis.addAll(access.joinApis(incarnation.config(), services.metadata(), clock, io));
+    features.forEach(feature -> apis.addAll(feature.privateApis()));
     return apis;
   }
 
   /** Returns the handlers of the Kafka APIs. */
-  static List<ApiHandler> clientApis(
-      NodeConfig config,
-      NodeIdentity identity,
-      Uuid clusterId,
-      Services services,
-      TokenHandlers.Settings tokens,
-      ConfigCheck configCheck,
-      Policies policies,
-      SharePartitions sharePartitions,
-      Clock clock) {
+  List<ApiHandler> kafkaApis(Policies policies) {
+    NodeConfig config = incarnation.config();
+    NodeIdentity identity = incarnation.identity();
+    Clock clock = incarnation.clock();
     MetadataService metadata = services.metadata();
     LeaderLookup lookup = services.lookup();
     GroupCoordinator groups = services.groups();
     Transactions transactions = services.transactions();
+    ConfigCheck configCheck =
+        new CertificateCheck(
+            config.security(), metadata, identity.staticConfig(), incarnation.threads().io());
     int fetchBytesMax = config.kafkaInt("fetch.max.bytes", FETCH_MAX_BYTES);
     List<ApiHandler> handlers = new ArrayList<>();
     handlers.add(new ProduceHandler(lookup, transactions.gate(), services.schemas().validation()));
@@ -133,8 +137,6 @@ final class Handlers {
             services.fetchSessions(),
             fetchBytesMax,
             new ClosestReplica(identity.staticConfig().get("replica.selector.class"))));
-    handlers.addAll(
-        ShareDelivery.handlers(sharePartitions, identity, services, fetchBytesMax, clock));
     handlers.add(new ListOffsetsHandler(lookup));
     handlers.add(new DeleteRecordsHandler(lookup));
     handlers.add(new OffsetForLeaderEpochHandler(lookup));
@@ -143,7 +145,7 @@ final class Handlers {
     handlers.addAll(AclHandlers.all(metadata));
     handlers.addAll(UserHandlers.all(metadata));
     handlers.addAll(QuotaHandlers.all(metadata));
-    handlers.addAll(TokenHandlers.all(metadata, tokens, clock));
+    handlers.addAll(TokenHandlers.all(metadata, access.tokens(), clock));
     handlers.add(
         new MetadataHandler(
             metadata, identity, new TopicAutoCreation(policies.forAutoCreation(), identity)));
@@ -174,12 +176,6 @@ final class Handlers {
         new FindCoordinatorHandler(groups.offsetsTopic(), transactions.coordinator().topic()));
     handlers.addAll(GroupHandlers.all(groups, metadata));
     handlers.addAll(GroupHandlers.streams(groups, metadata, createTopics));
-    handlers.addAll(
-        ShareGroupHandler.all(
-            groups,
-            metadata,
-            services.shareState(),
-            new LeaderOffsets(identity.nodeId(), metadata, lookup, transactions.peers())));
     handlers.addAll(transactions.handlers());
     Subscriptions subscriptions = new Subscriptions();
     metadata.subscribe(subscriptions);
@@ -187,12 +183,13 @@ final class Handlers {
     handlers.add(new GetTelemetrySubscriptionsHandler(subscriptions, telemetryBytesMax));
     handlers.add(
         new PushTelemetryHandler(subscriptions, services.clientMetrics(), telemetryBytesMax));
+    features.forEach(feature -> handlers.addAll(feature.kafkaApis()));
     handlers.add(
         new ApiVersionsHandler(
             handlers,
             subscriptions::advertises,
             () -> UpdateFeaturesHandler.featuresOf(metadata.image()),
-            clusterId.toString(),
+            incarnation.clusterIdentity().clusterId().toString(),
             identity.nodeId()));
     return handlers;
   }

@@ -2,6 +2,7 @@ package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
 import io.milena.http.HttpNode;
+import io.milena.http.port.HttpExtension;
 import io.milena.http.port.HttpPort;
 import io.milena.http.transport.ListeningSocket;
 import io.milena.node.settings.HostPort;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.NoSuchAlgorithmException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -79,10 +81,14 @@ final class HttpListener {
    * @param kafkaHost the advertised host of the Kafka listeners
    * @throws StartupException if the address cannot be bound
    */
-  synchronized void bind(ActorSystem<?> system, HttpNode node, String kafkaHost) {
+  synchronized void bind(
+      ActorSystem<?> system,
+      HttpNode node,
+      List<? extends HttpExtension> extensions,
+      String kafkaHost) {
     ListeningSocket bound = listen(config.http());
     socket = bound;
-    opening = () -> HttpPort.open(system, bound, HttpPortSettings.of(config), node);
+    opening = () -> HttpPort.open(system, bound, HttpPortSettings.of(config), node, extensions);
     address =
         HttpPortSettings.advertised(config)
             .or(() -> advertisedAddress(bound, kafkaHost))

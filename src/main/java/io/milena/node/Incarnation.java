@@ -4,6 +4,7 @@ import io.milena.broker.NodeIdentity;
 import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.MemberIdentity;
 import io.milena.common.Clock;
+import io.milena.metadata.actor.RaftStorage;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
@@ -32,6 +33,7 @@ record Incarnation(
     NodeConfig config,
     DataDirectory data,
     ClusterIdentity clusterIdentity,
+    RaftStorage metadataStorage,
     MemberIdentity self,
     NodeIdentity identity,
     Map<String, String> fixedValues,
@@ -43,9 +45,10 @@ record Incarnation(
     CompletableFuture<String> disksFailed,
     Clock clock) {
 
-  /** Opens the log directories, loads the plugins and creates the thread pools. */
+  /** Opens the metadata and the log directories, loads the plugins and creates the thread pools. */
   static Incarnation of(NodeConfig config, DataDirectory data, ClusterIdentity clusterIdentity) {
     int nodeId = clusterIdentity.nodeId();
+    RaftStorage metadataStorage = MetadataSettings.openStorage(config, data, clusterIdentity);
     LogDirectories directories =
         data.logDirectories(clusterIdentity.clusterId().toString(), nodeId);
     NodeIdentity identity = new NodeIdentity(nodeId, StaticConfig.of(config, nodeId, directories));
@@ -58,6 +61,7 @@ record Incarnation(
         config,
         data,
         clusterIdentity,
+        metadataStorage,
         new MemberIdentity(nodeId, Uuid.randomUuid()),
         identity,
         fixedValues,

@@ -1,20 +1,15 @@
 package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
-import io.milena.api.share.jobs.JobApi;
-import io.milena.broker.peer.PeerCalls;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
-import io.milena.cluster.OtherNodes;
-import io.milena.cluster.ReplicaSetLeaders;
-import io.milena.cluster.ShutdownIsrCheck;
-import io.milena.cluster.fencing.PeerCrashDetector;
+import io.milena.feature.Feature;
 import io.milena.http.port.HttpPort;
 import io.milena.metadata.image.NodeImage;
-import io.milena.network.KafkaServer;
 import io.milena.network.handler.ApiHandler;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
+import io.milena.node.joining.ClusterSystem;
 import io.milena.node.joining.NodeIdTakenException;
 import io.milena.node.monitoring.Jmx;
 import io.milena.node.settings.DataLocation;
@@ -22,19 +17,12 @@ import io.milena.node.settings.HostPort;
 import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
-import io.milena.replication.actor.LocalReplicas;
-import io.milena.schema.store.SchemaRegistry;
-import io.milena.security.ServerPlugins;
-import io.milena.share.state.api.ShareStateClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.jspecify.annotations.Nullable;
@@ -42,60 +30,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running node. It consists of an actor system that is a cluster member, a member of the metadata
- * quorum, the partition replicas, the group coordinator and the Kafka listeners. {@link
- * NodeStarter} assembles it.
+ * A running node. It consists of a member of the Akka cluster, a member of the metadata quorum, the
+ * partition replicas, the group coordinator and the Kafka listeners. {@link NodeStarter} assembles
+ * it.
  */
 public final class Node {
 
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
-
-  private static final long DRAIN_TIMEOUT_MS = 3_000;
   private static final Duration RESTART_INTERVAL = Duration.ofSeconds(2);
 
   /**
    * The components of one incarnation of a node.
    *
    * @param self the node ID and incarnation ID
-   * @param nodeEpoch the epoch of its registration
+   * @param services the services of the features
    * @param apis the handlers of the Kafka APIs
    * @param listeners the Kafka listeners, with the ports that were actually bound
    * @param clusterAddress the address at which other nodes reach it, with the port that was
    *     actually bound
-   * @param threads the thread pools, which must be shut down last
-   * @param removed completes with the reason when the cluster has removed this incarnation
+   * @param stack stops all components
+   * @param unregistered completes with the reason when its registration was removed or replaced
    * @param disksFailed completes with the reason when storage that the node depends on has failed
    */
   record Parts(
       MemberIdentity self,
-      long nodeEpoch,
-      ActorSystem<?> system,
       MetadataMember metadata,
-      PeerCrashDetector watch,
-      OtherNodes others,
-      ShutdownIsrCheck isrCheck,
-      ReplicaSetLeaders leaders,
-      LocalReplicas replicas,
-      Replication replication,
-      PeerCalls peers,
-      ShareStateClient shareState,
-      JobApi jobs,
-      SchemaRegistry schemas,
+      ClusterSystem cluster,
+      List<Feature.Service> services,
       List<ApiHandler> apis,
-      KafkaServer server,
       ListenerSettings listeners,
       NodeImage.ClusterAddress clusterAddress,
       HttpListener http,
       Jmx jmx,
-      NodeThreads threads,
-      ServerPlugins plugins,
-      CompletionStage<String> removed,
+      ShutdownStack stack,
+      CompletionStage<String> unregistered,
       CompletionStage<String> disksFailed) {}
 
   private final NodeConfig config;
   private final DataDirectory data;
+  private final List<Feature> features;
 
   /** Held while the node restarts or stops. */
   private final Object lifecycleLock = new Object();
@@ -112,18 +86,9 @@ public final class Node {
   private volatile @Nullable Thread restartThread;
   private volatile Runnable httpObserver = () -> {};
 
-  /** Returns the store of share-partition state. */
-  ShareStateClient shareState() {
-    return parts.shareState();
-  }
-
-  /** Returns the API through which HTTP workers take jobs. */
-  JobApi jobs() {
-    return parts.jobs();
-  }
-
-  private Node(NodeConfig config, DataDirectory data, Parts parts) {
+  private Node(NodeConfig config, DataDirectory data, List<Feature> features, Parts parts) {
     this.data = data;
+    this.features = features;
     this.parts = parts;
     // Pin ports that were assigned dynamically, so that the node keeps its addresses on a restart.
     this.config = config.at(parts.listeners(), parts.clusterAddress());
@@ -135,6 +100,10 @@ public final class Node {
    * @throws StartupException if it cannot start; the message names the problem and the remedy
    */
   public static Node start(NodeConfig config) {
+    return start(config, Features.ALL);
+  }
+
+  static Node start(NodeConfig config, List<Feature> features) {
     DataLocation.checkOwnership(config.dataDirectory(), config.kafka());
     SettingsCheck.check(config);
     HttpListener.checkDefaultTls(config);
@@ -145,13 +114,13 @@ public final class Node {
       if (config.isSecured()) {
         data.restrictToOwner();
       }
-      Node node = new Node(config, data, NodeStarter.start(config, data));
+      Node node = new Node(config, data, features, NodeStarter.start(config, data, features));
       node.watchIncarnation();
       return node;
     } catch (NodeIdTakenException taken) {
       data.close();
       throw hasServed ? unregistered(data, taken) : taken;
-    } catch (RuntimeException failure) {
+    } catch (RuntimeException | Error failure) {
       data.close();
       throw failure;
     }
@@ -252,6 +221,20 @@ public final class Node {
     return parts.metadata();
   }
 
+  /** Returns the actor system that is currently this node's member of the Akka cluster. */
+  ActorSystem<Void> clusterSystem() {
+    return parts.cluster().current();
+  }
+
+  /** Returns the service of a feature. */
+  <T extends Feature.Service> T service(Class<T> type) {
+    return parts.services().stream()
+        .filter(type::isInstance)
+        .map(type::cast)
+        .findAny()
+        .orElseThrow();
+  }
+
   /** Returns the handlers of all Kafka APIs that the node serves. */
   List<ApiHandler> apis() {
     return parts.apis();
@@ -271,7 +254,7 @@ public final class Node {
     var _ = parts.http().failed().thenRun(() -> httpObserver.run());
     var _ =
         parts
-            .removed()
+            .unregistered()
             .thenAccept(reason -> {
               if (!stopped) {
                 // This non-daemon thread keeps the process alive while there is no actor system.
@@ -285,8 +268,8 @@ public final class Node {
   }
 
   /**
-   * Restarts the node after the cluster has removed its current incarnation. The new incarnation
-   * uses the same directory and ports, and catches up before it serves requests.
+   * Restarts the node after its registration was removed or replaced. The new incarnation uses the
+   * same directory and ports, and catches up before it serves requests.
    */
   private void restart(String reason) {
     synchronized (lifecycleLock) {
@@ -295,10 +278,10 @@ public final class Node {
       }
       LOG.warn("Node {} is restarting: {}", parts.self().nodeId(), reason);
       isRunning = false;
-      stopRemovedIncarnation(parts);
+      parts.stack().stop(ShutdownStack.Reason.REMOVED);
       while (!stopped) {
         try {
-          parts = NodeStarter.start(config, data);
+          parts = NodeStarter.start(config, data, features);
           isRunning = true;
           LOG.info("Node {} has restarted and is serving requests", parts.self().nodeId());
           watchIncarnation();
@@ -329,23 +312,6 @@ public final class Node {
     }
   }
 
-  /** Stops an incarnation that the cluster has already removed, without a controlled shutdown. */
-  private static void stopRemovedIncarnation(Parts parts) {
-    parts.watch().close();
-    parts.replication().close();
-    parts.shareState().close();
-    parts.peers().close();
-    parts.schemas().close();
-    parts.http().stop();
-    parts.jmx().close();
-    await(parts.server().stop(0), "Closing connections");
-    parts.replicas().close((closed, total) -> LOG.debug("Closed {} of {} logs", closed, total));
-    parts.system().terminate();
-    await(parts.system().getWhenTerminated(), "Stopping actors");
-    parts.plugins().close();
-    parts.threads().shutdown();
-  }
-
   /**
    * Shuts the node down cleanly: hands its leaderships over to other nodes, leaves the cluster,
    * completes requests in flight and closes all logs. Further calls have no effect.
@@ -361,38 +327,9 @@ public final class Node {
     }
     synchronized (lifecycleLock) {
       if (isRunning) {
-        stop(parts);
+        parts.stack().stop(ShutdownStack.Reason.REQUESTED);
       }
       data.close();
-    }
-  }
-
-  private static void stop(Parts parts) {
-    ControlledShutdown.leave(parts);
-    parts.watch().close();
-    parts.http().stop();
-    parts.jmx().close();
-    parts.replication().close();
-    parts.shareState().close();
-    parts.peers().close();
-    parts.schemas().close();
-    await(parts.server().stop(DRAIN_TIMEOUT_MS), "Closing connections");
-    parts.replicas().close((closed, total) -> LOG.debug("Closed {} of {} logs", closed, total));
-    parts.system().terminate();
-    await(parts.system().getWhenTerminated(), "Stopping actors");
-    parts.plugins().close();
-    parts.threads().shutdown();
-  }
-
-  private static void await(CompletionStage<?> stage, String step) {
-    try {
-      stage.toCompletableFuture().get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    } catch (TimeoutException _) {
-      LOG.warn("{} took longer than {} s; continuing the shutdown", step, STOP_TIMEOUT.toSeconds());
-    } catch (ExecutionException failure) {
-      LOG.warn("{} failed: {}", step, String.valueOf(failure.getCause()));
     }
   }
 }

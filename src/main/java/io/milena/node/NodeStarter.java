@@ -3,48 +3,35 @@ package io.milena.node;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
-import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Props;
-import io.milena.api.scrub.ScrubApi;
-import io.milena.api.share.jobs.JobApi;
 import io.milena.broker.NodeIdentity;
 import io.milena.broker.Policies;
-import io.milena.broker.balance.BalanceApi;
-import io.milena.broker.balance.BalanceContext;
-import io.milena.broker.balance.BalanceMetrics;
-import io.milena.broker.balance.BalanceOperations;
-import io.milena.broker.balance.DirectoryBalancer;
-import io.milena.broker.balance.ReplicaUsageApi;
 import io.milena.broker.monitor.Sample;
 import io.milena.broker.monitor.metrics.BrokerMetrics;
-import io.milena.broker.nodes.QuarantinedLogsApi;
-import io.milena.broker.nodes.QuotaUtilizationApi;
-import io.milena.broker.scrub.ReplicaBatchesApi;
 import io.milena.cluster.DuplicateNodeCheck;
 import io.milena.cluster.KnownNodesUpdater;
 import io.milena.cluster.LoadInfo;
 import io.milena.cluster.OtherNodes;
-import io.milena.cluster.ReplicaSetLeaders;
 import io.milena.cluster.ShutdownIsrCheck;
 import io.milena.cluster.fencing.PeerCrashDetector;
 import io.milena.common.Clock;
+import io.milena.feature.Feature;
+import io.milena.feature.NodeServices;
 import io.milena.http.HttpNode;
 import io.milena.http.transport.HttpQuotas;
-import io.milena.metadata.balance.BalanceObserver;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
-import io.milena.monitor.report.QueueReader;
 import io.milena.network.KafkaServer;
 import io.milena.network.handler.ApiHandler;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.RequestAuthenticator;
-import io.milena.node.certificates.CertificateCheck;
+import io.milena.node.ShutdownStack.Reason;
 import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
 import io.milena.node.disks.JournalWatch;
 import io.milena.node.disks.LogRecovery;
 import io.milena.node.joining.ClusterIdentity;
+import io.milena.node.joining.ClusterSystem;
 import io.milena.node.joining.NodeIdTakenException;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.monitoring.Jmx;
@@ -56,32 +43,24 @@ import io.milena.node.settings.component.AuthorizerSettings;
 import io.milena.node.settings.component.SaslSettings;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.security.Authorizer;
-import io.milena.share.actor.SharePartitions;
-import io.milena.sql.http.SqlRelayApi;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Starts the components of a node in dependency order: actor system and cluster membership,
+ * Starts the components of a node in dependency order: actor systems and cluster membership,
  * metadata quorum, replicas, coordinators, listeners (bound, so that their ports are known),
- * registration, and recovery of all logs. Only then do the listeners begin to serve requests.
+ * registration, and recovery of all logs. Only then do the listeners begin to serve requests. Each
+ * component is pushed on a {@link ShutdownStack} as soon as it holds a thread or a port.
  */
 final class NodeStarter {
 
-  private static final Logger LOG = LoggerFactory.getLogger(NodeStarter.class);
-
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+  private static final long DRAIN_TIMEOUT_MS = 3_000;
 
   private final Incarnation incarnation;
   private final NodeConfig config;
@@ -90,6 +69,7 @@ final class NodeStarter {
   private final NodeThreads threads;
   private final Clock clock;
   private final ClusterMembership membership;
+  private final ShutdownStack stack = new ShutdownStack();
   private final AtomicBoolean ready = new AtomicBoolean();
 
   private NodeStarter(Incarnation incarnation) {
@@ -107,12 +87,12 @@ final class NodeStarter {
    *
    * @throws StartupException if it cannot start
    */
-  static Node.Parts start(NodeConfig config, DataDirectory data) {
+  static Node.Parts start(NodeConfig config, DataDirectory data, List<Feature> features) {
     ClusterIdentity identity = ClusterIdentity.of(config, data);
     SecuritySetup.prepare(config, identity.clusterId().toString(), !identity.hasOthers());
     while (true) {
       try {
-        return new NodeStarter(Incarnation.of(config, data, identity)).start();
+        return new NodeStarter(Incarnation.of(config, data, identity)).start(features);
       } catch (NodeIdTakenException taken) {
         if (!identity.isIdChosen()) {
           throw taken;
@@ -122,232 +102,203 @@ final class NodeStarter {
     }
   }
 
-  private Node.Parts start() {
-    Optional<ClusterAddress> inUse =
-        incarnation.clusterIdentity().lastAddress().filter(DuplicateNodeCheck::isInUse);
-    ActorSystem<Void> system = membership.createSystem();
+  private Node.Parts start(List<Feature> features) {
     try {
-      inUse.ifPresent(address -> membership.rejectDuplicate(address, system));
-      Node.Parts parts = start(system);
-      incarnation.starting().end();
-      return parts;
-    } catch (RuntimeException failure) {
-      RuntimeException reason =
-          incarnation.disksFailed().isDone()
-              ? new DisksFailedException(incarnation.disksFailed().join(), failure)
-              : failure;
-      if (reason instanceof ConfigException invalid) {
-        reason = StartupException.wrongConfiguration(String.valueOf(invalid.getMessage()), invalid);
-      }
-      incarnation.starting().end();
-      incarnation.plugins().close();
+      return startComponents(features);
+    } catch (RuntimeException | Error failure) {
+      boolean haveDisksFailed = incarnation.disksFailed().isDone();
       // Everything must stop writing to the directory before another node may use it.
-      threads.shutdownNow();
-      system.terminate();
-      try {
-        system
-            .getWhenTerminated()
-            .toCompletableFuture()
-            .get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-      } catch (InterruptedException interrupted) {
-        Thread.currentThread().interrupt();
-      } catch (ExecutionException | TimeoutException late) {
-        LOG.warn("The actor system did not stop in time: {}", late.toString());
+      stack.stop(Reason.FAILED_STARTUP);
+      if (haveDisksFailed) {
+        throw new DisksFailedException(incarnation.disksFailed().join(), failure);
       }
-      throw reason;
+      if (failure instanceof ConfigException invalid) {
+        throw StartupException.wrongConfiguration(String.valueOf(invalid.getMessage()), invalid);
+      }
+      throw failure;
+    } finally {
+      incarnation.starting().end();
     }
   }
 
-  private Node.Parts start(ActorSystem<Void> system) {
-    membership.joinIfAlone(system);
+  private Node.Parts startComponents(List<Feature> features) {
+    stack.push("the disk threads", threads::stop);
+    stack.add("the plugins", incarnation.plugins());
+    Optional<ClusterAddress> inUse =
+        incarnation.clusterIdentity().lastAddress().filter(DuplicateNodeCheck::isInUse);
+    ClusterSystem cluster = membership.createClusterSystem();
+    stack.push("the cluster actors", _ -> ShutdownStack.await(cluster.terminate()));
+    ActorSystem<Void> system = membership.createLocalSystem();
+    stack.push(
+        "the local actors",
+        _ -> {
+          system.terminate();
+          var _ = cluster.terminate(); // The two systems stop concurrently.
+          ShutdownStack.await(system.getWhenTerminated());
+        });
+    inUse.ifPresent(address -> membership.rejectDuplicate(address, cluster.current()));
+    membership.joinIfAlone(cluster.current());
     watchDisks(system);
-    Services services = new ServiceFactory(incarnation).create(system);
-    MetadataService metadata = services.metadata();
-    Authorizer authorizer =
-        AuthorizerSettings.create(
-            identity.staticConfig(), config.listeners(), incarnation.plugins(), clock);
-    NodeAccess access =
-        NodeAccess.of(
-            config,
-            incarnation.fixedValues(),
-            authorizer,
-            incarnation.clusterIdentity().secret(),
-            metadata,
-            clock);
-    Policies policies = new Policies(metadata, identity, incarnation.plugins());
-    SharePartitions sharePartitions =
-        ShareDelivery.partitions(system, identity, services, policies, authorizer, clock);
-    QueueReader queues =
-        new QueueReader(
-            nodeId,
-            services.lookup(),
-            services.replicas(),
-            sharePartitions,
-            services.transactions().peers());
-    List<ApiHandler> apis =
-        Handlers.clientApis(
-            config,
-            identity,
-            incarnation.clusterIdentity().clusterId(),
-            services,
-            access.tokens(),
-            new CertificateCheck(
-                config.security(), metadata, identity.staticConfig(), threads.io()),
-            policies,
-            sharePartitions,
-            clock);
-    services.schemas().readBy(apis);
+
+    Services services = new ServiceFactory(incarnation, stack).create(system);
+    cluster.connect(services.member());
+    // Requests in flight fail quickly, instead of retrying, once these clients have been closed.
+    ShutdownStack listeners = stack.reserve();
+    stack.add("the schema registry", services.schemas());
+    stack.add("the connections to other nodes", services.peers());
+    stack.push("replication", _ -> services.replication().close());
+    NodeAccess access = access(services.metadata());
+    Policies policies = new Policies(services.metadata(), identity, incarnation.plugins());
+    List<Feature.Service> extensions = create(features, system, services, access, policies);
+
+    Jmx jmx = stack.add("JMX", new Jmx(config));
     HttpListener http = new HttpListener(config);
-    Jmx jmx = new Jmx(config);
-    PeerDiscovery discovery = membership.peerDiscovery(system, services);
-    List<PrivateApi> apisOfNodes =
-        Handlers.interNodeApis(
-            nodeId,
-            services,
-            incarnation.clusterLoad(),
-            http::address,
-            discovery,
-            new QuotaUtilizationApi(access.guard().quotas(), clock),
-            sharePartitions,
-            queues);
-    apisOfNodes.add(new QuarantinedLogsApi(incarnation.directories()::quarantined, threads.io()));
-    apisOfNodes.add(new ReplicaBatchesApi(services.replicas(), threads.io()));
-    apisOfNodes.add(new ScrubApi(services.replicas().scrubber()));
-    JobApi jobs = ShareDelivery.jobs(system, sharePartitions, identity, services, clock);
-    apisOfNodes.add(jobs);
-    SqlRelayApi sqlRelay = new SqlRelayApi();
-    apisOfNodes.add(sqlRelay);
-    ReplicaUsageApi usage =
-        new ReplicaUsageApi(
-            services.replicas(),
-            services.directories(),
-            services.transactions().peers(),
-            system.dispatchers().lookup(DispatcherSelector.blocking()));
-    BalanceContext balance = balance(services, usage);
-    BalanceOperations balanceOperations = new BalanceOperations(balance);
-    apisOfNodes.addAll(List.of(usage, new BalanceApi(balanceOperations)));
-    apisOfNodes.addAll(access.joinApis(config, metadata, clock, threads.io()));
+    stack.push("the HTTP port", _ -> http.stop());
+    PeerDiscovery discovery = membership.peerDiscovery(cluster, services);
+    Handlers handlers = new Handlers(incarnation, services, access, extensions);
+    List<ApiHandler> apis = handlers.kafkaApis(policies);
+    services.schemas().readBy(apis);
     KafkaListeners kafka =
         KafkaListeners.bind(
             config,
             incarnation.fixedValues(),
             apis,
-            apisOfNodes,
+            handlers.privateApis(http::address, discovery),
             access.guard(),
             access.credentials(),
             incarnation.plugins(),
             clock);
     KafkaServer server = kafka.server();
-    OtherNodes others = new OtherNodes(nodeId, metadata);
-    ShutdownIsrCheck isrCheck = new ShutdownIsrCheck(nodeId, metadata);
-    PeerCrashDetector watch = membership.crashDetector(services, others);
-    try {
-      metadata.subscribe(
-          new KnownNodesUpdater(
-              nodeId,
-              incarnation.clusterIdentity().founder(),
-              incarnation.clusterIdentity().copyOf(),
-              incarnation.data().metadata(),
-              threads.io()));
-      metadata.subscribe(watch);
-      metadata.subscribe(others);
-      metadata.subscribe(isrCheck);
-      metadata.subscribe(services.replicas());
-      metadata.subscribe(dynamicSettings(services.replicas(), services.replication(), server));
-      NodeAccess.watchCertificates(config, system, threads.io());
-      access.startAuthorizer(
-          incarnation.clusterIdentity().clusterId().toString(), nodeId, kafka.settings());
-      server.accept();
-      membership.register(system, services.registration(), discovery, kafka);
-      BrokerMetrics metrics = brokerMetrics(services, server);
-      RequestAuthenticator users =
-          config.http().port() >= 0 || jmx.hasPort()
-              ? SaslSettings.ofHttp(
-                  config,
-                  !authorizer.equals(Authorizer.NONE),
-                  access.credentials(),
-                  incarnation.plugins())
-              : null;
-      if (config.http().port() >= 0) {
-        http.bind(
-            system,
-            httpNode(
-                services, jobs, sqlRelay, balanceOperations, queues, access, users, apis, metrics),
-            kafka.settings().clientListener().connectAddress().host());
-      }
-      jmx.start(metrics, users, authorizer, clock);
-      serve(system, services, server);
-      metrics.start();
-      CompletableFuture<String> removed = membership.watchSelf(system, services);
-      ReplicaSetLeaders leaders = membership.joinSharding(system, services, kafka);
-      startBalancers(system, services, balance);
-      return new Node.Parts(
-          incarnation.self(),
-          services.registration().nodeEpoch(),
+    listeners.push(
+        "the Kafka listeners",
+        reason ->
+            ShutdownStack.await(server.stop(reason == Reason.REQUESTED ? DRAIN_TIMEOUT_MS : 0)));
+
+    followMetadata(cluster, services, server);
+    NodeAccess.watchCertificates(config, system, threads.io());
+    access.startAuthorizer(
+        incarnation.clusterIdentity().clusterId().toString(), nodeId, kafka.settings());
+    server.accept();
+    membership.register(cluster, services.registration(), discovery, kafka);
+
+    BrokerMetrics metrics = brokerMetrics(services, server);
+    RequestAuthenticator users = config.http().port() >= 0 || jmx.hasPort() ? users(access) : null;
+    if (config.http().port() >= 0) {
+      http.bind(
           system,
-          services.member(),
-          watch,
-          others,
-          isrCheck,
-          leaders,
-          services.replicas(),
-          services.replication(),
-          services.transactions().peers(),
-          services.shareState(),
-          jobs,
-          services.schemas(),
-          apis,
-          server,
-          kafka.settings(),
-          membership.clusterAddress(system),
-          http,
-          jmx,
-          threads,
-          incarnation.plugins(),
-          removed,
-          incarnation.disksFailed());
-    } catch (RuntimeException failure) {
-      watch.close();
-      http.stop(); // frees the port for the next attempt
-      jmx.close();
-      services.replication().close();
-      services.shareState().close();
-      services.transactions().peers().close();
-      services.schemas().close();
-      server.stop(0).join();
-      services.replicas().abandon();
-      throw failure;
+          httpNode(services, access, users, apis, metrics),
+          extensions,
+          kafka.settings().clientListener().connectAddress().host());
     }
+    jmx.start(metrics, users, access.guard().authorizer(), clock);
+    serve(system, services, extensions, server);
+    metrics.start();
+    CompletableFuture<String> unregistered = membership.watchSelf(system, cluster, services);
+    membership.joinSharding(cluster, services, kafka);
+    extensions.forEach(Feature.Service::onReady);
+    return new Node.Parts(
+        incarnation.self(),
+        services.member(),
+        cluster,
+        extensions,
+        apis,
+        kafka.settings(),
+        membership.clusterAddress(cluster),
+        http,
+        jmx,
+        stack,
+        unregistered,
+        incarnation.disksFailed());
   }
 
-  private BalanceContext balance(Services services, ReplicaUsageApi usage) {
-    return new BalanceContext(
-        identity,
-        services.metadata(),
-        usage,
-        () -> services.member().status().thenApply(status -> status.membership().voters()),
-        new BalanceObserver(),
-        new AtomicReference<>(BalanceMetrics.NONE),
+  private NodeAccess access(MetadataService metadata) {
+    return NodeAccess.of(
+        config,
+        incarnation.fixedValues(),
+        AuthorizerSettings.create(
+            identity.staticConfig(), config.listeners(), incarnation.plugins(), clock),
+        incarnation.clusterIdentity().secret(),
+        metadata,
         clock);
   }
 
-  private void startBalancers(ActorSystem<Void> system, Services services, BalanceContext balance) {
-    Duration interval = config.cluster().balance().interval();
-    balance.startBalancer(system, interval);
-    if (incarnation.directories().paths().size() > 1) {
-      new DirectoryBalancer(balance, services.replicas(), services.directories())
-          .start(system, interval);
-    }
+  private @Nullable RequestAuthenticator users(NodeAccess access) {
+    return SaslSettings.ofHttp(
+        config,
+        !access.guard().authorizer().equals(Authorizer.NONE),
+        access.credentials(),
+        incarnation.plugins());
   }
 
-  private void serve(ActorSystem<Void> system, Services services, KafkaServer server) {
+  private List<Feature.Service> create(
+      List<Feature> features,
+      ActorSystem<Void> system,
+      Services services,
+      NodeAccess access,
+      Policies policies) {
+    NodeServices node =
+        new NodeServices(
+            identity,
+            config.akka(),
+            system,
+            services.member(),
+            services.replicas(),
+            services.directories(),
+            services.lookup(),
+            services.groups(),
+            services.peers(),
+            policies,
+            access.guard().authorizer(),
+            services.reporter(),
+            clock);
+    List<Feature.Service> created = new ArrayList<>();
+    for (Feature feature : features) {
+      created.add(stack.add(feature.getClass().getSimpleName(), feature.create(node)));
+    }
+    return List.copyOf(created);
+  }
+
+  /** Subscribes the components that react to metadata, including those of a controlled shutdown. */
+  private void followMetadata(ClusterSystem cluster, Services services, KafkaServer server) {
+    MetadataService metadata = services.metadata();
+    OtherNodes others = new OtherNodes(nodeId, metadata);
+    ShutdownIsrCheck isrCheck = new ShutdownIsrCheck(nodeId, metadata);
+    PeerCrashDetector crashes =
+        stack.add("the crash detector", membership.crashDetector(cluster, services, others));
+    stack.push(
+        "the cluster membership",
+        reason -> {
+          cluster.stopReplacing();
+          if (reason == Reason.REQUESTED) {
+            new ControlledShutdown(nodeId, services, cluster, others, isrCheck).leave();
+          }
+        });
+    metadata.subscribe(
+        new KnownNodesUpdater(
+            nodeId,
+            incarnation.clusterIdentity().founder(),
+            incarnation.clusterIdentity().copyOf(),
+            incarnation.data().metadata(),
+            threads.io()));
+    metadata.subscribe(crashes);
+    metadata.subscribe(others);
+    metadata.subscribe(isrCheck);
+    metadata.subscribe(services.replicas());
+    metadata.subscribe(dynamicSettings(services.replicas(), services.replication(), server));
+  }
+
+  private void serve(
+      ActorSystem<Void> system,
+      Services services,
+      List<Feature.Service> extensions,
+      KafkaServer server) {
     LogRecovery.run(services.replicas(), incarnation.data(), incarnation.starting());
     threads.onLogsRecovered();
     services.producerIds().exclude(services.replicas().unallocatedProducerIds());
     // Coordinators must not append until the clean shutdown marker has been removed.
     spawn(system, services.groups().behavior(), "groups");
     spawn(system, services.transactions().coordinator().behavior(), "transactions");
-    spawn(system, services.shareState().coordinator().behavior(), "share-state");
+    extensions.forEach(Feature.Service::onLogsRecovered);
     services.registration().unfence();
     services.producerIds().prefetch();
     server.start();
@@ -369,6 +320,7 @@ final class NodeStarter {
             identity,
             services.metadata(),
             services.member()::status,
+            services.member().events(),
             services.replicas(),
             services.directories(),
             server,
@@ -380,16 +332,11 @@ final class NodeStarter {
 
   private HttpNode httpNode(
       Services services,
-      JobApi jobs,
-      SqlRelayApi sqlRelay,
-      BalanceOperations balance,
-      QueueReader queues,
       NodeAccess access,
       @Nullable RequestAuthenticator users,
       List<ApiHandler> apis,
       BrokerMetrics metrics) {
     KafkaServer server = metrics.sources().server();
-    Authorizer authorizer = access.guard().authorizer();
     return new HttpNode(
         incarnation.clusterIdentity().clusterId().toString(),
         identity,
@@ -397,7 +344,7 @@ final class NodeStarter {
         services.metadata(),
         services.replicas(),
         apis,
-        authorizer,
+        access.guard().authorizer(),
         new HttpQuotas(access.guard().quotas(), clock, server::countThrottle),
         users,
         SaslSettings.isAuthenticationRequired(config),
@@ -406,19 +353,13 @@ final class NodeStarter {
           LocalReplicas.Progress progress = services.replicas().openingProgress();
           return new HttpNode.Readiness(ready.get(), progress.opened(), progress.all());
         },
-        server::metrics,
         metrics,
         services.clientMetrics(),
         () -> LoadInfo.of(services.metadata().image(), incarnation.clusterLoad().bySet()),
         () -> services.member().leaderStatus().thenApply(leader -> leader.status()),
         services.schemas()::store,
         services.reporter(),
-        queues,
         services.nodes(),
-        jobs,
-        sqlRelay,
-        services.replicas().scrubber()::status,
-        balance,
         clock);
   }
 

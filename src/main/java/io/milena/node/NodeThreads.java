@@ -2,8 +2,11 @@ package io.milena.node;
 
 import io.milena.common.CarrierThread;
 import io.milena.common.ElasticExecutor;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -60,17 +63,21 @@ record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService 
     openers.resize(threads);
   }
 
-  /** Shuts the pools down after their queued tasks. Does not block. */
-  void shutdown() {
-    io.shutdown();
-    flushers.shutdown();
-    openers.shutdown();
-  }
-
-  /** Shuts the pools down and interrupts running tasks. Does not block. */
-  void shutdownNow() {
-    io.shutdownNow();
-    flushers.shutdownNow();
-    openers.shutdownNow();
+  /**
+   * Shuts the pools down after their queued tasks. After a failed startup, it interrupts the tasks
+   * instead, and waits for them, because the recovery of logs may still be writing files.
+   */
+  void stop(ShutdownStack.Reason reason) throws InterruptedException, TimeoutException {
+    List<ExecutorService> pools = List.of(io, flushers, openers);
+    if (reason != ShutdownStack.Reason.FAILED_STARTUP) {
+      pools.forEach(ExecutorService::shutdown);
+      return;
+    }
+    pools.forEach(ExecutorService::shutdownNow);
+    for (ExecutorService pool : pools) {
+      if (!pool.awaitTermination(ShutdownStack.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+        throw new TimeoutException();
+      }
+    }
   }
 }

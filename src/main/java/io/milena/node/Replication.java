@@ -14,7 +14,6 @@ import io.milena.replication.transport.ReplicaFetchSettings;
 import io.milena.replication.transport.ReplicationThrottle;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -26,34 +25,26 @@ final class Replication {
   private final MetadataService metadata;
   private final ReplicaDirectory replicas;
   private final ReplicaFetchSettings settings;
-  private final IntConsumer onPeerActivity;
   private final Clock clock;
   private final ReplicationThrottle throttle;
   private final ReplicaFetchServer leading;
   private final AtomicReference<@Nullable FollowerLinks> following = new AtomicReference<>();
 
-  /**
-   * @param onPeerActivity called with the node ID whenever a message from another node arrives
-   */
   Replication(
       int nodeId,
       Uuid clusterId,
       MetadataService metadata,
       ReplicaDirectory replicas,
       ReplicaFetchSettings settings,
-      IntConsumer onPeerActivity,
       Clock clock) {
     this.nodeId = nodeId;
     this.clusterId = clusterId;
     this.metadata = metadata;
     this.replicas = replicas;
     this.settings = settings;
-    this.onPeerActivity = onPeerActivity;
     this.clock = clock;
     this.throttle = new ReplicationThrottle(nodeId);
-    this.leading =
-        new ReplicaFetchServer(
-            nodeId, clusterId, metadata, replicas, throttle, onPeerActivity, clock);
+    this.leading = new ReplicaFetchServer(nodeId, clusterId, metadata, replicas, throttle, clock);
   }
 
   static ReplicaFetchSettings settings(NodeConfig config) {
@@ -99,7 +90,6 @@ final class Replication {
             server.loops(),
             settings,
             throttle,
-            onPeerActivity,
             clock);
     following.set(links);
     metadata.subscribe(throttle);

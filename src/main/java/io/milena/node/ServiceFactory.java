@@ -6,23 +6,20 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.Props;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.NodeIdentity;
-import io.milena.broker.coordinator.actor.Coordinator;
 import io.milena.broker.group.actor.GroupCoordinator;
-import io.milena.broker.group.share.ReleaseLocks;
-import io.milena.broker.group.share.StateTask;
 import io.milena.broker.monitor.report.NodeReporter;
 import io.milena.broker.peer.PeerCalls;
 import io.milena.broker.records.FetchSessions;
+import io.milena.broker.scrub.LogSummariesApi;
 import io.milena.broker.scrub.ReplicaBatchesApi;
 import io.milena.broker.telemetry.ClientMetrics;
 import io.milena.broker.transaction.actor.ProducerIds;
-import io.milena.cluster.ClusterMetadata;
 import io.milena.cluster.MetadataMember;
 import io.milena.common.Clock;
 import io.milena.metadata.actor.MetadataQuorumSettings;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.group.GroupConfigCache;
-import io.milena.metadata.membership.PeerActivityTracker;
+import io.milena.metadata.membership.MembershipEvents;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.disks.NodeLogDirectories;
 import io.milena.node.joining.Registration;
@@ -34,15 +31,14 @@ import io.milena.node.settings.component.ScrubbingSettings;
 import io.milena.node.settings.component.TransactionSettings;
 import io.milena.replication.actor.IsrProposalContext;
 import io.milena.replication.actor.LocalReplicas;
+import io.milena.replication.actor.ReplicaThreads;
+import io.milena.replication.actor.election.ElectionContext;
 import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.schema.store.SchemaRegistry;
-import io.milena.share.api.ExpiredMembers;
-import io.milena.share.group.LeaderOffsets;
-import io.milena.share.group.StateTaskRunner;
-import io.milena.share.state.ShareStateKind;
-import io.milena.share.state.api.ShareStateClient;
 import java.security.SecureRandom;
 import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates the {@link Services} of a node: its member of the metadata quorum, its replicas and its
@@ -50,14 +46,17 @@ import java.time.Duration;
  */
 final class ServiceFactory {
 
+  private static final Logger LOG = LoggerFactory.getLogger(ServiceFactory.class);
+
+  private final ShutdownStack stack;
   private final Incarnation incarnation;
   private final NodeConfig config;
   private final NodeIdentity identity;
   private final int nodeId;
   private final Clock clock;
-  private final PeerActivityTracker peerActivity = new PeerActivityTracker();
 
-  ServiceFactory(Incarnation incarnation) {
+  ServiceFactory(Incarnation incarnation, ShutdownStack stack) {
+    this.stack = stack;
     this.incarnation = incarnation;
     this.config = incarnation.config();
     this.identity = incarnation.identity();
@@ -68,7 +67,6 @@ final class ServiceFactory {
   Services create(ActorSystem<Void> system) {
     MetadataMember member = metadata(system);
     MetadataService metadata = member.service();
-    ClusterMetadata.get(system).provide(metadata);
     Registration registration =
         new Registration(
             member,
@@ -88,11 +86,6 @@ final class ServiceFactory {
         new LeaderLookup(
             nodeId, metadata, replicas, () -> member.isDisconnectedFor(isolationTimeout));
     PeerCalls peers = new PeerCalls(metadata, nodes);
-    ShareStateClient shareState =
-        new ShareStateClient(nodeId, shareStateCoordinator(replicas, metadata), metadata, peers);
-    StateTaskRunner shareTasks =
-        new StateTaskRunner(shareState, new LeaderOffsets(nodeId, metadata, lookup, peers), clock);
-    ExpiredMembers expiredMembers = new ExpiredMembers(nodeId, metadata, peers);
     GroupCoordinator groups =
         new GroupCoordinator(
             nodeId,
@@ -100,11 +93,7 @@ final class ServiceFactory {
             new GroupConfigCache(metadata::image, identity.staticConfig()),
             replicas,
             metadata,
-            clock,
-            task ->
-                task instanceof ReleaseLocks expiry
-                    ? expiredMembers.announce(expiry)
-                    : shareTasks.run((StateTask) task));
+            clock);
     Transactions transactions =
         Transactions.of(
             nodeId,
@@ -126,8 +115,7 @@ final class ServiceFactory {
         groups,
         producerIds,
         transactions,
-        shareState,
-        expiredMembers,
+        peers,
         new SchemaRegistry(nodeId, metadata, replicas, nodes, clock),
         new FetchSessions(
             config.kafkaInt(
@@ -143,9 +131,10 @@ final class ServiceFactory {
     MetadataQuorumSettings settings =
         MetadataSettings.of(
             config,
-            incarnation.clusterIdentity(),
+            incarnation.nodeId(),
+            incarnation.metadataStorage(),
             identity.staticConfig(),
-            peerActivity,
+            new MembershipEvents(),
             incarnation.clusterLoad()::bySet);
     return MetadataMember.start(
         system, settings, incarnation.clusterIdentity().known(), settings.submitTimeout());
@@ -166,9 +155,11 @@ final class ServiceFactory {
             NodeSettings.cleaner(incarnation.fixedValues()),
             NodeSettings.rates(incarnation.fixedValues()).moving(),
             clock,
-            incarnation.threads().openers(),
-            incarnation.threads().io(),
-            incarnation.threads().flushers());
+            ReplicaThreads.of(
+                incarnation.threads().openers(),
+                incarnation.threads().io(),
+                incarnation.threads().flushers(),
+                clock));
     replicas.start(
         new LocalReplicas.Spawner() {
           @Override
@@ -180,7 +171,19 @@ final class ServiceFactory {
         new ScrubContext(
             ScrubbingSettings.of(config),
             incarnation.data().scrubCursor(),
-            ReplicaBatchesApi.client(nodes, metadata::image)));
+            ReplicaBatchesApi.client(nodes, metadata::image)),
+        new ElectionContext(
+            LogSummariesApi.client(nodes, metadata::image),
+            ReplicaSettings.absentReplicaWait(config)));
+    stack.push(
+        "the replicas",
+        reason -> {
+          if (reason == ShutdownStack.Reason.FAILED_STARTUP) {
+            replicas.abandon();
+          } else {
+            replicas.close((closed, total) -> LOG.debug("Closed {} of {} logs", closed, total));
+          }
+        });
     return replicas;
   }
 
@@ -192,17 +195,8 @@ final class ServiceFactory {
             metadata,
             replicas,
             Replication.settings(config),
-            peerActivity::recordActivity,
             clock);
     replication.limit(NodeSettings.rates(incarnation.fixedValues()));
     return replication;
-  }
-
-  private Coordinator shareStateCoordinator(LocalReplicas replicas, MetadataService metadata) {
-    ShareStateKind kind =
-        new ShareStateKind(
-            ShareStateKind.settingsOf(name -> identity.config(metadata.image(), name)),
-            metadata::image);
-    return new Coordinator(nodeId, kind, replicas, metadata, clock);
   }
 }

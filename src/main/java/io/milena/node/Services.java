@@ -3,6 +3,7 @@ package io.milena.node;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.monitor.report.NodeReporter;
+import io.milena.broker.peer.PeerCalls;
 import io.milena.broker.records.FetchSessions;
 import io.milena.broker.telemetry.ClientMetrics;
 import io.milena.broker.transaction.actor.ProducerIds;
@@ -13,13 +14,12 @@ import io.milena.node.disks.NodeLogDirectories;
 import io.milena.node.joining.Registration;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.schema.store.SchemaRegistry;
-import io.milena.share.api.ExpiredMembers;
-import io.milena.share.state.api.ShareStateClient;
 
 /**
  * The services behind a node's listeners, which have been created but not started.
  *
- * @param nodes the client for inter-node requests
+ * @param peers sends requests to other nodes without blocking
+ * @param nodes the blocking client for inter-node requests
  */
 record Services(
     MetadataMember member,
@@ -31,8 +31,7 @@ record Services(
     GroupCoordinator groups,
     ProducerIds producerIds,
     Transactions transactions,
-    ShareStateClient shareState,
-    ExpiredMembers expiredMembers,
+    PeerCalls peers,
     SchemaRegistry schemas,
     FetchSessions fetchSessions,
     ClientMetrics clientMetrics,

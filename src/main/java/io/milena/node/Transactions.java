@@ -37,14 +37,12 @@ import java.util.List;
  * @param gate verifies transactional writes to the partitions that this node leads
  * @param handlers the handlers of the transaction APIs
  * @param report the API that reports on producers to other nodes and to tools
- * @param peers sends requests to other nodes; must be closed
  */
 record Transactions(
     TransactionCoordinator coordinator,
     TransactionGate gate,
     List<ApiHandler> handlers,
-    PrivateApi report,
-    PeerCalls peers) {
+    PrivateApi report) {
 
   private static FsyncTopics fsyncTopics(MetadataService metadata) {
     return new FsyncTopics() {
@@ -95,7 +93,6 @@ record Transactions(
             new WriteTxnMarkersHandler(markers),
             new DescribeTransactionsHandler(coordinator),
             new ListTransactionsHandler(coordinator, clock)),
-        new ProducerReportApi(coordinator::list, clients, replicas, clock),
-        peers);
+        new ProducerReportApi(coordinator::list, clients, replicas, clock));
   }
 }

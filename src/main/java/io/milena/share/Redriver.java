@@ -16,6 +16,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
@@ -45,11 +46,8 @@ public final class Redriver {
    */
   public interface Partitions {
 
-    /** Checks that a partition exists, and returns the ID of its topic. */
-    Uuid topicId(TopicPartition partition);
-
-    /** Returns whether the {@code cleanup.policy} of an existing topic includes compaction. */
-    boolean isCompacted(String topic);
+    /** Returns a topic to which jobs are to be resent, or null if it does not exist. */
+    @Nullable SourceTopic topic(String name);
 
     /** Returns the partitions for which a share group has state. */
     Set<TopicPartition> consumedBy(String group);
@@ -71,6 +69,9 @@ public final class Redriver {
    * @param error why the job was not resent, or null if it was or would be
    */
   public record Outcome(long offset, @Nullable String error) {}
+
+  /** A topic in which jobs have failed, with its effective {@code cleanup.policy}. */
+  public record SourceTopic(Uuid id, int partitionCount, String cleanupPolicy) {}
 
   private final Partitions partitions;
   private final TopicPartition source;
@@ -133,8 +134,8 @@ public final class Redriver {
       return;
     }
     try {
-      boolean isSameTopic = partitions.topicId(source).toString().equals(origin.topicId());
-      checkTarget(origin.group(), consumedByGroup);
+      boolean isSameTopic =
+          checkedTopic(origin.group(), consumedByGroup).id().toString().equals(origin.topicId());
       String reason =
           isSameTopic
               ? readOriginals()
@@ -146,18 +147,25 @@ public final class Redriver {
     }
   }
 
-  /** Throws an {@link ApiException} if the group's jobs must not be sent to the partition. */
-  private void checkTarget(String group, Map<String, Set<TopicPartition>> consumedByGroup) {
+  /**
+   * Returns the source topic, or throws an {@link ApiException} if the jobs must not be sent to it.
+   */
+  private SourceTopic checkedTopic(String group, Map<String, Set<TopicPartition>> consumedByGroup) {
+    SourceTopic topic = partitions.topic(source.topic());
+    if (topic == null || source.partition() < 0 || source.partition() >= topic.partitionCount()) {
+      throw new ApiException("its source partition " + source + " does not exist");
+    }
     if (!consumedByGroup.computeIfAbsent(group, partitions::consumedBy).contains(source)) {
       throw new ApiException(
           "share group %s does not consume %s: the letter is forged, or the group's offsets or the topic were deleted"
               .formatted(group, source));
     }
-    if (partitions.isCompacted(source.topic())) {
+    if (topic.cleanupPolicy().contains(TopicConfig.CLEANUP_POLICY_COMPACT)) {
       throw new ApiException(
           "topic %s is compacted, so the copy would replace the latest job of its key, which other groups would then lose: produce a new job instead"
               .formatted(source.topic()));
     }
+    return topic;
   }
 
   /** Copies the jobs whose letters have no payload, and returns why any others are missing. */
@@ -233,8 +241,8 @@ public final class Redriver {
     }
   }
 
-  private void failAll(Map<Long, ?> jobs, String error) {
-    jobs.keySet().forEach(offset -> outcomes.put(offset, new Outcome(-1, error)));
-    jobs.clear();
+  private void failAll(Map<Long, ?> records, String error) {
+    records.keySet().forEach(offset -> outcomes.put(offset, new Outcome(-1, error)));
+    records.clear();
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.share;
 
 import java.nio.ByteBuffer;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,4 +20,9 @@ public record Unblock(@Nullable ByteBuffer key, long offset, boolean retries) {
 
   /** The result if the failed record cannot be retried because it has expired. Nothing changes. */
   public static final long EXPIRED = -2;
+
+  /** Returns a request for a key that is text or, if that is null, for an offset. */
+  public static Unblock of(@Nullable String key, long offset, boolean retries) {
+    return new Unblock(key == null ? null : ByteBuffer.wrap(Utils.utf8(key)), offset, retries);
+  }
 }

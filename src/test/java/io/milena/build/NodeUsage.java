@@ -22,7 +22,8 @@ import java.util.Set;
 final class NodeUsage {
 
   /** The classes that run a node in this JVM and in a child process. */
-  private static final Set<String> NODES = Set.of("io/milena/node/Node", "io/milena/NodeProcess");
+  private static final Set<String> NODES =
+      Set.of("io/milena/node/Node", "io/milena/testing/process/NodeProcess");
 
   private final Path testClasses = locateTestClasses();
   private final Map<String, List<String>> references = new HashMap<>();

@@ -54,7 +54,7 @@ final class MetricsPage {
       returns the last known values. If a partition's leader does not respond, its lag keeps the previous value for one minute and is then
       omitted. The metrics of a group come from its coordinator, which reports up to 1,000 groups and 10,000 partitions of share groups.
       """;
-  private static final Path SOURCES = Path.of("src/main/java/io/milena/http/metrics");
+  private static final Path SOURCES = Path.of("src/main/java/io/milena");
   private static final Pattern DECLARED_NAME = Pattern.compile("\"(milena[._][a-z._]+)\"");
   private static final Pattern FAMILY =
       Pattern.compile("(?m)^# HELP (milena_\\w+) (.*)\n# TYPE \\w+ (\\w+)\n(.*)");
@@ -147,8 +147,8 @@ final class MetricsPage {
 
   private static Set<String> declaredNames() throws IOException {
     Set<String> names = new TreeSet<>();
-    try (Stream<Path> sources = Files.list(SOURCES)) {
-      for (Path source : sources.toList()) {
+    try (Stream<Path> sources = Files.walk(SOURCES)) {
+      for (Path source : sources.filter(MetricsPage::declaresMetrics).toList()) {
         DECLARED_NAME
             .matcher(Files.readString(source))
             .results()
@@ -157,5 +157,10 @@ final class MetricsPage {
     }
     assertThat(names).contains("milena_ready");
     return names;
+  }
+
+  private static boolean declaresMetrics(Path source) {
+    return source.getParent().endsWith("http/metrics")
+        || (source.toString().endsWith("Collector.java") && source.getParent().endsWith("http"));
   }
 }

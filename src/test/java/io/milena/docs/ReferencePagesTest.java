@@ -36,6 +36,11 @@ class ReferencePagesTest {
     check("docs/reference/sql-functions.md", SqlFunctionsPage.generate());
   }
 
+  @Test
+  void theHttpReferenceIsCurrent() throws IOException {
+    check("docs/reference/http.md", HttpPage.generate());
+  }
+
   private static void check(String page, Markdown generated) throws IOException {
     String expected =
         "<!-- Generated from the code. Do not edit; run: " + COMMAND + " -->\n\n" + generated;

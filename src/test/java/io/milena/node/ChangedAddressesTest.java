@@ -3,9 +3,9 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.FreePorts;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.node.settings.StartupException;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,14 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
+import io.milena.broker.monitor.health.ReplicaStallReason;
 import io.milena.broker.nodes.ReplicaStallsApi;
-import io.milena.monitor.health.ReplicaStallReason;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Empty;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -142,13 +141,13 @@ class DiskFullTest {
       assertThat(sent.getLast().isDone()).isFalse();
       String[] address = node.bootstrap().split(":", 2);
       assertThat(
-              ReplicaStallReason.decode(
-                  PrivateClient.ANONYMOUS.call(
+              ReplicaStallsApi.RPC
+                  .call(
+                      PrivateClient.ANONYMOUS,
                       new InetSocketAddress(address[0], Integer.parseInt(address[1])),
-                      PrivateApiKeys.REPLICA_STALLS,
-                      ReplicaStallsApi.VERSION,
-                      ByteBuffer.allocate(0),
-                      10_000)))
+                      Empty.BODY,
+                      10_000)
+                  .stalls())
           .contains(new ReplicaStallReason(1, PARTITION.topic(), 0, true, List.of()));
       try (InputStream cluster = URI.create(node.http() + "/cluster").toURL().openStream()) {
         assertThat(new String(cluster.readAllBytes(), StandardCharsets.UTF_8))

@@ -3,8 +3,8 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.cli.ImplicitClientSettings;
 import io.milena.network.transport.TlsContext;
-import io.milena.node.certificates.ClientProperties;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -115,7 +115,8 @@ class JmxTest {
                 "milena.jmx.port",
                 "0"))) {
       int port = node.node().jmxPort().orElseThrow();
-      Properties client = Utils.loadProps(data.resolve(ClientProperties.NAME).toString());
+      Properties client =
+          Utils.loadProps(data.resolve(ImplicitClientSettings.FILE_NAME).toString());
       SSLContext tls = TlsContext.ofClient(Utils.propsToStringMap(client)).sslContext();
 
       assertThat(
@@ -228,7 +229,7 @@ class JmxTest {
                       .queryNames(
                           new ObjectName("kafka.*:topic=orders,name=*,type=*,partition=*"), null)
                       .size()
-                  == 8,
+                  == 10,
           "the partitions' beans");
 
       long stored = read(size, "Value");

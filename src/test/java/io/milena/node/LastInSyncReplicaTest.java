@@ -14,13 +14,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -49,18 +47,12 @@ class LastInSyncReplicaTest {
   private static final String TRUNCATED = "truncated";
   private static final String NO_DIRECTORY = "no-directory";
   private static final String NO_FIRST_SEGMENT = "no-first-segment";
-  private static final String REASSIGNED = "reassigned";
+  private static final String PARTIAL_BATCH = "partial-batch";
   private static final String LOST_EVERYWHERE = "lost-everywhere";
   private static final List<String> RECOVERABLE =
-      List.of(NO_ACTIVE_SEGMENT, TRUNCATED, NO_DIRECTORY, NO_FIRST_SEGMENT);
-  private static final List<String> LEADERLESS =
-      Stream.concat(RECOVERABLE.stream(), Stream.of(REASSIGNED, LOST_EVERYWHERE)).toList();
-
-  /** Recovery keeps the end offset of this log, so it is repaired like any other corruption. */
-  private static final String PARTIAL_BATCH = "partial-batch";
-
+      List.of(NO_ACTIVE_SEGMENT, TRUNCATED, NO_DIRECTORY, NO_FIRST_SEGMENT, PARTIAL_BATCH);
   private static final List<String> TOPICS =
-      Stream.concat(LEADERLESS.stream(), Stream.of(PARTIAL_BATCH)).toList();
+      Stream.concat(RECOVERABLE.stream(), Stream.of(LOST_EVERYWHERE)).toList();
 
   /** Each segment holds two of the four records. */
   private static final String VALUE = "v".repeat(400_000);
@@ -74,7 +66,7 @@ class LastInSyncReplicaTest {
   }
 
   @Test
-  void replicaThatHasLostRecordsStaysOfflineUntilTheOperatorChooses() throws Exception {
+  void operatorMustAcceptOnlyALossThatAffectsAllReplicas() throws Exception {
     for (int node = 1; node <= PEER; node++) {
       start(node);
     }
@@ -86,26 +78,14 @@ class LastInSyncReplicaTest {
 
       start(LAST);
       start(PEER);
-      assertNoLeaders();
-      Await.until(() -> isCopied(PARTIAL_BATCH), "the partial batch is repaired");
-      assertThat(offsets(PARTIAL_BATCH)).containsExactly(0L, 1L, 2L, 3L);
-      nodes.remove(LAST).close();
-      start(LAST);
-      assertNoLeaders();
-
       for (String topic : RECOVERABLE) {
-        allowUncleanElection(admin, topic);
         Await.until(() -> isCopied(topic), topic + " is copied");
         assertThat(offsets(topic)).as(topic).containsExactly(0L, 1L, 2L, 3L);
       }
-
-      var alone = Optional.of(new NewPartitionReassignment(List.of(LAST)));
-      admin
-          .alterPartitionReassignments(Map.of(new TopicPartition(REASSIGNED, 0), alone))
-          .all()
-          .get();
-      Await.until(() -> set(REASSIGNED).leader() == LAST, "the incomplete replica leads");
-      assertThat(offsets(REASSIGNED)).containsExactly(2L, 3L);
+      assertLossIsNotAccepted();
+      nodes.remove(LAST).close();
+      start(LAST);
+      assertLossIsNotAccepted();
 
       allowUncleanElection(admin, LOST_EVERYWHERE);
       Await.until(() -> set(LOST_EVERYWHERE).isr().size() == 2, "the loss is accepted");
@@ -144,7 +124,6 @@ class LastInSyncReplicaTest {
     truncate(segment(LAST, PARTIAL_BATCH, 2), batchBytes / 2);
     Utils.delete(log(LAST, NO_DIRECTORY).toFile());
     Files.delete(segment(LAST, NO_FIRST_SEGMENT, 0));
-    Files.delete(segment(LAST, REASSIGNED, 0));
     Files.delete(segment(LAST, LOST_EVERYWHERE, 2));
     Files.delete(segment(PEER, LOST_EVERYWHERE, 2));
   }
@@ -180,12 +159,10 @@ class LastInSyncReplicaTest {
     return set(topic).isr().size() == 2;
   }
 
-  private void assertNoLeaders() {
+  private void assertLossIsNotAccepted() {
     TestNode.awaitSameMetadata(nodes.values());
-    for (String topic : LEADERLESS) {
-      assertThat(set(topic).leader()).as(topic).isEqualTo(ReplicaSetImage.NO_LEADER);
-      assertThat(set(topic).offline()).as(topic).contains(LAST);
-    }
+    assertThat(set(LOST_EVERYWHERE).leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
+    assertThat(set(LOST_EVERYWHERE).offline()).contains(LAST);
   }
 
   private static void allowUncleanElection(Admin admin, String topic) throws Exception {

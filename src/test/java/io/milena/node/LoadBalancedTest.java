@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Empty;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,13 +71,11 @@ class LoadBalancedTest {
 
   private LoadInfo load(int node) throws Exception {
     String[] address = nodes.get(node).bootstrap().split(":", 2);
-    return LoadInfo.decode(
-        PrivateClient.ANONYMOUS.call(
-            new InetSocketAddress(address[0], Integer.parseInt(address[1])),
-            PrivateApiKeys.CLUSTER_LOAD,
-            ClusterLoadApi.VERSION,
-            ByteBuffer.allocate(0),
-            10_000));
+    return ClusterLoadApi.RPC.call(
+        PrivateClient.ANONYMOUS,
+        new InetSocketAddress(address[0], Integer.parseInt(address[1])),
+        Empty.BODY,
+        10_000);
   }
 
   @Test

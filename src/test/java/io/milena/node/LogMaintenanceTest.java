@@ -3,6 +3,7 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.storage.recovery.LogManifest;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -169,6 +170,7 @@ class LogMaintenanceTest {
             file, directory(to).resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
       }
     }
+    Files.delete(directory(to).resolve(LogManifest.NAME)); // It has the topic ID too.
     Files.writeString(
         directory(to).resolve("partition.metadata"),
         "version: 0\ntopic_id: " + Uuid.randomUuid() + "\n");

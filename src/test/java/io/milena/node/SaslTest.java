@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.FreePorts;
 import io.milena.http.HttpClients;
 import io.milena.network.TestCertificates;
 import io.milena.network.handler.PrivateApiKeys;
@@ -13,6 +12,7 @@ import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.SaslConfig;
 import io.milena.security.ServerPlugins;
 import io.milena.security.TokenProvider;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;

@@ -208,7 +208,9 @@ class SecuredNodesTest {
     ClusterSecret guessed = new ClusterSecret("guessed", Uuid.randomUuid());
     for (short api :
         List.of(
-            PrivateApiKeys.CLUSTER_INFO, PrivateApiKeys.EXCHANGE, PrivateApiKeys.NODE_ADDRESS)) {
+            PrivateApiKeys.CLUSTER_INFO,
+            PrivateApiKeys.REPLICA_FETCH,
+            PrivateApiKeys.NODE_ADDRESS)) {
       assertThatThrownBy(() -> ask(PrivateClient.ofNonMember(encrypted, null), api))
           .hasMessageContaining("closed the connection");
       assertThatThrownBy(() -> ask(PrivateClient.ofNode(encrypted, guessed), api))

@@ -2,15 +2,16 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.share.jobs.JobApi;
-import io.milena.api.share.jobs.JobRequest;
-import io.milena.api.share.jobs.QueueId;
 import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.broker.group.share.SkipCounts;
 import io.milena.network.WireClient;
-import io.milena.node.share.TestQueue;
 import io.milena.share.AcquireLimits;
+import io.milena.share.TestShareGroup;
+import io.milena.share.relay.GroupTopic;
+import io.milena.share.relay.RelayRequest;
+import io.milena.share.relay.ShareRelayApi;
 import io.milena.share.relay.TakeResult;
+import io.milena.share.service.ShareService;
 import io.milena.share.state.ShareStateWriter;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -170,7 +171,7 @@ class ShareFetchTest {
         admin.createTopics(List.of(new NewTopic(name, 1, (short) 1))).topicId(name).get();
     produceBatch(name);
     SharePartitionKey key = new SharePartitionKey(name, topicId, 0);
-    node.node().shareState().initialize(key, 1, 0).get();
+    node.node().service(ShareService.class).state().initialize(key, 1, 0).get();
     return key;
   }
 
@@ -232,7 +233,8 @@ class ShareFetchTest {
       clean.epoch = -1;
       assertThat(clean.fetch(10, acknowledge(0, 3, ACCEPT)).acknowledgeErrorCode()).isZero();
       assertThat(acquired(last.fetch(10))).containsExactly("4-9 x2");
-      assertThat(node.node().shareState().summary(key).get().startOffset()).isEqualTo(4);
+      assertThat(node.node().service(ShareService.class).state().summary(key).get().startOffset())
+          .isEqualTo(4);
     }
   }
 
@@ -298,7 +300,7 @@ class ShareFetchTest {
         Member after = new Member(key)) {
       before.fetch(5);
       before.fetch(0, acknowledge(0, 4, ACCEPT));
-      node.node().shareState().reset(key, 2, 0).get();
+      node.node().service(ShareService.class).state().reset(key, 2, 0).get();
       admin
           .deleteRecords(Map.of(new TopicPartition("reset", 0), RecordsToDelete.beforeOffset(2)))
           .all()
@@ -312,7 +314,7 @@ class ShareFetchTest {
   void compactedRecordsAreNotAcquired() throws Exception {
     SharePartitionKey key = queue("compacted");
     SharePartitionKey later = new SharePartitionKey("later", key.topicId(), 0);
-    node.node().shareState().initialize(later, 1, 0).get();
+    node.node().service(ShareService.class).state().initialize(later, 1, 0).get();
     try (Member early = new Member(key);
         Member late = new Member(later);
         var consumer = node.consumer(Map.of("fetch.max.wait.ms", "100"))) {
@@ -354,7 +356,7 @@ class ShareFetchTest {
     SharePartitionKey key = queue("refiltered");
     try (Member member = new Member(key)) {
       member.fetch(1); // The cursor passes the whole batch.
-      TestQueue.configure(
+      TestShareGroup.configure(
           admin, ConfigResource.Type.GROUP, key.groupId(), Map.of("share.filter", "key = k2"));
       var group = new ConfigResource(ConfigResource.Type.GROUP, key.groupId());
       Await.until(() -> !node.image().overrides(group).isEmpty(), "the filter");
@@ -369,7 +371,8 @@ class ShareFetchTest {
   private static void awaitSkipped(SharePartitionKey key, SkipCounts expected) {
     Await.await("the stored counts")
         .untilAsserted(() ->
-            assertThat(node.node().shareState().summary(key).get().skipped()).isEqualTo(expected));
+            assertThat(node.node().service(ShareService.class).state().summary(key).get().skipped())
+                .isEqualTo(expected));
   }
 
   @Test
@@ -387,7 +390,7 @@ class ShareFetchTest {
       producer.send(new ProducerRecord<>("idle", "job")).get();
       Uuid topicId = strict.node().metadata().service().image().topic("idle").id();
       SharePartitionKey key = new SharePartitionKey("idle", topicId, 0);
-      strict.node().shareState().initialize(key, 1, 0).get();
+      strict.node().service(ShareService.class).state().initialize(key, 1, 0).get();
       try (Member busy = new Member(strict, key)) {
         busy.fetch(1);
         try (Member idle = new Member(strict, key)) {
@@ -421,13 +424,13 @@ class ShareFetchTest {
   void leaderCallsBackWhenAJobArrivesAfterAnEmptyTake() throws Exception {
     Uuid topicId =
         admin.createTopics(List.of(new NewTopic("woken", 1, (short) 1))).topicId("woken").get();
-    QueueId queue = new QueueId("woken", topicId);
-    JobApi jobs = node.node().jobs();
+    GroupTopic queue = new GroupTopic("woken", topicId);
+    ShareRelayApi jobs = node.node().service(ShareService.class).relay();
     int nodeId = node.node().nodeId();
     BlockingQueue<SharePartitionKey> wakes = new LinkedBlockingQueue<>();
     jobs.onWake(wakes::add);
-    JobRequest.Take take =
-        new JobRequest.Take(
+    RelayRequest.Take take =
+        new RelayRequest.Take(
             queue,
             List.of(0),
             "holder",
@@ -448,7 +451,7 @@ class ShareFetchTest {
             producer.send(new ProducerRecord<>("woken", "job")).get();
             return queue
                 .partition(0)
-                .equals(wakes.poll(JobApi.WATCH.toMillis(), TimeUnit.MILLISECONDS));
+                .equals(wakes.poll(ShareRelayApi.WATCH.toMillis(), TimeUnit.MILLISECONDS));
           },
           "the leader's callback");
     }
@@ -459,8 +462,12 @@ class ShareFetchTest {
     Uuid topicId =
         admin.createTopics(List.of(new NewTopic("slow", 2, (short) 1))).topicId("slow").get();
     SharePartitionKey busy = new SharePartitionKey("slow", topicId, 0);
-    node.node().shareState().initialize(busy, 1, 0).get();
-    node.node().shareState().initialize(new SharePartitionKey("slow", topicId, 1), 1, 0).get();
+    node.node().service(ShareService.class).state().initialize(busy, 1, 0).get();
+    node.node()
+        .service(ShareService.class)
+        .state()
+        .initialize(new SharePartitionKey("slow", topicId, 1), 1, 0)
+        .get();
     try (Member slow = new Member(busy);
         Member other = new Member(busy);
         var producer = node.producer(Map.of())) {
@@ -489,7 +496,8 @@ class ShareFetchTest {
         admin.createTopics(List.of(new NewTopic("quiet", 3, (short) 1))).topicId("quiet").get();
     for (int partition = 0; partition < 3; partition++) {
       node.node()
-          .shareState()
+          .service(ShareService.class)
+          .state()
           .initialize(new SharePartitionKey("quiet", topicId, partition), 1, 0)
           .get();
     }
@@ -604,7 +612,7 @@ class ShareFetchTest {
       producer.send(new ProducerRecord<>("owned", "job")).get();
       Uuid topicId = secured.node().metadata().service().image().topic("owned").id();
       SharePartitionKey key = new SharePartitionKey("owned", topicId, 0);
-      secured.node().shareState().initialize(key, 1, 0).get();
+      secured.node().service(ShareService.class).state().initialize(key, 1, 0).get();
       try (Member ann = new Member(secured, key);
           Member bob = new Member(secured, key)) {
         ann.authenticate("ann");

@@ -8,6 +8,7 @@ import io.milena.broker.group.share.SkipCounts;
 import io.milena.cli.Commands;
 import io.milena.cli.ExitCode;
 import io.milena.network.WireClient;
+import io.milena.share.service.ShareService;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.LogHistory;
 import io.milena.share.state.ShareState;
@@ -212,7 +213,7 @@ class ShareGroupMembershipTest {
   void lagExcludesCompletedRecords() throws Exception {
     join("a", 2);
     produce(0, 10, Duration.ZERO);
-    ShareStateWriter writer = node.node().shareState().writer(key(0), 0);
+    ShareStateWriter writer = node.node().service(ShareService.class).state().writer(key(0), 0);
     writer.open(LogHistory.UNKNOWN).get();
     writer
         .write(2, List.of(new StateRange(4, 6, DeliveryState.ACKNOWLEDGED, 1, 0)), SkipCounts.NONE)
@@ -274,7 +275,7 @@ class ShareGroupMembershipTest {
     join("a", 2);
     leave("a");
     admin.deleteShareGroups(List.of(name)).all().get();
-    assertThat(node.node().shareState().summary(key(0)).get().startOffset())
+    assertThat(node.node().service(ShareService.class).state().summary(key(0)).get().startOffset())
         .isEqualTo(ShareState.NO_OFFSET);
     assertThatThrownBy(() -> admin.describeShareGroups(List.of(name)).all().get())
         .hasCauseInstanceOf(GroupIdNotFoundException.class);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.broker.group.share.SkipCounts;
+import io.milena.share.service.ShareService;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.LogHistory;
 import io.milena.share.state.ShareState;
@@ -49,8 +50,8 @@ class ShareStateTest {
       NewTopic topic = new NewTopic("jobs", 2, (short) 1).configs(Map.of("durability", "fsync"));
       Uuid topicId = admin.createTopics(List.of(topic)).topicId("jobs").get();
       Await.until(() -> first.knows("jobs") && second.knows("jobs"), "the topic");
-      ShareStateStore one = first.node().shareState();
-      ShareStateStore other = second.node().shareState();
+      ShareStateStore one = first.node().service(ShareService.class).state();
+      ShareStateStore other = second.node().service(ShareService.class).state();
       SharePartitionKey key = new SharePartitionKey("g", topicId, 0);
       assertThat(one.summary(key).get().startOffset()).isEqualTo(ShareState.NO_OFFSET);
       assertThat(first.knows(Topic.SHARE_GROUP_STATE_TOPIC_NAME)).isFalse();

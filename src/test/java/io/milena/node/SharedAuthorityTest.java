@@ -4,19 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.ClientAccess;
-import io.milena.FreePorts;
-import io.milena.api.nodes.JoinResponse;
+import io.milena.broker.nodes.JoinApi;
+import io.milena.broker.nodes.JoinResponse;
 import io.milena.cli.Connection;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.transport.TlsContext;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.security.JoinToken;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -81,7 +78,7 @@ class SharedAuthorityTest {
     try (Admin admin = Admin.create(exported.with(Map.of("bootstrap.servers", join)))) {
       Await.until(() -> admin.describeCluster().nodes().get().size() == 2, "one cluster of two");
     }
-    assertThat(joinWithGuessedSecret(exported, addresses.getFirst()).cluster()).isEmpty();
+    assertThat(joinWithGuessedSecret(exported, addresses.getFirst()).cluster()).isNull();
     NodeCertificates certificates = new NodeCertificates(directory.resolve("a"));
     assertThat(certificates.certificates("listener.pem").getFirst().getSubjectAlternativeNames())
         .contains(List.of(2, "balancer.example"), List.of(2, "other.example"));
@@ -101,19 +98,13 @@ class SharedAuthorityTest {
 
   private static JoinResponse joinWithGuessedSecret(ClientAccess access, String address)
       throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    DataOutputStream request = new DataOutputStream(bytes);
-    request.writeUTF(JoinToken.AUTHORITY_ID);
-    request.writeUTF("a guess");
     PrivateClient client =
         PrivateClient.ofNonMember(new PeerSecurity(TlsContext.ofClient(access.settings())), null);
-    return JoinResponse.decode(
-        client.call(
-            Connection.parseAll(address).getFirst(),
-            PrivateApi.JOIN,
-            (short) 0,
-            ByteBuffer.wrap(bytes.toByteArray()),
-            60_000));
+    return JoinApi.RPC.call(
+        client,
+        Connection.parseAll(address).getFirst(),
+        new JoinApi.Request(JoinToken.AUTHORITY_ID, "a guess"),
+        60_000);
   }
 
   @Test

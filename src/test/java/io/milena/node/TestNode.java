@@ -50,6 +50,10 @@ public final class TestNode implements AutoCloseable {
 
   /** Starts a node on a data directory. The settings act like {@code -o} options. */
   public static TestNode start(Path data, Map<String, String> settings) {
+    return new TestNode(Node.start(config(data, settings)));
+  }
+
+  static NodeConfig config(Path data, Map<String, String> settings) {
     Map<String, String> overrides = new HashMap<>();
     overrides.put("group.initial.rebalance.delay.ms", "0");
     overrides.put("offsets.topic.num.partitions", "4");
@@ -61,20 +65,17 @@ public final class TestNode implements AutoCloseable {
     overrides.put("auto.replica.rebalance.enable", "false");
     // A node must not be fenced because the machine is busy. A node that stops is fenced at once.
     overrides.put("milena.cluster.session.timeout", "10s");
+    overrides.put("milena.metadata.voter-timeout", "500ms");
     overrides.putAll(settings);
-    return new TestNode(
-        Node.start(
-            NodeConfig.load(
-                new StartOptions(
-                    data,
-                    overrides.containsKey("listeners")
-                        ? Optional.empty()
-                        : Optional.of("127.0.0.1:0"),
-                    overrides.containsKey("milena.http") ? Optional.empty() : Optional.of("off"),
-                    Optional.empty(),
-                    Optional.empty(),
-                    List.of(),
-                    overrides))));
+    return NodeConfig.load(
+        new StartOptions(
+            data,
+            overrides.containsKey("listeners") ? Optional.empty() : Optional.of("127.0.0.1:0"),
+            overrides.containsKey("milena.http") ? Optional.empty() : Optional.of("off"),
+            Optional.empty(),
+            Optional.empty(),
+            List.of(),
+            overrides));
   }
 
   public static TestNode start(Path data) {

@@ -3,14 +3,20 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import akka.cluster.Member;
+import akka.cluster.MemberStatus;
+import akka.cluster.typed.Cluster;
+import akka.cluster.typed.Down;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.milena.FreePorts;
 import io.milena.LogCapture;
 import io.milena.cluster.MetadataMember;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.NodeImage;
 import io.milena.node.joining.Registration;
 import io.milena.node.settings.StartupException;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -28,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -414,28 +421,68 @@ class ThreeNodesTest {
   }
 
   @Test
-  void fencedNodeRestartsAutomatically() throws Exception {
+  void nodeRejoinsInTheSameIncarnationAfterItIsFencedOrRemovedFromTheAkkaCluster()
+      throws Exception {
     TestNode first = start(1);
     TestNode second = start(2, first.bootstrap());
-    Uuid incarnation = second.node().incarnation();
+    NodeImage registered = first.node().metadata().service().image().nodes().get(2);
+    Cluster cluster = Cluster.get(first.node().clusterSystem());
+    Member member = awaitMember(first, second);
+
     reportGone(first, 2);
-    Await.until(
-        () -> !second.node().incarnation().equals(incarnation), "a new incarnation of node 2");
+    Await.until(() -> second.node().metadata().events().fencings() == 1, "node 2 is fenced");
     Await.until(() -> live(first).equals(Set.of(1, 2)), "both live");
+    assertThat(awaitMember(first, second)).isEqualTo(member);
+
+    cluster.manager().tell(new Down(member.address()));
+    Await.until(
+        () -> !Cluster.get(second.node().clusterSystem()).selfMember().equals(member),
+        "node 2 has a new member");
+    awaitMember(first, second);
     createTopic(second, "after");
     Await.until(() -> topics(first).contains("after"), "the topic at node 1");
+    assertThat(first.node().metadata().service().image().nodes().get(2)).isEqualTo(registered);
+  }
+
+  /** Waits until one node sees the current actor system of another as a member that is up. */
+  private static Member awaitMember(TestNode observer, TestNode node) throws Exception {
+    Member self = Cluster.get(node.node().clusterSystem()).selfMember();
+    Await.until(
+        () ->
+            StreamSupport.stream(
+                    Cluster.get(observer.node().clusterSystem()).state().getMembers().spliterator(),
+                    false)
+                .anyMatch(member -> member.equals(self) && member.status() == MemberStatus.up()),
+        "the member is up");
+    return self;
   }
 
   @Test
-  void fencedNodeWithCorruptJournalFailsWithReason() throws Exception {
+  void nodeWithCorruptJournalRecovers() throws Exception {
     TestNode first = start(1);
-    TestNode second = start(2, first.bootstrap());
+    start(2, first.bootstrap());
     Path journal = directory.resolve("node-2/metadata/events/%020d.journal".formatted(1));
     try (FileChannel file = FileChannel.open(journal, StandardOpenOption.WRITE)) {
       file.write(ByteBuffer.allocate(8), 40);
     }
-    reportGone(first, 2);
+    nodes.removeLast().close();
+    createTopic(start(2), "after");
+    assertThat(directory.resolve("node-2/metadata/corrupt-1/events")).isNotEmptyDirectory();
+  }
+
+  @Test
+  void unregisteredNodeThatCannotRestartFailsWithReason() throws Exception {
+    TestNode first = start(1);
+    TestNode second = start(2, first.bootstrap());
+    Path secret = directory.resolve("node-2/metadata/cluster.secret");
+    Files.writeString(secret, "changed");
+    // Both commands are committed before node 2 can request to be unfenced.
+    MetadataService metadata = first.node().metadata().service();
+    var _ =
+        metadata.submit(
+            new MetadataCommand.FenceNode(2, metadata.image().nodes().get(2).nodeEpoch()));
+    var _ = metadata.submit(new MetadataCommand.UnregisterNode(2, true));
     assertThat(second.node().failed().toCompletableFuture().get(60, TimeUnit.SECONDS))
-        .contains(journal.toString(), "corrupt");
+        .contains(secret.toString(), "corrupt");
   }
 }

@@ -44,13 +44,8 @@ class RedriverTest {
     final Deque<Errors> appendErrors = new ArrayDeque<>();
 
     @Override
-    public Uuid topicId(TopicPartition partition) {
-      return topicId;
-    }
-
-    @Override
-    public boolean isCompacted(String topic) {
-      return isCompacted;
+    public Redriver.SourceTopic topic(String name) {
+      return new Redriver.SourceTopic(topicId, 1, isCompacted ? "compact,delete" : "delete");
     }
 
     @Override

@@ -1,15 +1,14 @@
 package io.milena.share;
 
-import static io.milena.node.share.TestQueue.accept;
-import static io.milena.node.share.TestQueue.process;
-import static io.milena.node.share.TestQueue.take;
+import static io.milena.share.TestShareGroup.accept;
+import static io.milena.share.TestShareGroup.process;
+import static io.milena.share.TestShareGroup.take;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.common.notation.DeadLetter;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
-import io.milena.node.share.TestQueue;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,7 +61,7 @@ class ShareConsumerTest {
 
   @BeforeAll
   static void start() {
-    Map<String, String> settings = new HashMap<>(TestQueue.NODE_SETTINGS);
+    Map<String, String> settings = new HashMap<>(TestShareGroup.NODE_SETTINGS);
     settings.put("auto.create.topics.enable", "false");
     settings.put("errors.deadletterqueue.auto.create.topics.enable", "true");
     settings.put(
@@ -72,13 +71,14 @@ class ShareConsumerTest {
     admin = node.admin();
   }
 
-  private static TestQueue queue(String name, Map<String, String> groupConfig) throws Exception {
-    return TestQueue.create(node, admin, name, groupConfig);
+  private static TestShareGroup queue(String name, Map<String, String> groupConfig)
+      throws Exception {
+    return TestShareGroup.create(node, admin, name, groupConfig);
   }
 
   @Test
   void slowJobDoesNotHoldBackOthers() throws Exception {
-    TestQueue queue =
+    TestShareGroup queue =
         queue(
             "slow",
             Map.of(
@@ -106,7 +106,7 @@ class ShareConsumerTest {
 
   @Test
   void expiredLockIsDeliveredAgain() throws Exception {
-    TestQueue queue = queue("locks", Map.of("share.record.lock.duration.ms", "1000"));
+    TestShareGroup queue = queue("locks", Map.of("share.record.lock.duration.ms", "1000"));
     queue.produce(queue.jobs(1));
     try (var first = queue.consumer(Map.of());
         var second = queue.consumer(Map.of())) {
@@ -123,7 +123,7 @@ class ShareConsumerTest {
 
   @Test
   void renewedRecordCanBeAccepted() throws Exception {
-    TestQueue queue = queue("renew", Map.of());
+    TestShareGroup queue = queue("renew", Map.of());
     queue.produce(queue.jobs(1));
     try (var consumer = queue.consumer(Map.of())) {
       process(consumer, AcknowledgeType.RENEW);
@@ -135,7 +135,7 @@ class ShareConsumerTest {
 
   @Test
   void readCommittedSkipsAbortedRecords() throws Exception {
-    TestQueue queue = queue("committed", Map.of("share.isolation.level", "read_committed"));
+    TestShareGroup queue = queue("committed", Map.of("share.isolation.level", "read_committed"));
     try (var producer = node.producer(Map.of("transactional.id", "committed"));
         var consumer = queue.consumer(Map.of())) {
       producer.initTransactions();
@@ -155,7 +155,7 @@ class ShareConsumerTest {
 
   @Test
   void releasedRecordWaitsForItsBackoff() throws Exception {
-    TestQueue queue = queue("backoff", Map.of("share.retry.backoff.ms", "700"));
+    TestShareGroup queue = queue("backoff", Map.of("share.retry.backoff.ms", "700"));
     queue.produce(queue.jobs(1));
     try (var consumer = queue.consumer(Map.of())) {
       ConsumerRecord<String, String> record = take(consumer).getFirst();
@@ -169,7 +169,7 @@ class ShareConsumerTest {
 
   @Test
   void delayedRecordIsNotDeliveredEarly() throws Exception {
-    TestQueue queue = queue("delay", Map.of("share.delay.enable", "true"));
+    TestShareGroup queue = queue("delay", Map.of("share.delay.enable", "true"));
     queue.produce(
         List.of(queue.job("k", "tomorrow", "deliver-after-ms", "86400000"), queue.job("k", "now")));
     try (var consumer = queue.consumer(Map.of())) {
@@ -184,7 +184,7 @@ class ShareConsumerTest {
 
   @Test
   void oneRecordPerKeyIsInFlight() throws Exception {
-    TestQueue queue = queue("order", Map.of("share.order", "key"));
+    TestShareGroup queue = queue("order", Map.of("share.order", "key"));
     queue.produce(
         List.of(
             queue.job("a", "a1"),
@@ -204,7 +204,7 @@ class ShareConsumerTest {
 
   @Test
   void hotKeyIsReadAgainInOrderAndDoesNotBlockOthers() throws Exception {
-    TestQueue queue = queue("hot", Map.of("share.order", "key"));
+    TestShareGroup queue = queue("hot", Map.of("share.order", "key"));
     var hot = queue.jobs(150);
     queue.produce(hot.subList(0, 100));
     queue.produce(hot.subList(100, 150));
@@ -218,11 +218,11 @@ class ShareConsumerTest {
 
   @Test
   void runningJobsSurviveTheChangeToKeyOrder() throws Exception {
-    TestQueue queue = queue("reorder", Map.of("share.record.lock.duration.ms", "600000"));
+    TestShareGroup queue = queue("reorder", Map.of("share.record.lock.duration.ms", "600000"));
     queue.produce(queue.jobs(2));
     try (var consumer = queue.consumer(Map.of())) {
       List<ConsumerRecord<String, String>> running = take(consumer);
-      TestQueue.configure(
+      TestShareGroup.configure(
           admin, ConfigResource.Type.GROUP, "reorder", Map.of("share.order", "key"));
       queue.produce(List.of(queue.job("k", "2"), queue.job("k", "3")));
       running.forEach(consumer::acknowledge);
@@ -235,7 +235,7 @@ class ShareConsumerTest {
 
   @Test
   void filterSelectsRecords() throws Exception {
-    TestQueue queue = queue("filter", Map.of("share.filter", "key = orders.*.eu"));
+    TestShareGroup queue = queue("filter", Map.of("share.filter", "key = orders.*.eu"));
     queue.produce(
         List.of(
             queue.job("orders.new.us", "1"),
@@ -257,7 +257,7 @@ class ShareConsumerTest {
   @Test
   void rejectedRecordIsKeptUntilItsDeadLetterTopicOptsIn() throws Exception {
     createTopic("dlq.rejects", Map.of());
-    TestQueue queue = queue("rejects", Map.of(DLQ_TOPIC, "dlq.rejects", DLQ_COPY, "true"));
+    TestShareGroup queue = queue("rejects", Map.of(DLQ_TOPIC, "dlq.rejects", DLQ_COPY, "true"));
     queue.produce(List.of(queue.job("k", "poison", "trace", "t1")));
     try (var consumer = queue.consumer(Map.of("client.id", "worker"))) {
       process(consumer, AcknowledgeType.REJECT);
@@ -291,7 +291,7 @@ class ShareConsumerTest {
   @Test
   void contentIsOmittedIfItIsTooLarge() throws Exception {
     createTopic("dlq.large", Map.of(OPT_IN, "true", "max.message.bytes", "1000"));
-    TestQueue queue = queue("large", Map.of(DLQ_TOPIC, "dlq.large", DLQ_COPY, "true"));
+    TestShareGroup queue = queue("large", Map.of(DLQ_TOPIC, "dlq.large", DLQ_COPY, "true"));
     queue.produce(List.of(queue.job("k", "x".repeat(2000))));
     try (var consumer = queue.consumer(Map.of())) {
       process(consumer, AcknowledgeType.REJECT);
@@ -304,7 +304,7 @@ class ShareConsumerTest {
   @Test
   void acknowledgingAndCopyingRequirePermissionToRead() throws Exception {
     createTopic("dlq.secret", Map.of());
-    TestQueue queue = queue("secret", Map.of(DLQ_TOPIC, "dlq.secret", DLQ_COPY, "true"));
+    TestShareGroup queue = queue("secret", Map.of(DLQ_TOPIC, "dlq.secret", DLQ_COPY, "true"));
     queue.produce(List.of(queue.job("k", "secret", "token", "secret"), queue.job("k", "next")));
     try (var consumer = queue.consumer(ONE_AT_A_TIME)) {
       process(consumer, AcknowledgeType.REJECT);
@@ -338,7 +338,7 @@ class ShareConsumerTest {
 
   @Test
   void expiredRecordGoesToAutomaticallyCreatedTopic() throws Exception {
-    TestQueue queue =
+    TestShareGroup queue =
         queue("expiry", Map.of(DLQ_TOPIC, "dlq.expiry", "share.expiry.enable", "true"));
     queue.produce(
         List.of(
@@ -358,7 +358,7 @@ class ShareConsumerTest {
   }
 
   private static void optIn(String topic) throws Exception {
-    TestQueue.configure(admin, ConfigResource.Type.TOPIC, topic, Map.of(OPT_IN, "true"));
+    TestShareGroup.configure(admin, ConfigResource.Type.TOPIC, topic, Map.of(OPT_IN, "true"));
   }
 
   private static ConsumerRecord<String, String> firstRecord(String topic) {

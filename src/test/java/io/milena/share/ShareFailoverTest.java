@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.node.Await;
 import io.milena.node.TestNode;
-import io.milena.node.share.TestQueue;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +33,7 @@ class ShareFailoverTest {
   @Test
   void newLeaderDeliversExactlyTheUnacknowledgedRecords() throws Exception {
     for (int i = 0; i < 3; i++) {
-      Map<String, String> settings = new HashMap<>(TestQueue.NODE_SETTINGS);
+      Map<String, String> settings = new HashMap<>(TestShareGroup.NODE_SETTINGS);
       if (i > 0) {
         settings.put("milena.cluster.join", nodes.getFirst().bootstrap());
       }
@@ -43,8 +42,8 @@ class ShareFailoverTest {
     TestNode leader = nodes.getLast();
     try (Admin admin = nodes.getFirst().admin()) {
       List<Integer> replicas = nodes.reversed().stream().map(node -> node.node().nodeId()).toList();
-      TestQueue queue =
-          TestQueue.create(
+      TestShareGroup queue =
+          TestShareGroup.create(
               nodes.getFirst(),
               admin,
               new NewTopic("jobs", Map.of(0, replicas)),
@@ -54,9 +53,10 @@ class ShareFailoverTest {
           Map.of("share.acquire.mode", "record_limit", "max.poll.records", "10");
       try (var stuck = queue.consumer(tens);
           var worker = queue.consumer(tens)) {
-        List<String> accepted = new ArrayList<>(TestQueue.accept(stuck, 10));
-        TestQueue.take(stuck); // These records stay locked, which leaves a gap in the stored state.
-        accepted.addAll(TestQueue.accept(worker, JOBS / 2));
+        List<String> accepted = new ArrayList<>(TestShareGroup.accept(stuck, 10));
+        TestShareGroup.take(
+            stuck); // These records stay locked, which leaves a gap in the stored state.
+        accepted.addAll(TestShareGroup.accept(worker, JOBS / 2));
 
         nodes.remove(leader);
         leader.close();

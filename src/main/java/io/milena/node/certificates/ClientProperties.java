@@ -1,5 +1,6 @@
 package io.milena.node.certificates;
 
+import io.milena.cli.ImplicitClientSettings;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
@@ -8,14 +9,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.kafka.common.config.ConfigException;
 
 /**
  * The file {@code DIR/client.properties}, with which clients on this machine authenticate as the
@@ -24,53 +20,12 @@ import org.apache.kafka.common.config.ConfigException;
  */
 public final class ClientProperties {
 
-  /** The name of the file. */
-  public static final String NAME = "client.properties";
-
   private static final String PASSWORD_PURPOSE = "administrator";
-  private static final String LOGIN = "sasl.jaas.config";
-
-  private static final List<String> KEYS =
-      List.of(
-          "security.protocol",
-          "sasl.mechanism",
-          LOGIN,
-          "ssl.truststore.type",
-          "ssl.truststore.location");
-
-  /**
-   * Matches the only login module that a node writes. Allowing others would allow loading any
-   * class.
-   */
-  private static final Pattern SCRAM_LOGIN =
-      Pattern.compile(
-          "\\s*org\\.apache\\.kafka\\.common\\.security\\.scram\\.ScramLoginModule\\s+required"
-              + "(\\s+(username|password)=\"([^\"\\\\\r\n]|\\\\.)*+\"){2}\\s*;\\s*");
 
   private static final Pattern DEFAULT_TRUST_STORE =
       Pattern.compile("(?m)^ssl\\.truststore\\.location=(/[^\\\\\r\n]*/security/trusted\\.pem)$");
 
   private ClientProperties() {}
-
-  /**
-   * Returns the settings that a node writes, from a file that the user did not specify explicitly.
-   * Other settings are dropped, because some make a client load classes, and {@code
-   * config.providers} can read any file.
-   *
-   * @throws ConfigException if the file uses a login module other than SCRAM
-   */
-  public static Map<String, String> known(Properties file) {
-    Map<String, String> known = new HashMap<>();
-    for (String key : KEYS) {
-      Optional.ofNullable(file.getProperty(key)).ifPresent(value -> known.put(key, value));
-    }
-    String login = known.get(LOGIN);
-    if (login != null && !SCRAM_LOGIN.matcher(login).matches()) {
-      throw new ConfigException(
-          LOGIN + " is not a username and a password for Kafka's ScramLoginModule");
-    }
-    return known;
-  }
 
   /**
    * Returns the administrator's initial password. Every node can derive it, so the file can be
@@ -81,7 +36,7 @@ public final class ClientProperties {
   }
 
   static void write(Path dataDirectory) throws IOException {
-    Path file = dataDirectory.resolve(NAME);
+    Path file = dataDirectory.resolve(ImplicitClientSettings.FILE_NAME);
     if (Files.exists(file)) {
       updateMovedTrustStore(file, dataDirectory);
       return;
@@ -92,7 +47,7 @@ public final class ClientProperties {
   /** Writes a file that contains the CA certificate itself, so that it works on any machine. */
   static void writePortable(Path directory, CertificateAuthority authority) throws IOException {
     write(
-        directory.resolve(NAME),
+        directory.resolve(ImplicitClientSettings.FILE_NAME),
         NodeCertificates.derive(authority, PASSWORD_PURPOSE),
         "ssl.truststore.certificates="
             + Pem.of(List.of(authority.certificate())).strip().replace("\n", " "));

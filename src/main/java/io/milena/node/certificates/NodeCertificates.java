@@ -3,7 +3,7 @@ package io.milena.node.certificates;
 import static io.milena.node.settings.SecuredDefaults.AUTHORITY;
 import static io.milena.node.settings.SecuredDefaults.NODE;
 
-import io.milena.api.nodes.JoinResponse;
+import io.milena.broker.nodes.JoinResponse;
 import io.milena.cluster.ClusterInfo;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.node.settings.SecuredDefaults;
@@ -26,7 +26,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NoSuchElementException;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
@@ -182,7 +181,7 @@ public final class NodeCertificates {
           "",
           Files.readString(file(AUTHORITY)) + Files.readString(file(AUTHORITY_KEY)),
           Files.readString(file(SecuredDefaults.TRUSTED)),
-          Optional.of(cluster));
+          cluster);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }

@@ -5,7 +5,7 @@ import io.milena.cli.CompletionCommand;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.StartCommand;
+import io.milena.cli.RootCommand;
 import io.milena.cli.StatusCommand;
 import io.milena.cli.StopCommand;
 import io.milena.cli.TokenCommand;
@@ -13,7 +13,6 @@ import io.milena.cli.acls.AclsCommand;
 import io.milena.cli.cluster.ClusterCommand;
 import io.milena.cli.cluster.FeaturesCommand;
 import io.milena.cli.cluster.ReadyCommand;
-import io.milena.cli.cluster.ScrubCommand;
 import io.milena.cli.cluster.UnregisterCommand;
 import io.milena.cli.groups.GroupsCommand;
 import io.milena.cli.kafka.KafkaAclsCommand;
@@ -29,10 +28,9 @@ import io.milena.cli.transactions.TransactionsCommand;
 import io.milena.cli.users.UsersCommand;
 import io.milena.common.BuildInfo;
 import io.milena.common.ProcessLocale;
-import io.milena.connect.cli.ConnectCommand;
+import io.milena.node.Features;
 import io.milena.node.certificates.cli.CertsCommand;
 import io.milena.node.debug.DebugCommand;
-import io.milena.sql.cli.SqlCommand;
 import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.List;
@@ -67,15 +65,12 @@ import picocli.CommandLine.ScopeType;
       ConsumeCommand.class,
       GroupsCommand.class,
       TransactionsCommand.class,
-      ConnectCommand.class,
-      SqlCommand.class,
       UsersCommand.class,
       AclsCommand.class,
       CertsCommand.class,
       TokenCommand.class,
       QuotasCommand.class,
       LogCommand.class,
-      ScrubCommand.class,
       DebugCommand.class,
       PerfCommand.class,
       PrepareCommand.class,
@@ -84,8 +79,7 @@ import picocli.CommandLine.ScopeType;
       HttpTrainCommand.class,
       KafkaAclsCommand.class,
       KafkaConfigsCommand.class,
-      KafkaStorageCommand.class,
-      HelpCommand.class
+      KafkaStorageCommand.class
     },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
@@ -109,7 +103,7 @@ import picocli.CommandLine.ScopeType;
       "",
       "Every command takes --help. Tab completion: source <(bin/milena completion)"
     })
-public final class Main {
+public final class Main implements RootCommand {
 
   @Option(
       names = "--debug",
@@ -146,6 +140,8 @@ public final class Main {
    */
   public static CommandLine commandLine(boolean isDebug) {
     CommandLine command = new CommandLine(new Main());
+    Features.ALL.forEach(feature -> feature.addCommands(command));
+    command.addSubcommand(HelpCommand.class);
     command.setCaseInsensitiveEnumValuesAllowed(true);
     command.setAbbreviatedOptionsAllowed(false);
     command.setUsageHelpAutoWidth(true);
@@ -162,6 +158,11 @@ public final class Main {
     });
     command.setParameterExceptionHandler(Main::onUsageError);
     return command;
+  }
+
+  @Override
+  public CommandLine newCommandLine() {
+    return commandLine(false);
   }
 
   private static int onUsageError(ParameterException failure, String[] args) {

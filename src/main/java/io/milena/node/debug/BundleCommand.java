@@ -7,8 +7,8 @@ import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
+import io.milena.cli.RootCommand;
 import io.milena.node.Banner;
-import io.milena.node.cli.Main;
 import io.milena.node.settings.ShareableSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -196,7 +196,11 @@ final class BundleCommand implements Callable<Integer> {
     StringWriter text = new StringWriter();
     PrintWriter out = new PrintWriter(text);
     var _ =
-        Main.commandLine(false).setOut(out).setErr(out).execute(arguments.toArray(String[]::new));
+        ((RootCommand) spec.root().userObject())
+            .newCommandLine()
+            .setOut(out)
+            .setErr(out)
+            .execute(arguments.toArray(String[]::new));
     return text.toString();
   }
 }

@@ -2,11 +2,11 @@ package io.milena.node.debug;
 
 import io.milena.cli.Connection;
 import io.milena.cli.DataDirectory;
+import io.milena.cli.ImplicitClientSettings;
 import io.milena.cli.Installation;
 import io.milena.common.files.LogTail;
 import io.milena.network.transport.TlsContext;
 import io.milena.node.Banner;
-import io.milena.node.certificates.ClientProperties;
 import io.milena.node.settings.ShareableSettings;
 import io.milena.node.settings.StartOptions;
 import java.io.IOException;
@@ -47,7 +47,7 @@ final class LocalNode {
 
   /** Returns the node's addresses, or empty unless it is ready. */
   Optional<Banner> banner() {
-    return process.flatMap(data::banner);
+    return process.flatMap(node -> Banner.read(data, node));
   }
 
   /** The reason for a failure is not reported, because a parser's message may quote a secret. */
@@ -94,7 +94,7 @@ final class LocalNode {
   void addSecretsTo(Redactor redactor) {
     settings.ifPresent(known -> known.hidden().forEach(redactor::add));
     redactor.add(read(data.path().resolve("metadata/cluster.secret")));
-    read(data.path().resolve(ClientProperties.NAME))
+    read(data.path().resolve(ImplicitClientSettings.FILE_NAME))
         .lines()
         .filter(line -> line.startsWith(SaslConfigs.SASL_JAAS_CONFIG))
         .forEach(line -> Redactor.jaasOption(line, "password").ifPresent(redactor::add));

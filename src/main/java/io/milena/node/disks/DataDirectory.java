@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +33,8 @@ import org.slf4j.LoggerFactory;
  * DIR/log-dir-ids         their IDs, by which the node recognizes a replaced disk
  * DIR/lost-log-dirs       the replaced or removed log directories whose logs are still missing
  * DIR/metadata/           the journal and snapshots of the metadata quorum
+ * DIR/metadata-marker     how far that journal reaches, by which the node recognizes corruption of it
+ * DIR/identity            a checksummed copy of the owner and a checksum of the cluster secret
  * DIR/scrub-cursor        the progress of scrubbing
  * DIR/milena.conf         this node's own settings, see {@link io.milena.node.joining.FirstStart}
  * DIR/logs/milena.log*    the log of a node that was started with --daemon, and its rotated files
@@ -219,22 +222,15 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Fails if the node has run before but its metadata is missing. It would otherwise bootstrap a
-   * new cluster with the same ID, in which every log would be quarantined.
-   */
-  public void checkMetadata() {
-    Path journal = metadata().resolve("events");
-    if (hasServed(root) && !Files.isDirectory(journal)) {
-      throw new StartupException(
-          "the metadata of this node is missing: there is no " + journal + JournalWatch.RESTORE);
-    }
-  }
-
-  /**
    * Returns the identity of the node that owns this directory, or empty if the directory is new.
    */
   public Optional<LogDirectory.Meta> owner() {
     return partitions.meta();
+  }
+
+  /** Replaces the record of {@link #owner}, and leaves the other log directories unchanged. */
+  public void restoreOwner(LogDirectory.Meta owner) {
+    partitions.writeMeta(owner);
   }
 
   /**
@@ -293,7 +289,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       List<Path> known = history.paths();
       Map<Path, String> knownIds = history.ids();
-      List<LogDirectory> own = ownDirectories(clusterId, nodeId, known);
+      List<LogDirectory> own = ownDirectories(clusterId, nodeId, known, knownIds);
       Predicate<Path> isIdMissing =
           path -> knownIds.containsKey(path) && !directoryIds.containsValue(knownIds.get(path));
       Set<Path> lost = new TreeSet<>(removedDirectories(known, isIdMissing));
@@ -308,11 +304,13 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private List<LogDirectory> ownDirectories(String clusterId, int nodeId, List<Path> known) {
+  private List<LogDirectory> ownDirectories(
+      String clusterId, int nodeId, List<Path> known, Map<Path, String> knownIds) {
     List<LogDirectory> own = new ArrayList<>();
     for (LogDirectory directory : logs) {
       try {
-        Optional<LogDirectory.Meta> meta = directory.meta();
+        Optional<LogDirectory.Meta> meta =
+            readableMeta(directory, clusterId, nodeId, knownIds.get(directory.path()));
         Uuid id = meta.map(LogDirectory.Meta::directoryId).orElseGet(Uuid::randomUuid);
         if (meta.isEmpty()) {
           directory.writeMeta(new LogDirectory.Meta(clusterId, nodeId, id));
@@ -344,6 +342,38 @@ public final class DataDirectory implements AutoCloseable {
       }
     }
     return own;
+  }
+
+  /**
+   * Reads the owner of a log directory. A corrupt {@code meta.properties} of a directory that this
+   * node has used counts as missing, so that it is written again. The directory then has a new ID,
+   * and its logs must catch up before they lead.
+   *
+   * @param knownId the ID that the directory at this path last had, or null if it is new
+   */
+  private static Optional<LogDirectory.Meta> readableMeta(
+      LogDirectory directory, String clusterId, int nodeId, @Nullable String knownId) {
+    try {
+      Optional<LogDirectory.Meta> meta = directory.meta();
+      if (knownId == null || meta.isEmpty()) {
+        return meta;
+      }
+      // The disk of another node has a complete file with another directory ID.
+      Uuid id = meta.get().directoryId();
+      boolean isOwn = meta.get().clusterId().equals(clusterId) && meta.get().nodeId() == nodeId;
+      if (isOwn || !(id.equals(Uuid.ZERO_UUID) || id.toString().equals(knownId))) {
+        return meta;
+      }
+    } catch (LogFailedException failure) {
+      if (knownId == null || failure.kind() != LogFailedException.Kind.CORRUPT) {
+        throw failure;
+      }
+    }
+    LOG.warn(
+        "The file meta.properties in log directory {} is corrupt, and is written again; check the"
+            + " disk",
+        directory.path());
+    return Optional.empty();
   }
 
   /**

@@ -12,4 +12,8 @@ public final class DisksFailedException extends StartupException {
   public DisksFailedException(String message, Throwable cause) {
     super(message, cause);
   }
+
+  public DisksFailedException(String message) {
+    super(message);
+  }
 }

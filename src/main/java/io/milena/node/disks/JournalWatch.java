@@ -10,14 +10,14 @@ import io.milena.common.UnreadableBytesException;
 import io.milena.metadata.image.UnsupportedFormatException;
 import io.milena.metadata.journal.JournalCorruptedException;
 import io.milena.metadata.journal.JournalFailed;
-import io.milena.raft.LostEntriesException;
+import io.milena.metadata.raft.LostEntriesException;
 import java.util.concurrent.CompletableFuture;
 
 /** Detects that a node's metadata journal can no longer be read or written. */
 public final class JournalWatch {
 
   /** The remedy for corrupt or missing metadata, to be appended to a description of the problem. */
-  static final String RESTORE =
+  private static final String RESTORE =
       ". If the node is still running elsewhere ('bin/milena cluster' shows where), this is a copy"
           + " of its directory: leave it stopped, and check that --join and milena.cluster.join"
           + " refer to this node's own cluster. Otherwise restore a backup, if you have one. If"
@@ -53,7 +53,10 @@ public final class JournalWatch {
   private static String reason(JournalFailed event) {
     return switch (event.cause()) {
       case JournalCorruptedException corrupt -> corrupt.getMessage() + RESTORE;
-      case LostEntriesException lost -> lost.getMessage() + RESTORE;
+      case LostEntriesException lost ->
+          lost.getMessage()
+              + ". If the node is still running elsewhere, leave this copy stopped. Otherwise see"
+              + " \"Diverged metadata\" in docs/operations/back-up-and-restore.md";
       case UnsupportedFormatException tooOld -> String.valueOf(tooOld.getMessage());
       case UnreadableBytesException corrupt ->
           "the metadata in " + event.directory() + " is corrupt: " + corrupt.getMessage() + RESTORE;

@@ -2,6 +2,7 @@ package io.milena.node.disks;
 
 import io.milena.common.files.AtomicFileWriter;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,9 +14,9 @@ import java.util.stream.Collectors;
 
 /**
  * The files in which a data directory records the log directories of earlier starts. Each has a
- * line for each directory. Paths inside the data directory are relative, so that it can be moved.
- * Reading a file that does not exist returns no entries, and reading a malformed one throws an
- * {@link IllegalArgumentException}.
+ * line for each directory. Paths inside the data directory are relative, so that it can be moved. A
+ * missing file has no entries, and a corrupt line is ignored or names a directory that then counts
+ * as lost, which only makes the other replicas take precedence.
  */
 final class LogDirectoryHistory {
 
@@ -44,10 +45,9 @@ final class LogDirectoryHistory {
     Map<Path, String> ids = new HashMap<>();
     for (String line : read(IDS)) {
       int space = line.indexOf(' ');
-      if (space < 0) {
-        throw new IllegalArgumentException(IDS + " has a line without a path: " + line);
+      if (space > 0) {
+        ids.put(parse(line.substring(space + 1)), line.substring(0, space));
       }
-      ids.put(parse(line.substring(space + 1)), line.substring(0, space));
     }
     return ids;
   }
@@ -82,7 +82,10 @@ final class LogDirectoryHistory {
   private List<String> read(String name) throws IOException {
     Path file = root.resolve(name);
     return Files.exists(file)
-        ? Files.readAllLines(file).stream().filter(line -> !line.isBlank()).toList()
+        ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+            .lines()
+            .filter(line -> !line.isBlank() && line.indexOf(0) < 0)
+            .toList()
         : List.of();
   }
 

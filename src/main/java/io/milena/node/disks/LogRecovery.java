@@ -43,6 +43,7 @@ public final class LogRecovery {
           return "opening the partition logs: " + progress.opened() + " of " + progress.all();
         });
     replicas.begin();
+    replicas.startCleanerAndScrubber();
     data.rememberLogDirectories(replicas.hasLostLogs());
     await(
         replicas.reportOffline(),

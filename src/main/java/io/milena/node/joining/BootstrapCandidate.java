@@ -1,8 +1,10 @@
 package io.milena.node.joining;
 
-import java.io.IOException;
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
+import io.milena.network.handler.PrivateApi.AccessLevel;
+import io.milena.network.handler.PrivateApiKeys;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Remainder;
+import io.milena.network.rpc.Rpc;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
@@ -31,11 +33,16 @@ import org.apache.kafka.common.Uuid;
  * @param group the last observed tokens of all join addresses, plus this node's own; empty while
  *     one is missing
  */
-public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
+public record BootstrapCandidate(Uuid token, @Remainder Set<Uuid> group) {
 
-  static final short VERSION = 0;
-
-  private static final int UUID_BYTES = 2 * Long.BYTES;
+  /** Requests the state of a candidate, which serves it with a {@code PrivateServer}. */
+  public static final Rpc<Empty, BootstrapCandidate> RPC =
+      Rpc.fixed(
+          PrivateApiKeys.PEER_DISCOVERY,
+          "PEER_DISCOVERY",
+          AccessLevel.JOINING_NODE,
+          Empty.class,
+          BootstrapCandidate.class);
 
   public BootstrapCandidate {
     group = Set.copyOf(group);
@@ -112,38 +119,5 @@ public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
         .filter(response -> filter.test(response.getValue()))
         .map(Map.Entry::getKey)
         .toList();
-  }
-
-  /**
-   * Encodes version 0 of the response: the token, followed by the group (two int64 values per
-   * token).
-   */
-  byte[] encode() {
-    ByteBuffer bytes = ByteBuffer.allocate(UUID_BYTES * (1 + group.size()));
-    put(bytes, token);
-    group.forEach(each -> put(bytes, each));
-    return bytes.array();
-  }
-
-  private static void put(ByteBuffer bytes, Uuid id) {
-    bytes.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
-  }
-
-  /**
-   * Decodes the result of {@link #encode}.
-   *
-   * @throws IOException if the bytes are malformed
-   */
-  static BootstrapCandidate decode(ByteBuffer body) throws IOException {
-    try {
-      Uuid token = new Uuid(body.getLong(), body.getLong());
-      Set<Uuid> group = new HashSet<>();
-      while (body.hasRemaining()) {
-        group.add(new Uuid(body.getLong(), body.getLong()));
-      }
-      return new BootstrapCandidate(token, group);
-    } catch (BufferUnderflowException e) {
-      throw new IOException("malformed response from a bootstrap candidate", e);
-    }
   }
 }

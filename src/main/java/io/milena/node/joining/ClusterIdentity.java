@@ -10,6 +10,7 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.security.ClusterSecret;
 import io.milena.storage.LogDirectory;
+import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ import org.apache.kafka.common.Uuid;
  * @param clusterId the ID of the cluster
  * @param secret the secret with which the nodes authenticate each other
  * @param directoryId the ID of the data directory
- * @param founder whether this node bootstrapped the cluster as its only voter
+ * @param founder whether this node bootstrapped the cluster, or knows no other node
  * @param copyOf the ID of the original cluster, if this one started as a copy
  * @param known the known nodes of the cluster, which may include this one
  */
@@ -74,12 +75,12 @@ public record ClusterIdentity(
    * @throws StartupException if the directory belongs to another node or cluster
    */
   public static ClusterIdentity of(NodeConfig config, DataDirectory data) {
-    Optional<LogDirectory.Meta> owner = data.owner();
-    boolean hasAuthority =
-        SecuritySetup.importAuthority(
-            config, owner.isPresent() || DataDirectory.hasServed(data.root()));
+    Optional<LogDirectory.Meta> owner = verifiedOwner(config, data);
+    boolean hasAuthority = SecuritySetup.importAuthority(config, owner.isPresent());
     if (owner.isPresent()) {
-      return ofOwner(config, data, copied(config, data, owner.get()));
+      ClusterIdentity known = ofOwner(config, data, copied(config, data, owner.get()));
+      new IdentityFile(data).record();
+      return known;
     }
     Optional<Integer> configured = configuredId(config);
     ClusterSearch search =
@@ -164,7 +165,42 @@ public record ClusterIdentity(
   }
 
   private void mark(DataDirectory data) {
+    forgetIdentity(data);
     data.mark(clusterId.toString(), nodeId, directoryId);
+    new IdentityFile(data).record();
+  }
+
+  private static Optional<LogDirectory.Meta> verifiedOwner(NodeConfig config, DataDirectory data) {
+    Optional<LogDirectory.Meta> owner;
+    try {
+      new IdentityFile(data).restoreOwner();
+      owner = data.owner();
+    } catch (IOException failure) {
+      throw unusable(data.root(), failure);
+    } catch (LogFailedException unreadable) {
+      // The record of the identity supplies the remedy.
+      verifyIdentity(config, data, Optional.empty());
+      throw unreadable;
+    }
+    verifyIdentity(config, data, owner);
+    return owner;
+  }
+
+  private static void verifyIdentity(
+      NodeConfig config, DataDirectory data, Optional<LogDirectory.Meta> owner) {
+    try {
+      new IdentityFile(data).verify(owner, config.cluster().secret().isPresent());
+    } catch (IOException failure) {
+      throw unusable(data.root(), failure);
+    }
+  }
+
+  private static void forgetIdentity(DataDirectory data) {
+    try {
+      new IdentityFile(data).delete();
+    } catch (IOException failure) {
+      throw unusable(data.root(), failure);
+    }
   }
 
   /** Assigns a new node ID to the data directory, because the automatically chosen one is taken. */
@@ -196,12 +232,12 @@ public record ClusterIdentity(
     }
     KnownNodes known = read(data).orElse(new KnownNodes(true, List.of(), null));
     write(data, known.ofCopy(owner.clusterId()));
+    forgetIdentity(data);
     return data.moveToCluster(owner, copy.get());
   }
 
   private static ClusterIdentity ofOwner(
       NodeConfig config, DataDirectory data, LogDirectory.Meta owner) {
-    data.checkMetadata();
     configuredId(config)
         .filter(id -> id != owner.nodeId())
         .ifPresent(id -> {

@@ -1,9 +1,11 @@
 package io.milena.node.joining;
 
+import io.milena.broker.nodes.ClusterInfoApi;
 import io.milena.cluster.ClusterInfo;
 import io.milena.network.PrivateServer;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
 import io.milena.network.sasl.Credentials;
 import io.milena.network.settings.ListenAddress;
 import io.milena.node.disks.StartingFile;
@@ -17,7 +19,6 @@ import io.milena.security.ServerPlugins;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,8 +35,6 @@ import org.slf4j.LoggerFactory;
 final class ClusterSearch {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
-
-  static final short CLUSTER_INFO_VERSION = 0;
 
   private static final int REQUEST_TIMEOUT_MS = 2_000;
 
@@ -220,9 +219,9 @@ final class ClusterSearch {
             .add(
                 PrivateServer.start(
                     address,
-                    PrivateApiKeys.PEER_DISCOVERY,
-                    BootstrapCandidate.VERSION,
-                    () -> self.encode()));
+                    BootstrapCandidate.RPC.key(),
+                    BootstrapCandidate.RPC.version(),
+                    () -> BootstrapCandidate.RPC.response().encode(self)));
       } catch (IOException failure) {
         listening.close();
         throw StartupException.inUse(
@@ -238,33 +237,20 @@ final class ClusterSearch {
     if (hasAuthority) {
       return JoinClient.joinWithAuthority(config, client, name, timeoutMs);
     }
-    return ClusterInfo.decode(
-        request(name, PrivateApiKeys.CLUSTER_INFO, CLUSTER_INFO_VERSION, timeoutMs));
+    return request(name, ClusterInfoApi.RPC, timeoutMs);
   }
 
   private Optional<BootstrapCandidate> queryCandidate(HostPort name) {
     try {
-      return Optional.of(
-          BootstrapCandidate.decode(
-              request(
-                  name,
-                  PrivateApiKeys.PEER_DISCOVERY,
-                  BootstrapCandidate.VERSION,
-                  REQUEST_TIMEOUT_MS)));
+      return Optional.of(request(name, BootstrapCandidate.RPC, REQUEST_TIMEOUT_MS));
     } catch (IOException notNow) {
       LOG.debug("{}", notNow.getMessage());
       return Optional.empty();
     }
   }
 
-  private ByteBuffer request(HostPort name, short key, short version, int timeoutMs)
-      throws IOException {
-    return client.call(
-        new InetSocketAddress(name.host(), name.port()),
-        key,
-        version,
-        ByteBuffer.allocate(0),
-        timeoutMs);
+  private <R> R request(HostPort name, Rpc<Empty, R> rpc, int timeoutMs) throws IOException {
+    return rpc.call(client, new InetSocketAddress(name.host(), name.port()), Empty.BODY, timeoutMs);
   }
 
   private void report(String blocker) {

@@ -1,8 +1,8 @@
 package io.milena.node.joining;
 
-import io.milena.api.nodes.JoinResponse;
+import io.milena.broker.nodes.JoinApi;
+import io.milena.broker.nodes.JoinResponse;
 import io.milena.cluster.ClusterInfo;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.transport.ServerCertificateChain;
@@ -14,19 +14,15 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.security.JoinToken;
 import io.milena.security.Pem;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Joins a secured cluster with a join token that the cluster has issued, or with its CA. */
 final class JoinClient {
-
-  private static final short VERSION = 0;
 
   private final JoinToken token;
   private final NodeCertificates certificates;
@@ -85,7 +81,7 @@ final class JoinClient {
     return join(
         PrivateClient.ofNonMember(new PeerSecurity(trusting), null),
         name,
-        request(token.id(), token.secret()),
+        new JoinApi.Request(token.id(), token.secret()),
         certificates,
         timeoutMs);
   }
@@ -100,33 +96,25 @@ final class JoinClient {
   static ClusterInfo joinWithAuthority(
       NodeConfig config, PrivateClient client, HostPort name, int timeoutMs) throws IOException {
     NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
-    ByteBuffer request = request(JoinToken.AUTHORITY_ID, certificates.joinSecret());
+    JoinApi.Request request =
+        new JoinApi.Request(JoinToken.AUTHORITY_ID, certificates.joinSecret());
     return join(client, name, request, certificates, timeoutMs);
   }
 
   private static ClusterInfo join(
       PrivateClient client,
       HostPort name,
-      ByteBuffer request,
+      JoinApi.Request request,
       NodeCertificates certificates,
       int timeoutMs)
       throws IOException {
     InetSocketAddress address = new InetSocketAddress(name.host(), name.port());
-    JoinResponse joinResponse =
-        JoinResponse.decode(client.call(address, PrivateApi.JOIN, VERSION, request, timeoutMs));
+    JoinResponse joinResponse = JoinApi.RPC.call(client, address, request, timeoutMs);
     if (!joinResponse.rejectionReason().isEmpty()) {
       throw StartupException.wrongConfiguration(
           "%s rejected the join request: %s".formatted(name, joinResponse.rejectionReason()));
     }
     certificates.join(joinResponse);
-    return joinResponse.cluster().orElseThrow();
-  }
-
-  private static ByteBuffer request(String id, String secret) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    DataOutputStream out = new DataOutputStream(bytes);
-    out.writeUTF(id);
-    out.writeUTF(secret);
-    return ByteBuffer.wrap(bytes.toByteArray());
+    return Objects.requireNonNull(joinResponse.cluster());
   }
 }

@@ -1,16 +1,15 @@
 package io.milena.node.joining;
 
+import io.milena.broker.nodes.NodeAddressApi;
 import io.milena.cluster.MetadataMember;
 import io.milena.cluster.NodeAddressInfo;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.image.NodeImage.Endpoint;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.settings.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -97,15 +96,12 @@ public final class PeerDiscovery implements AutoCloseable {
 
   private void query(HostPort address) {
     try {
-      NodeAddressInfo other =
-          NodeAddressInfo.decode(
-              client.call(
-                  new InetSocketAddress(address.host(), address.port()),
-                  PrivateApiKeys.NODE_ADDRESS,
-                  NodeAddressInfo.VERSION,
-                  ByteBuffer.wrap(self.encode()),
-                  REQUEST_TIMEOUT_MS));
-      note(other);
+      note(
+          NodeAddressApi.RPC.call(
+              client,
+              new InetSocketAddress(address.host(), address.port()),
+              self,
+              REQUEST_TIMEOUT_MS));
     } catch (IOException notNow) {
       LOG.debug("{}", notNow.getMessage());
     }

@@ -1,27 +1,29 @@
 package io.milena.node.joining;
 
 import akka.actor.typed.ActorSystem;
+import io.milena.broker.nodes.ClusterInfoApi;
 import io.milena.cluster.ClusterInfo;
+import io.milena.cluster.ClusterInfo.Standing;
 import io.milena.cluster.MetadataMember;
+import io.milena.cluster.fencing.RemovalDetector;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Empty;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Queries other nodes about this node's status while it has no contact with the metadata leader. A
- * node that was removed from the cluster may never be notified, because the others no longer send
- * it anything over Akka remoting, not even the entry that fenced it. Their Kafka listeners still
- * respond.
+ * Reacts to a loss of contact with the metadata leader, and meanwhile queries other nodes about
+ * this node's status. A node that was removed from the Akka cluster may never be notified, because
+ * the others no longer send it anything over Akka remoting. Their Kafka listeners still respond.
  */
 public final class QuorumContactProbe {
 
@@ -32,55 +34,78 @@ public final class QuorumContactProbe {
   /** The check interval while contact is lost or about to be lost. */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
+  /**
+   * How long a fenced node must reach other nodes only at their Kafka listeners before it replaces
+   * its {@link ClusterSystem}. After a pause, the existing connections recover sooner. The delay
+   * doubles each time, because a replacement does not help while there is no quorum.
+   */
+  private static final long RECONNECT_DELAY_MIN_NANOS = 2_000_000_000L;
+
+  private static final long RECONNECT_DELAY_MAX_NANOS = 32_000_000_000L;
+
   private final ActorSystem<?> system;
+  private final ClusterSystem cluster;
   private final MetadataMember metadata;
   private final PrivateClient client;
   private final int nodeId;
   private final long nodeEpoch;
   private final Duration lostFor;
   private final Runnable onLost;
-  private final CompletableFuture<String> removed;
+  private final CompletableFuture<String> unregistered;
   private final AtomicBoolean isQuerying = new AtomicBoolean();
-  private volatile boolean wasLost;
+  private final long absenceMaxNanos;
 
-  private QuorumContactProbe(
+  /** The time of the last check that found contact. */
+  private volatile long contactNanos = System.nanoTime();
+
+  /** Whether the {@link ClusterSystem} has been replaced as a precaution since then. */
+  private volatile boolean isReplaced;
+
+  /** Null while this node is in contact with the metadata leader. */
+  private volatile @Nullable Outage outage;
+
+  /** One period without contact. Only one query at a time uses it. */
+  private static final class Outage {
+    long reconnectDelayNanos = RECONNECT_DELAY_MIN_NANOS;
+    OptionalLong reconnectAtNanos = OptionalLong.empty();
+  }
+
+  /**
+   * Creates a probe.
+   *
+   * @param system provides the scheduler
+   * @param client the client for inter-node requests
+   * @param lostFor the time without contact after which it counts as lost
+   * @param onLost called each time contact is lost; must not block
+   * @param unregistered completed with the reason when another node reports that this node's
+   *     registration was removed or replaced
+   */
+  public QuorumContactProbe(
       ActorSystem<?> system,
+      ClusterSystem cluster,
       MetadataMember metadata,
       PrivateClient client,
       int nodeId,
       long nodeEpoch,
       Duration lostFor,
       Runnable onLost,
-      CompletableFuture<String> removed) {
+      CompletableFuture<String> unregistered) {
     this.system = system;
+    this.cluster = cluster;
     this.metadata = metadata;
     this.client = client;
     this.nodeId = nodeId;
     this.nodeEpoch = nodeEpoch;
     this.lostFor = lostFor;
     this.onLost = onLost;
-    this.removed = removed;
+    this.unregistered = unregistered;
+    // The others fence a node up to a second before it counts its contact as lost.
+    this.absenceMaxNanos = RemovalDetector.delay(system).plus(lostFor).minusSeconds(1).toNanos();
   }
 
-  /**
-   * Starts checking, until the actor system terminates.
-   *
-   * @param client the client for inter-node requests
-   * @param lostFor the time without contact after which it counts as lost
-   * @param onLost called each time contact is lost; must not block
-   * @param givenUp completed with the reason when another node reports that this one was removed
-   */
-  public static void watch(
-      ActorSystem<?> system,
-      MetadataMember metadata,
-      PrivateClient client,
-      int nodeId,
-      long nodeEpoch,
-      Duration lostFor,
-      Runnable onLost,
-      CompletableFuture<String> givenUp) {
-    new QuorumContactProbe(system, metadata, client, nodeId, nodeEpoch, lostFor, onLost, givenUp)
-        .scheduleCheck();
+  /** Starts checking, until the actor system terminates. */
+  public void start() {
+    scheduleCheck();
   }
 
   /**
@@ -95,17 +120,34 @@ public final class QuorumContactProbe {
 
   private void check() {
     scheduleCheck();
-    boolean isLost = metadata.isDisconnectedFor(lostFor);
-    if (isLost && !wasLost) {
+    replaceAfterLongAbsence();
+    Outage before = outage;
+    if (!metadata.isDisconnectedFor(lostFor)) {
+      contactNanos = System.nanoTime();
+      isReplaced = false;
+      if (before != null) {
+        outage = null;
+        LOG.info("Node {} (this node) follows the metadata quorum again", nodeId);
+      }
+      return;
+    }
+    Outage now = before == null ? new Outage() : before;
+    if (before == null) {
+      outage = now;
+      LOG.warn(
+          "Node {} (this node) has not followed the metadata quorum for {} ms, so it is not ready"
+              + " and leads no replicated partitions. Check that a majority of the voters is"
+              + " running and reachable",
+          nodeId,
+          lostFor.toMillis());
       onLost.run();
     }
-    wasLost = isLost;
-    if (isLost && !removed.isDone() && isQuerying.compareAndSet(false, true)) {
+    if (!unregistered.isDone() && isQuerying.compareAndSet(false, true)) {
       Thread.ofVirtual()
           .name("milena-quorum-probe")
           .start(() -> {
             try {
-              queryPeers();
+              queryPeers(now);
             } finally {
               isQuerying.set(false);
             }
@@ -113,30 +155,68 @@ public final class QuorumContactProbe {
     }
   }
 
-  private void queryPeers() {
+  /**
+   * Replaces the cluster system as a precaution if the others may have removed it. Its connections
+   * can still work for a moment, in which the node would be unfenced, only to be fenced again.
+   */
+  private void replaceAfterLongAbsence() {
+    long absentNanos = System.nanoTime() - contactNanos;
+    if (absentNanos > absenceMaxNanos
+        && !isReplaced
+        && metadata.service().image().nodes().size() > 1) {
+      isReplaced = true;
+      cluster.replace(
+          cluster.current(),
+          "it was out of contact for so long that the other nodes may have removed it");
+    }
+  }
+
+  private void queryPeers(Outage during) {
     MetadataImage image = metadata.service().image();
     for (NodeImage node : image.nodes().values()) {
-      if (node.id() == nodeId || node.fenced()) {
-        continue;
-      }
-      NodeImage.Endpoint endpoint = node.endpointForNodes();
-      try {
-        ClusterInfo cluster =
-            ClusterInfo.decode(
-                client.call(
-                    new InetSocketAddress(endpoint.host(), endpoint.port()),
-                    PrivateApiKeys.CLUSTER_INFO,
-                    ClusterSearch.CLUSTER_INFO_VERSION,
-                    ByteBuffer.allocate(0),
-                    REQUEST_TIMEOUT_MS));
-        Optional<String> reason = cluster.evictionReason(nodeId, nodeEpoch, ClusterInfo.of(image));
-        if (reason.isPresent()) {
-          removed.complete(reason.get() + ", according to node " + node.id());
+      switch (node.id() == nodeId ? Standing.UNKNOWN : query(node, image)) {
+        case UNREGISTERED -> {
+          unregistered.complete(
+              "its registration no longer exists, according to node " + node.id());
           return;
         }
-      } catch (IOException notNow) {
-        LOG.debug("{}", notNow.getMessage());
+        case FENCED -> {
+          reconnectIfDue(during, node.id());
+          return;
+        }
+        case LIVE, UNKNOWN -> {}
       }
+    }
+  }
+
+  private Standing query(NodeImage node, MetadataImage image) {
+    NodeImage.Endpoint endpoint = node.endpointForNodes();
+    try {
+      return ClusterInfoApi.RPC
+          .call(
+              client,
+              new InetSocketAddress(endpoint.host(), endpoint.port()),
+              Empty.BODY,
+              REQUEST_TIMEOUT_MS)
+          .standing(nodeId, nodeEpoch, ClusterInfo.of(image));
+    } catch (IOException notNow) {
+      LOG.debug("{}", notNow.getMessage());
+      return Standing.UNKNOWN;
+    }
+  }
+
+  private void reconnectIfDue(Outage during, int reporter) {
+    long nowNanos = System.nanoTime();
+    if (during.reconnectAtNanos.isEmpty()) {
+      during.reconnectAtNanos = OptionalLong.of(nowNanos + during.reconnectDelayNanos);
+    } else if (nowNanos - during.reconnectAtNanos.getAsLong() >= 0
+        && metadata.isDisconnectedFor(lostFor)) {
+      during.reconnectAtNanos = OptionalLong.empty();
+      during.reconnectDelayNanos =
+          Math.min(2 * during.reconnectDelayNanos, RECONNECT_DELAY_MAX_NANOS);
+      cluster.replace(
+          cluster.current(),
+          "node %d reports that it is fenced, and it receives no metadata".formatted(reporter));
     }
   }
 }

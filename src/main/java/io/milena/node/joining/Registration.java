@@ -13,10 +13,10 @@ import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.raft.RaftStatus;
 import io.milena.node.disks.RegistrationFile;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.StartupException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +95,7 @@ public final class Registration {
    * @param mayHaveLostRecords whether its logs may have lost records that were written but not
    *     flushed
    * @param hasLostDirectory whether a log directory was replaced or removed
-   * @param dataDirectory stores the history of registrations
+   * @param history stores the history of registrations
    * @throws NodeIdTakenException if another node has its ID
    * @throws StartupException if the quorum rejects it, or if the wait is aborted
    */
@@ -104,8 +104,7 @@ public final class Registration {
       NodeImage.ClusterAddress clusterAddress,
       boolean mayHaveLostRecords,
       boolean hasLostDirectory,
-      Path dataDirectory) {
-    RegistrationFile history = new RegistrationFile(dataDirectory);
+      RegistrationFile history) {
     MetadataCommand.RegisterNode command =
         new MetadataCommand.RegisterNode(
             self.nodeId(),
@@ -241,7 +240,19 @@ public final class Registration {
                   status == null
                       ? !clusterIdentity.hasOthers()
                       : voters.equals(Set.of(self.nodeId()));
-              if (isAlone) {
+              RaftStatus.Condition condition =
+                  status == null ? RaftStatus.Condition.NORMAL : status.condition();
+              if (condition == RaftStatus.Condition.RECOVERING) {
+                report(
+                    StartingFile.Awaits.OTHERS,
+                    "waiting for other nodes: this node has lost metadata, and needs the other"
+                        + " voters to recover it. Start all of them");
+              } else if (condition == RaftStatus.Condition.DIVERGED) {
+                report(
+                    StartingFile.Awaits.OTHERS,
+                    "waiting for an operator: the metadata leader lacks committed metadata that"
+                        + " this node has; see the log of this node");
+              } else if (isAlone) {
                 report(StartingFile.Awaits.ITSELF, "reading and writing the metadata");
               } else if (status == null) {
                 report(

@@ -1,5 +1,7 @@
 package io.milena.node.joining;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.milena.common.files.AtomicFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,14 +15,20 @@ final class SecretFile {
 
   private SecretFile() {}
 
+  static Path path(Path directory) {
+    return directory.resolve(NAME);
+  }
+
   /** Returns the secret, or empty if the file does not exist. */
   static Optional<String> read(Path directory) throws IOException {
-    Path file = directory.resolve(NAME);
-    return Files.exists(file) ? Optional.of(Files.readString(file).strip()) : Optional.empty();
+    Path file = path(directory);
+    return Files.exists(file)
+        ? Optional.of(new String(Files.readAllBytes(file), UTF_8).strip())
+        : Optional.empty();
   }
 
   /** Durably replaces the secret. */
   static void write(Path directory, String secret) throws IOException {
-    AtomicFileWriter.writeSecret(directory.resolve(NAME), secret);
+    AtomicFileWriter.writeSecret(path(directory), secret);
   }
 }

@@ -58,7 +58,7 @@ record BackgroundNode(DataDirectory data, Process process, long logOffset, long 
 
   /** Returns the node's banner, or empty if the node is not ready. */
   Optional<Banner> banner() {
-    return data.banner(process.toHandle());
+    return Banner.read(data, process.toHandle());
   }
 
   /** Returns the last lines that the node has logged since it was started, and then its JVM's. */

@@ -3,7 +3,6 @@ package io.milena.node.launch;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.common.ProcessLocale;
-import io.milena.node.cli.Main;
 import io.milena.node.settings.StartupException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,10 +17,6 @@ public final class Launcher {
   /** Starts one node or a local cluster, and exits with one of the {@link ExitCode} values. */
   public static void main(String[] arguments) throws InterruptedException {
     ProcessLocale.useEnglish();
-    if (List.of(arguments).contains("--help") || List.of(arguments).contains("-h")) {
-      Main.main(new String[] {"start", "--help"});
-      return;
-    }
     try {
       StartArguments start = StartArguments.parse(List.of(arguments));
       JavaCommands commands = JavaCommands.fromEnvironment();

@@ -153,7 +153,7 @@ final class LocalCluster {
 
   private Optional<Banner> bannerOf(int number) {
     DataDirectory node = layout.node(number);
-    return node.runningNode().flatMap(node::banner);
+    return node.runningNode().flatMap(process -> Banner.read(node, process));
   }
 
   private String banner() {

@@ -2,32 +2,27 @@ package io.milena.node.launch;
 
 import io.milena.cli.CliException;
 import io.milena.cli.DurationConverter;
+import io.milena.node.settings.StartOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of {@code milena start}, which {@code io.milena.cli.StartCommand} documents.
+ * The checked arguments of {@code milena start}.
  *
- * @param nodes the size of the local cluster, or 0 for a single node
+ * @param values the last value of each given option, which is empty if the option takes none
  * @param nodeArguments the options that are passed to every node unchanged
  */
 record StartArguments(
-    Optional<Path> data,
-    Optional<String> kafka,
-    Optional<String> http,
-    int nodes,
-    boolean isDaemon,
-    boolean isSecure,
-    boolean isDebug,
-    Optional<Duration> readyTimeout,
-    List<String> nodeArguments) {
+    Map<StartOption, String> values, boolean isDebug, List<String> nodeArguments) {
 
   /**
    * Parses the options.
@@ -35,60 +30,68 @@ record StartArguments(
    * @throws CliException with exit code 2 if they are invalid
    */
   static StartArguments parse(List<String> arguments) {
-    Path data = null;
-    String kafka = null;
-    String http = null;
-    String singleNodeOption = null;
-    Duration readyTimeout = null;
-    int nodes = 0;
-    boolean isDaemon = false;
-    boolean isSecure = false;
+    Map<StartOption, String> values = new HashMap<>();
     boolean isDebug = false;
     List<String> nodeArguments = new ArrayList<>();
     Deque<String> remaining = new ArrayDeque<>(arguments);
     while (!remaining.isEmpty()) {
-      String option = nextOption(remaining);
+      String flag = nextOption(remaining);
+      if (flag.equals("--debug")) { // Every command has this option.
+        isDebug = true;
+        continue;
+      }
+      StartOption option = StartOption.of(flag);
+      if (option == null) {
+        throw usage("unknown option: " + flag);
+      }
+      String value = option.label().isEmpty() ? "" : value(flag, remaining);
+      check(option, value);
+      values.put(option, value);
       switch (option) {
-        case "--daemon" -> isDaemon = true;
-        case "--debug" -> isDebug = true;
-        case "--secure" -> {
-          isSecure = true;
-          nodeArguments.addAll(List.of("-o", "milena.secure=true"));
-        }
-        case "--data" -> {
-          String directory = value(option, remaining);
-          data = directory.isEmpty() ? null : Path.of(directory);
-        }
-        case "--kafka" -> kafka = address(option, remaining);
-        case "--http" -> http = address(option, remaining, "off", "auto");
-        case "--cluster" -> {
-          singleNodeOption = option;
-          nodeArguments.addAll(List.of(option, address(option, remaining)));
-        }
-        case "--join" -> {
-          singleNodeOption = option;
-          nodeArguments.addAll(List.of(option, address(option, remaining, "none")));
-        }
-        case "--nodes" -> nodes = nodeCount(value(option, remaining));
-        case "--ready-timeout" -> readyTimeout = timeout(value(option, remaining));
-        case "--config" -> nodeArguments.addAll(List.of(option, file(value(option, remaining))));
-        case "-o" -> nodeArguments.addAll(List.of(option, setting(value(option, remaining))));
-        default -> throw usage("unknown option: " + option);
+        case SECURE ->
+            nodeArguments.addAll(List.of(StartOption.SETTING.flag(), "milena.secure=true"));
+        case CONFIG ->
+            nodeArguments.addAll(List.of(flag, Path.of(value).toAbsolutePath().toString()));
+        case CLUSTER, JOIN, SETTING -> nodeArguments.addAll(List.of(flag, value));
+        default -> {}
       }
     }
-    if (nodes > 0) {
-      checkClusterOptions(singleNodeOption, kafka);
+    StartArguments start = new StartArguments(values, isDebug, List.copyOf(nodeArguments));
+    if (start.nodes() > 0) {
+      start.checkClusterOptions();
     }
-    return new StartArguments(
-        Optional.ofNullable(data),
-        Optional.ofNullable(kafka),
-        Optional.ofNullable(http),
-        nodes,
-        isDaemon,
-        isSecure,
-        isDebug,
-        Optional.ofNullable(readyTimeout),
-        List.copyOf(nodeArguments));
+    return start;
+  }
+
+  Optional<Path> data() {
+    String directory = values.getOrDefault(StartOption.DATA, "");
+    return directory.isEmpty() ? Optional.empty() : Optional.of(Path.of(directory));
+  }
+
+  Optional<String> kafka() {
+    return Optional.ofNullable(values.get(StartOption.KAFKA));
+  }
+
+  Optional<String> http() {
+    return Optional.ofNullable(values.get(StartOption.HTTP));
+  }
+
+  /** Returns the size of the local cluster, or 0 for a single node. */
+  int nodes() {
+    return Integer.parseInt(values.getOrDefault(StartOption.NODES, "0"));
+  }
+
+  boolean isDaemon() {
+    return values.containsKey(StartOption.DAEMON);
+  }
+
+  boolean isSecure() {
+    return values.containsKey(StartOption.SECURE);
+  }
+
+  Optional<Duration> readyTimeout() {
+    String value = values.get(StartOption.READY_TIMEOUT);
+    return value == null ? Optional.empty() : Optional.of(new DurationConverter().convert(value));
   }
 
   /** Returns the exception for an invalid option or environment variable of {@code start}. */
@@ -128,51 +131,48 @@ record StartArguments(
     return remaining.removeFirst();
   }
 
-  private static String address(String option, Deque<String> remaining, String... keywords) {
-    String value = value(option, remaining);
-    if (!List.of(keywords).contains(value) && !value.matches(".*:[0-9]{1,9}")) {
-      throw usage(option + " " + value + ": expected HOST:PORT");
+  private static void check(StartOption option, String value) {
+    String problem =
+        switch (option) {
+          case KAFKA, CLUSTER -> addressProblem(value);
+          case HTTP -> addressProblem(value, "off", "auto");
+          case JOIN -> addressProblem(value, "none");
+          case NODES -> value.matches("[1-9][0-9]?") ? null : "expected a number from 1 to 99";
+          case READY_TIMEOUT -> durationProblem(value);
+          case CONFIG -> Files.isReadable(Path.of(value)) ? null : "no such file, or not readable";
+          case SETTING -> value.indexOf('=') > 0 ? null : "expected KEY=VALUE";
+          case DATA, SECURE, DAEMON -> null;
+        };
+    if (problem != null) {
+      throw usage(option.flag() + " " + value + ": " + problem);
     }
-    return value;
   }
 
-  private static int nodeCount(String value) {
-    if (!value.matches("[1-9][0-9]?")) {
-      throw usage("--nodes " + value + ": expected a number from 1 to 99");
-    }
-    return Integer.parseInt(value);
+  private static @Nullable String addressProblem(String value, String... keywords) {
+    return List.of(keywords).contains(value) || value.matches(".*:[0-9]{1,9}")
+        ? null
+        : "expected HOST:PORT";
   }
 
-  private static Duration timeout(String value) {
+  private static @Nullable String durationProblem(String value) {
     try {
-      return new DurationConverter().convert(value);
+      var _ = new DurationConverter().convert(value);
+      return null;
     } catch (RuntimeException _) {
-      throw usage("--ready-timeout " + value + ": expected seconds, or a duration such as 5m");
+      return "expected seconds, or a duration such as 5m";
     }
   }
 
-  private static String file(String value) {
-    if (!Files.isReadable(Path.of(value))) {
-      throw usage("--config " + value + ": no such file, or not readable");
+  private void checkClusterOptions() {
+    for (StartOption option : List.of(StartOption.JOIN, StartOption.CLUSTER)) {
+      if (values.containsKey(option)) {
+        throw usage(
+            option.flag()
+                + " cannot be combined with --nodes, which connects the local nodes automatically");
+      }
     }
-    return Path.of(value).toAbsolutePath().toString();
-  }
-
-  private static String setting(String value) {
-    if (value.indexOf('=') <= 0) {
-      throw usage("-o " + value + ": expected KEY=VALUE");
-    }
-    return value;
-  }
-
-  private static void checkClusterOptions(
-      @Nullable String singleNodeOption, @Nullable String kafka) {
-    if (singleNodeOption != null) {
-      throw usage(
-          singleNodeOption
-              + " cannot be combined with --nodes, which connects the local nodes automatically");
-    }
-    if (kafka != null && kafka.endsWith(":0")) {
+    String kafka = kafka().orElse("");
+    if (kafka.endsWith(":0")) {
       throw usage(
           "--kafka %s: --nodes requires a fixed port for the first node; the other nodes use the following ports"
               .formatted(kafka));

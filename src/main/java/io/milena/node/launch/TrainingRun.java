@@ -82,7 +82,7 @@ final class TrainingRun implements AutoCloseable {
 
     trained.destroy();
     long stopNanos = System.nanoTime();
-    while (trained.isAlive() && data(1).banner(trained.toHandle()).isPresent()) {
+    while (trained.isAlive() && Banner.read(data(1), trained.toHandle()).isPresent()) {
       pause(stopNanos);
     }
     // The node has stopped. Writing the cache is faster without the other processes.
@@ -179,7 +179,7 @@ final class TrainingRun implements AutoCloseable {
   private Banner awaitReady(int number, Process node) throws IOException, InterruptedException {
     long stepNanos = System.nanoTime();
     while (node.isAlive()) {
-      Optional<Banner> banner = data(number).banner(node.toHandle());
+      Optional<Banner> banner = Banner.read(data(number), node.toHandle());
       if (banner.isPresent()) {
         return banner.get();
       }

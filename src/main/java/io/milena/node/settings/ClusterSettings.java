@@ -22,7 +22,8 @@ import org.apache.kafka.common.Uuid;
  * @param secret the secret with which nodes authenticate each other, and which joining nodes must
  *     have too; empty to generate one, which is then sent to joining nodes
  * @param voters the target number of voters in the metadata quorum
- * @param sessionTimeout the time without contact after which the metadata leader fences a node
+ * @param voterTimeout how long a restarted node waits for absent voters
+ * @param sessionTimeout the time without progress after which the metadata leader fences a node
  * @param balance the settings of load-based leader balancing
  */
 public record ClusterSettings(
@@ -32,6 +33,7 @@ public record ClusterSettings(
     Optional<Uuid> copy,
     Optional<String> secret,
     int voters,
+    Duration voterTimeout,
     Duration sessionTimeout,
     BalanceSettings balance) {
 
@@ -68,7 +70,15 @@ public record ClusterSettings(
   /** Returns a copy with the port that was actually bound. */
   ClusterSettings at(int port) {
     return new ClusterSettings(
-        address.withPort(port), bindHost, join, copy, secret, voters, sessionTimeout, balance);
+        address.withPort(port),
+        bindHost,
+        join,
+        copy,
+        secret,
+        voters,
+        voterTimeout,
+        sessionTimeout,
+        balance);
   }
 
   /**
@@ -102,6 +112,7 @@ public record ClusterSettings(
         copy(merged),
         merged.hasPath(SECRET) ? Optional.of(merged.getString(SECRET)) : Optional.empty(),
         readInt(merged, "milena.metadata.voters", 99),
+        duration(merged, "milena.metadata.voter-timeout"),
         sessionTimeout(merged),
         BalanceSettings.of(merged));
   }
@@ -174,20 +185,24 @@ public record ClusterSettings(
 
   private static Duration sessionTimeout(Config merged) {
     String setting = "milena.cluster.session.timeout";
+    Duration value = duration(merged, setting);
+    if (value.compareTo(SESSION_TIMEOUT_MIN) < 0) {
+      throw StartupException.wrongConfiguration(
+          "%s is %d ms: it must be at least %d ms, because idle nodes send heartbeats every 400 ms"
+              .formatted(setting, value.toMillis(), SESSION_TIMEOUT_MIN.toMillis()));
+    }
+    return value;
+  }
+
+  private static Duration duration(Config merged, String setting) {
     try {
-      Duration value = merged.getDuration(setting);
-      if (value.compareTo(SESSION_TIMEOUT_MIN) < 0) {
-        throw StartupException.wrongConfiguration(
-            "%s is %d ms: it must be at least %d ms, because idle nodes send heartbeats every 400 ms"
-                .formatted(setting, value.toMillis(), SESSION_TIMEOUT_MIN.toMillis()));
-      }
-      return value;
+      return merged.getDuration(setting);
     } catch (ConfigException.WrongType | ConfigException.BadValue wrong) {
       throw StartupException.wrongConfiguration(
           setting
               + " is "
               + merged.getValue(setting).unwrapped()
-              + ": write it as a duration, such as 1200 ms",
+              + ": write it as a duration, such as 3600 ms",
           wrong);
     }
   }

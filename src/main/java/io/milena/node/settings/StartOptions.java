@@ -8,16 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The command-line options of a node.
+ * The values of the {@link StartOption}s that a node's process accepts.
  *
- * @param dataDirectory {@code --data}
- * @param kafka {@code --kafka HOST:PORT}
- * @param http {@code --http HOST:PORT}, {@code auto} or {@code off}
- * @param cluster {@code --cluster HOST:PORT}: the address at which other nodes reach this one
- * @param join {@code --join HOST:PORT[,HOST:PORT...]}: the Kafka listeners of the cluster's nodes;
- *     or {@code none}, to bootstrap a cluster alone even if a file specifies join addresses
- * @param configFiles {@code --config}; later files override earlier ones
- * @param overrides {@code -o key=value}
+ * @param configFiles later files override earlier ones
+ * @param overrides the settings from {@code -o}
  */
 public record StartOptions(
     Path dataDirectory,
@@ -47,25 +41,23 @@ public record StartOptions(
         throw StartupException.wrongConfiguration("option " + option + " needs a value");
       }
       String value = arguments[i + 1];
-      switch (option) {
-        case "--data" -> data = Path.of(value);
-        case "--kafka" -> kafka = Optional.of(value);
-        case "--http" -> http = Optional.of(value);
-        case "--cluster" -> cluster = Optional.of(value);
-        case "--join" -> join = Optional.of(value);
-        case "--config" -> files.add(Path.of(value));
-        case "-o", "--option" -> {
+      switch (StartOption.of(option)) {
+        case DATA -> data = Path.of(value);
+        case KAFKA -> kafka = Optional.of(value);
+        case HTTP -> http = Optional.of(value);
+        case CLUSTER -> cluster = Optional.of(value);
+        case JOIN -> join = Optional.of(value);
+        case CONFIG -> files.add(Path.of(value));
+        case SETTING -> {
           int equals = value.indexOf('=');
           if (equals <= 0) {
             throw StartupException.wrongConfiguration("-o " + value + ": write it as -o key=value");
           }
           overrides.put(value.substring(0, equals).trim(), value.substring(equals + 1).trim());
         }
-        default ->
+        case null, default ->
             throw StartupException.wrongConfiguration(
-                "unknown option "
-                    + option
-                    + ": a node takes --data, --kafka, --http, --cluster, --join, --config and -o");
+                "a node does not take the option " + option + ": start it with 'bin/milena start'");
       }
     }
     return new StartOptions(data, kafka, http, cluster, join, files, overrides);

@@ -41,7 +41,7 @@ final class SharePartitionActor {
   private static final Duration SCAN_PAUSE = Duration.ofMillis(1);
 
   /** The age of a lock from which automatic balancing leaves the partition's leader alone. */
-  private static final long LONG_JOB_MS = 3_000;
+  private static final long LONG_LOCK_MS = 3_000;
 
   private final SharePartitions owner;
   private final ShareEnvironment environment;
@@ -236,8 +236,8 @@ final class SharePartitionActor {
       close();
     } else if (active != null) {
       active.dropCache();
-      if (active.rules().hasLockFromBefore(now.monotonicMs() - LONG_JOB_MS)) {
-        replica.served().longJob();
+      if (active.rules().hasLockFromBefore(now.monotonicMs() - LONG_LOCK_MS)) {
+        replica.served().longLock();
       }
       if (idleMs < EPOCH_CHECK_MS && now.monotonicMs() >= epochCheckAtMs) {
         epochCheckAtMs = now.monotonicMs() + EPOCH_CHECK_MS;

@@ -2,16 +2,13 @@ package io.milena.share.api;
 
 import io.milena.broker.group.share.ReleaseLocks;
 import io.milena.broker.peer.PeerCalls;
-import io.milena.common.BytesReader;
-import io.milena.common.BytesWriter;
-import io.milena.common.UnreadableBytesException;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateApi;
+import io.milena.network.handler.PrivateApi.AccessLevel;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
-import java.nio.ByteBuffer;
+import io.milena.network.rpc.Empty;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -21,13 +18,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends and handles SHARE_MEMBERS_EXPIRED, with which a group coordinator ends the share sessions
- * of unresponsive members on all nodes. The request has the group ID and a list of member IDs, in
- * the encoding of {@link BytesWriter}. The response is empty. This class is thread-safe.
+ * of unresponsive members on all nodes. This class is thread-safe.
  */
-public final class ExpiredMembers implements PrivateApi {
+public final class ExpiredMembers extends RpcHandler<ReleaseLocks, Empty> {
+
+  public static final Rpc<ReleaseLocks, Empty> RPC =
+      Rpc.compact(
+          PrivateApiKeys.SHARE_MEMBERS_EXPIRED,
+          "SHARE_MEMBERS_EXPIRED",
+          AccessLevel.NODE,
+          ReleaseLocks.class,
+          Empty.class);
 
   private static final Logger LOG = LoggerFactory.getLogger(ExpiredMembers.class);
-  private static final short VERSION = 0;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final int nodeId;
@@ -36,6 +39,7 @@ public final class ExpiredMembers implements PrivateApi {
   private volatile Consumer<ReleaseLocks> local = _ -> {};
 
   public ExpiredMembers(int nodeId, MetadataService metadata, PeerCalls peers) {
+    super(RPC);
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.peers = peers;
@@ -49,15 +53,11 @@ public final class ExpiredMembers implements PrivateApi {
   /** Notifies all nodes. The future is complete at once, because no outcome changes anything. */
   public CompletableFuture<Void> announce(ReleaseLocks expiry) {
     local.accept(expiry);
-    BytesWriter out = new BytesWriter();
-    out.string(expiry.groupId());
-    out.list(expiry.memberIds(), out::string);
-    byte[] body = out.toByteArray();
     for (int node : metadata.image().nodes().keySet()) {
       if (node != nodeId) {
         var _ =
             peers
-                .call(node, key(), VERSION, ByteBuffer.wrap(body), TIMEOUT)
+                .call(node, RPC, expiry, TIMEOUT)
                 .whenComplete((_, failure) -> {
                   if (failure != null) {
                     LOG.debug("Cannot send {} to node {}: {}", expiry, node, failure.toString());
@@ -69,36 +69,8 @@ public final class ExpiredMembers implements PrivateApi {
   }
 
   @Override
-  public short key() {
-    return PrivateApiKeys.SHARE_MEMBERS_EXPIRED;
-  }
-
-  @Override
-  public String name() {
-    return "SHARE_MEMBERS_EXPIRED";
-  }
-
-  @Override
-  public short minVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return VERSION;
-  }
-
-  @Override
-  public CompletionStage<PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    byte[] bytes = new byte[body.remaining()];
-    body.get(bytes);
-    BytesReader in = new BytesReader(bytes, "The SHARE_MEMBERS_EXPIRED request");
-    try {
-      local.accept(in.readFully(() -> new ReleaseLocks(in.string(), in.list(in::string))));
-    } catch (UnreadableBytesException malformed) {
-      throw new MalformedFrameException(String.valueOf(malformed.getMessage()));
-    }
-    return CompletableFuture.completedFuture(PrivateResponse.of(new byte[0]));
+  protected CompletionStage<Empty> respond(ConnectionContext context, ReleaseLocks request) {
+    local.accept(request);
+    return CompletableFuture.completedStage(Empty.BODY);
   }
 }

@@ -1,14 +1,15 @@
 package io.milena.share.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.operations.GroupAccess;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.StartOffsetConverter;
+import io.milena.cli.groups.AdminGroupAccess;
 import io.milena.cli.groups.ConfigCommand;
-import io.milena.cli.groups.GroupOffsets;
 import io.milena.common.Ranges;
 import io.milena.common.notation.StartOffset;
 import io.milena.common.notation.Utf8;
@@ -22,11 +23,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -117,7 +118,11 @@ final class DeadLetterSelection {
    * @return the values of {@code --letter} that matched no letter
    */
   Set<String> forEach(
-      Connection connection, Admin admin, java.util.function.Consumer<Selected> action) {
+      Connection connection,
+      Admin admin,
+      Output output,
+      java.util.function.Consumer<Selected> action) {
+    GroupAccess access = new AdminGroupAccess(connection, admin, output);
     Map<Integer, NavigableSet<Long>> wanted = wantedOffsets();
     Set<String> missing = new TreeSet<>();
     wanted.forEach(
@@ -133,8 +138,9 @@ final class DeadLetterSelection {
             .filter(each -> wanted.isEmpty() || wanted.containsKey(each.partition()))
             .map(each -> new TopicPartition(name, each.partition()))
             .toList();
-    Map<TopicPartition, Long> ends = GroupOffsets.offsets(admin, partitions, OffsetSpec.latest());
-    Map<TopicPartition, Long> starts = starts(admin, partitions, ends);
+    Map<TopicPartition, Long> ends =
+        access.offsets(partitions, ListOffsetsRequest.LATEST_TIMESTAMP);
+    Map<TopicPartition, Long> starts = starts(access, partitions, ends);
     try (KafkaConsumer<byte[], byte[]> consumer =
         connection.consumer(SourcePartitions.CONSUMER_SETTINGS)) {
       for (TopicPartition partition : partitions) {
@@ -204,12 +210,12 @@ final class DeadLetterSelection {
   }
 
   private Map<TopicPartition, Long> starts(
-      Admin admin, List<TopicPartition> partitions, Map<TopicPartition, Long> ends) {
+      GroupAccess access, List<TopicPartition> partitions, Map<TopicPartition, Long> ends) {
     Map<TopicPartition, Long> starts =
-        GroupOffsets.offsets(admin, partitions, OffsetSpec.earliest());
+        access.offsets(partitions, ListOffsetsRequest.EARLIEST_TIMESTAMP);
     Map<TopicPartition, Long> found =
         from instanceof StartOffset.AtTime(long timestampMs)
-            ? GroupOffsets.offsets(admin, partitions, OffsetSpec.forTimestamp(timestampMs))
+            ? access.offsets(partitions, timestampMs)
             : Map.of();
     return from == null ? starts : from.resolve(starts, ends, found);
   }

@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
       "  bin/milena groups dead-letters mailer --from -1h --cause expired",
       "  bin/milena groups dead-letters mailer --letter 0:17 --output json"
     })
-final class DeadLettersCommand implements Callable<Integer> {
+public final class DeadLettersCommand implements Callable<Integer> {
 
   private static final int CELL_CHARACTERS_MAX = 60;
 
@@ -59,7 +59,7 @@ final class DeadLettersCommand implements Callable<Integer> {
   public Integer call() {
     Set<String> missing;
     try (Admin admin = connection.admin()) {
-      missing = selection.forEach(connection, admin, this::add);
+      missing = selection.forEach(connection, admin, output, this::add);
     }
     if (count == 0 && !output.isJson()) {
       output.note("no dead letters");

@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
       "  bin/milena groups redrive mailer --from -2h --cause timed-out",
       "  bin/milena groups redrive mailer --all --execute"
     })
-final class RedriveCommand implements Callable<Integer> {
+public final class RedriveCommand implements Callable<Integer> {
 
   /** The size of the letters that are held in memory at once. */
   private static final int CHUNK_BYTES = 4 * 1024 * 1024;
@@ -74,10 +74,10 @@ final class RedriveCommand implements Callable<Integer> {
     }
     Set<String> missing;
     try (Admin admin = connection.admin();
-        SourcePartitions partitions = new SourcePartitions(connection, admin)) {
+        SourcePartitions partitions = new SourcePartitions(connection, admin, output)) {
       var _ = ShareGroups.require(admin, selection.group());
       try {
-        missing = selection.forEach(connection, admin, each -> add(each, partitions));
+        missing = selection.forEach(connection, admin, output, each -> add(each, partitions));
         send(partitions);
       } finally {
         print(); // Even after a failure, the user must learn what has been resent.

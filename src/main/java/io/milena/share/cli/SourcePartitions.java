@@ -1,10 +1,12 @@
 package io.milena.share.cli;
 
+import io.milena.broker.operations.GroupAccess;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
+import io.milena.cli.Output;
+import io.milena.cli.groups.AdminGroupAccess;
 import io.milena.cli.groups.GroupReports;
-import io.milena.cli.groups.ShareGroups;
 import io.milena.common.Ranges;
 import io.milena.common.notation.Utf8;
 import io.milena.network.peer.BlockingPeerConnection;
@@ -21,6 +23,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -28,7 +31,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.ApiException;
@@ -38,6 +41,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.jspecify.annotations.Nullable;
 
 /** Reads single records from the partitions of a share group, and appends redriven batches. */
 final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
@@ -55,10 +59,12 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
 
   private final Connection connection;
   private final Admin admin;
+  private final GroupAccess groups;
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final Map<TopicPartition, BlockingPeerConnection> leaders = new HashMap<>();
 
-  SourcePartitions(Connection connection, Admin admin) {
+  SourcePartitions(Connection connection, Admin admin, Output output) {
+    this.groups = new AdminGroupAccess(connection, admin, output);
     this.connection = connection;
     this.admin = admin;
     this.consumer = connection.consumer(CONSUMER_SETTINGS);
@@ -70,21 +76,22 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
   }
 
   @Override
-  public Uuid topicId(TopicPartition partition) {
-    return describe(partition).topicId();
-  }
-
-  @Override
-  public boolean isCompacted(String topic) {
-    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+  public Redriver.@Nullable SourceTopic topic(String name) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
     try {
-      return Failures.await(
+      TopicDescription topic = describe(name);
+      Config config =
+          Failures.await(
               admin.describeConfigs(List.of(resource)).values().get(resource),
-              "read the configuration of topic '" + topic + "'")
-          .get(TopicConfig.CLEANUP_POLICY_CONFIG)
-          .value()
-          .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+              "read the configuration of topic '" + name + "'");
+      return new Redriver.SourceTopic(
+          topic.topicId(),
+          topic.partitions().size(),
+          config.get(TopicConfig.CLEANUP_POLICY_CONFIG).value());
     } catch (CliException e) {
+      if (Failures.isNotFound(e)) {
+        return null;
+      }
       throw new ApiException(e.getMessage(), e);
     }
   }
@@ -92,7 +99,7 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
   @Override
   public Set<TopicPartition> consumedBy(String group) {
     try {
-      return ShareGroups.startOffsets(admin, group).keySet();
+      return groups.startOffsets(group).keySet();
     } catch (CliException e) {
       throw new ApiException(e.getMessage(), e);
     }
@@ -100,28 +107,23 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
 
   /** Returns the address of a partition's leader, or throws an {@link ApiException}. */
   InetSocketAddress leader(TopicPartition partition) {
-    Node leader = describe(partition).partitions().get(partition.partition()).leader();
+    Node leader;
+    try {
+      List<TopicPartitionInfo> all = describe(partition.topic()).partitions();
+      leader = partition.partition() < all.size() ? all.get(partition.partition()).leader() : null;
+    } catch (CliException e) {
+      throw new ApiException(e.getMessage(), e);
+    }
     if (leader == null || leader.isEmpty()) {
       throw new ApiException(partition + " has no leader");
     }
     return GroupReports.addressOf(leader);
   }
 
-  private TopicDescription describe(TopicPartition partition) {
-    String name = partition.topic();
-    TopicDescription topic;
-    try {
-      topic =
-          Failures.await(
-              admin.describeTopics(List.of(name)).topicNameValues().get(name),
-              "describe topic '" + Utf8.printable(name) + "'");
-    } catch (CliException e) {
-      throw new ApiException(e.getMessage(), e);
-    }
-    if (partition.partition() >= topic.partitions().size()) {
-      throw new ApiException("its source partition " + partition + " does not exist");
-    }
-    return topic;
+  private TopicDescription describe(String name) {
+    return Failures.await(
+        admin.describeTopics(List.of(name)).topicNameValues().get(name),
+        "describe topic '" + Utf8.printable(name) + "'");
   }
 
   @Override

@@ -1,12 +1,11 @@
 package io.milena.share.http;
 
-import io.milena.api.share.jobs.JobRequest;
 import io.milena.broker.Stages;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
-import io.milena.http.jobs.JobContext;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.Acknowledgement;
+import io.milena.share.relay.RelayRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,7 +38,7 @@ final class Acknowledgements {
 
   private static final Duration UNAVAILABLE_MAX = Duration.ofSeconds(30);
 
-  private final JobContext context;
+  private final ShareHttpContext context;
   private final Exchange exchange;
   private final List<Receipt> receipts;
   private final LongFunction<Acknowledgement> decision;
@@ -54,7 +53,7 @@ final class Acknowledgements {
    * @param decision returns the acknowledgement of an offset
    */
   Acknowledgements(
-      JobContext context,
+      ShareHttpContext context,
       Exchange exchange,
       List<Receipt> receipts,
       LongFunction<Acknowledgement> decision) {
@@ -116,18 +115,17 @@ final class Acknowledgements {
 
   private CompletableFuture<Void> call(
       int leader, List<Integer> indexes, Collection<Integer> again) {
-    List<JobRequest.Decision> decisions =
+    List<RelayRequest.Decision> decisions =
         indexes.stream()
             .map(receipts::get)
             .map(receipt ->
-                new JobRequest.Decision(
+                new RelayRequest.Decision(
                     receipt.partition(),
                     Receipt.holder(receipt.token(), exchange.client().principal()),
                     decision.apply(receipt.offset())))
             .toList();
     return context
-        .node()
-        .jobs()
+        .relay()
         .acknowledge(leader, decisions)
         .exceptionally(
             failure -> Collections.nCopies(indexes.size(), ApiError.fromThrowable(failure)))

@@ -1,10 +1,9 @@
 package io.milena.share.http;
 
-import io.milena.api.share.jobs.QueueId;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
-import io.milena.http.jobs.JobContext;
 import io.milena.metadata.image.TopicImage;
+import io.milena.share.relay.GroupTopic;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,9 +27,9 @@ final class LongPoll implements WaitingTakes.Take {
 
   private static final int NOT_A_SHARE_GROUP = 40902;
 
-  private final JobContext context;
+  private final ShareHttpContext context;
   private final Exchange exchange;
-  private final QueueId queue;
+  private final GroupTopic groupTopic;
   private final String topic;
   private final int limit;
   private final long deadlineNanos;
@@ -42,7 +41,7 @@ final class LongPoll implements WaitingTakes.Take {
   private volatile boolean isIncomplete;
 
   LongPoll(
-      JobContext context,
+      ShareHttpContext context,
       Exchange exchange,
       String group,
       TopicImage topic,
@@ -50,7 +49,7 @@ final class LongPoll implements WaitingTakes.Take {
       long timeoutMs) {
     this.context = context;
     this.exchange = exchange;
-    this.queue = new QueueId(group, topic.id());
+    this.groupTopic = new GroupTopic(group, topic.id());
     this.topic = topic.name();
     this.limit = limit;
     long nowNanos = context.node().clock().monotonicNanos();
@@ -62,14 +61,14 @@ final class LongPoll implements WaitingTakes.Take {
 
   /** Returns the round that has locked jobs, or empty if there were none. */
   CompletionStage<Optional<TakeRound>> start() {
-    context.waiting().add(queue);
+    context.waiting().add(groupTopic);
     // The connection keeps this callback after the response, so it must not refer to the jobs.
     CompletableFuture<Void> onDisconnect = timeUp;
     var _ = disconnected.thenRun(() -> onDisconnect.complete(null));
     var _ = timeUp.thenRunAsync(this::stopWaiting, context.executor());
     poll(WaitingTakes.ANY_PARTITION);
     return result.whenComplete((_, _) -> {
-      context.waiting().remove(queue);
+      context.waiting().remove(groupTopic);
       timeUp.complete(null); // Cancels the timer.
     });
   }
@@ -82,18 +81,18 @@ final class LongPoll implements WaitingTakes.Take {
   private void poll(int partition) {
     try {
       // Permissions may have been revoked during the wait.
-      TopicImage image = context.readable(exchange, queue.groupId(), topic);
-      if (image == null || !image.id().equals(queue.topicId())) {
-        throw JobContext.noTopic(topic);
+      TopicImage image = context.readable(exchange, groupTopic.groupId(), topic);
+      if (image == null || !image.id().equals(groupTopic.topicId())) {
+        throw ShareHttpContext.noTopic(topic);
       }
       // A random start keeps a partition with a long backlog from starving the others.
       int first =
           partition == WaitingTakes.ANY_PARTITION
               ? ThreadLocalRandom.current().nextInt(image.partitions().size())
               : partition;
-      long roundId = context.waiting().beginRound(queue);
+      long roundId = context.waiting().beginRound(groupTopic);
       TakeRound round =
-          new TakeRound(context.node().jobs(), exchange.apis(), context.executor(), queue, limit);
+          new TakeRound(context.relay(), exchange.apis(), context.executor(), groupTopic, limit);
       var _ =
           round
               .run(image, first)
@@ -108,8 +107,8 @@ final class LongPoll implements WaitingTakes.Take {
   }
 
   private void onRound(TakeRound round, long roundId) {
-    if (round.hasJobs()) {
-      context.waiting().wakeNext(queue);
+    if (round.hasRecords()) {
+      context.waiting().wakeNext(groupTopic);
       if (disconnected.isDone()) {
         round.giveBack();
       }
@@ -118,7 +117,9 @@ final class LongPoll implements WaitingTakes.Take {
       fail(rejection(round.error()));
     } else {
       isIncomplete = round.error().isFailure();
-      context.waiting().pollAfter(queue, isIncomplete ? WaitingTakes.RETRY : WaitingTakes.POLL);
+      context
+          .waiting()
+          .pollAfter(groupTopic, isIncomplete ? WaitingTakes.RETRY : WaitingTakes.POLL);
       onEmptyRound(round.error(), roundId);
     }
   }
@@ -137,24 +138,24 @@ final class LongPoll implements WaitingTakes.Take {
               503,
               503,
               "group %s cannot read all partitions of %s now, and the others have no jobs: %s"
-                  .formatted(queue.groupId(), topic, error.messageWithFallback())));
+                  .formatted(groupTopic.groupId(), topic, error.messageWithFallback())));
     }
   }
 
   private void await(long roundId, long remainingNanos) {
-    boolean keepsPlace = hasWaited;
+    boolean keepsPosition = hasWaited;
     if (!hasWaited) {
       hasWaited = true;
       var _ = timeUp.completeOnTimeout(null, remainingNanos, TimeUnit.NANOSECONDS);
     }
-    context.waiting().await(queue, this, roundId, keepsPlace);
+    context.waiting().await(groupTopic, this, roundId, keepsPosition);
     if (timeUp.isDone()) {
       stopWaiting(); // The time may have run out just before the wait began.
     }
   }
 
   private void stopWaiting() {
-    if (!context.waiting().cancel(queue, this)) {
+    if (!context.waiting().cancel(groupTopic, this)) {
       return;
     }
     if (isIncomplete && !disconnected.isDone()) {
@@ -170,13 +171,13 @@ final class LongPoll implements WaitingTakes.Take {
             409,
             NOT_A_SHARE_GROUP,
             "%s is not a share group: use another name, or delete that group. Resetting the offsets of a group that does not exist creates a consumer group."
-                .formatted(queue.groupId()))
+                .formatted(groupTopic.groupId()))
         : HttpFailure.of(error.error(), error.messageWithFallback());
   }
 
   private void fail(Throwable failure) {
     if (!result.isDone()) {
-      context.waiting().wakeNext(queue);
+      context.waiting().wakeNext(groupTopic);
       result.completeExceptionally(failure);
     }
   }

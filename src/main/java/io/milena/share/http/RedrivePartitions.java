@@ -14,13 +14,13 @@ import io.milena.share.Redriver;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.ApiException;
@@ -33,6 +33,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
 
 /** Gives a redrive access to partitions on any node, with the permissions of an HTTP client. */
 record RedrivePartitions(
@@ -42,15 +43,15 @@ record RedrivePartitions(
   private static final int PRODUCE_TIMEOUT_MS = 30_000;
 
   @Override
-  public Uuid topicId(TopicPartition partition) {
-    apis.client().require(AclOperation.WRITE, ResourceType.TOPIC, partition.topic());
-    return topic(partition).id();
-  }
-
-  @Override
-  public boolean isCompacted(String topic) {
-    return topicValue(topic, TopicConfig.CLEANUP_POLICY_CONFIG)
-        .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+  public Redriver.@Nullable SourceTopic topic(String name) {
+    apis.client().require(AclOperation.WRITE, ResourceType.TOPIC, name);
+    TopicImage topic = image.topic(name);
+    return topic == null
+        ? null
+        : new Redriver.SourceTopic(
+            topic.id(),
+            topic.partitions().size(),
+            topicValue(name, TopicConfig.CLEANUP_POLICY_CONFIG));
   }
 
   /** Returns whether share groups may write their dead letters to a topic. */
@@ -70,20 +71,12 @@ record RedrivePartitions(
     return await(new ShareGroups(apis).startOffsets(group)).keySet();
   }
 
-  private TopicImage topic(TopicPartition partition) {
-    TopicImage topic = image.topic(partition.topic());
-    if (topic == null || !topic.has(partition.partition())) {
-      throw new ApiException("its source partition " + partition + " does not exist");
-    }
-    return topic;
-  }
-
   @Override
   public void read(
       TopicPartition partition, NavigableSet<Long> offsets, BiConsumer<Long, SimpleRecord> reader) {
     apis.client().require(AclOperation.READ, ResourceType.TOPIC, partition.topic());
-    FeedLog log =
-        await(FeedLog.of(apis, feeds, topic(partition), List.of(partition), false)).getFirst();
+    TopicImage topic = Objects.requireNonNull(image.topic(partition.topic()));
+    FeedLog log = await(FeedLog.of(apis, feeds, topic, List.of(partition), false)).getFirst();
     try {
       log.readEach(
           new TreeSet<>(offsets.subSet(log.start(), log.end())),

@@ -10,7 +10,7 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.PartitionOffsets;
-import io.milena.http.jobs.JobContext;
+import io.milena.http.port.HttpServices;
 import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.produce.Topics;
@@ -59,25 +59,14 @@ public final class RequestEndpoint {
   /** The readers of the partitions in which requests expect a reply. */
   private final Map<TopicIdPartition, ReplyReader> readers = new ConcurrentHashMap<>();
 
-  /**
-   * Creates the endpoint.
-   *
-   * @param executor reads the replies, and continues requests after their wait
-   */
-  public RequestEndpoint(
-      HttpNode node,
-      Bodies bodies,
-      RecordProducer producer,
-      Feeds feeds,
-      RecordDecoder decoder,
-      Executor executor) {
-    this.node = node;
-    this.bodies = bodies;
+  public RequestEndpoint(HttpServices http) {
+    this.node = http.node();
+    this.bodies = http.bodies();
     this.topics = new Topics(node);
-    this.producer = producer;
-    this.feeds = feeds;
-    this.decoder = decoder;
-    this.executor = executor;
+    this.producer = http.producer();
+    this.feeds = http.feeds();
+    this.decoder = http.decoder();
+    this.executor = http.executor();
   }
 
   /** Returns the endpoints. */
@@ -104,12 +93,13 @@ public final class RequestEndpoint {
 
     Call(Exchange exchange) {
       this.exchange = exchange;
-      this.topic = JobContext.required(exchange, "topic");
-      String replyTopic = JobContext.required(exchange, "reply_topic");
+      this.topic = ShareHttpContext.required(exchange, "topic");
+      String replyTopic = ShareHttpContext.required(exchange, "reply_topic");
       if (replyTopic.equals(topic)) {
         throw HttpFailure.badRequest("reply_topic must differ from topic");
       }
-      this.timeoutMs = exchange.queryLong("timeout", TIMEOUT_MS, 1, JobContext.TIMEOUT_MS_MAX);
+      this.timeoutMs =
+          exchange.queryLong("timeout", TIMEOUT_MS, 1, ShareHttpContext.TIMEOUT_MS_MAX);
       this.json = RecordJson.of(exchange, false);
       topics.checkWritable(exchange, topic, TOPIC_NOT_FOUND);
       exchange.client().require(AclOperation.READ, ResourceType.TOPIC, replyTopic);

@@ -1,12 +1,12 @@
 package io.milena.share.http;
 
-import io.milena.api.share.jobs.JobApi;
-import io.milena.api.share.jobs.JobRequest;
-import io.milena.api.share.jobs.QueueId;
 import io.milena.http.Client;
 import io.milena.http.KafkaApis;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.AcquireLimits;
+import io.milena.share.relay.GroupTopic;
+import io.milena.share.relay.RelayRequest;
+import io.milena.share.relay.ShareRelayApi;
 import io.milena.share.relay.TakeResult;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -32,10 +32,10 @@ final class TakeRound {
   /** The total size of the jobs of one take. The first job may exceed it. */
   private static final int BYTES_MAX = 1024 * 1024;
 
-  private final JobApi jobs;
+  private final ShareRelayApi relay;
   private final KafkaApis apis;
   private final Executor executor;
-  private final QueueId queue;
+  private final GroupTopic groupTopic;
   private final Uuid token = Uuid.randomUuid();
   private final String holder;
   private final Map<Integer, List<Integer>> partitionsByLeader = new LinkedHashMap<>();
@@ -46,11 +46,12 @@ final class TakeRound {
   /**
    * @param apis the Kafka APIs as the worker
    */
-  TakeRound(JobApi jobs, KafkaApis apis, Executor executor, QueueId queue, int limit) {
-    this.jobs = jobs;
+  TakeRound(
+      ShareRelayApi relay, KafkaApis apis, Executor executor, GroupTopic groupTopic, int limit) {
+    this.relay = relay;
     this.apis = apis;
     this.executor = executor;
-    this.queue = queue;
+    this.groupTopic = groupTopic;
     this.holder = Receipt.holder(token, apis.client().principal());
     this.limits = AcquireLimits.of(limit, BYTES_MAX, true);
   }
@@ -78,16 +79,17 @@ final class TakeRound {
     }
     Map.Entry<Integer, List<Integer>> leader = leaders.next();
     Client client = apis.client();
-    JobRequest.Take request =
-        new JobRequest.Take(
-            queue,
+    RelayRequest.Take request =
+        new RelayRequest.Take(
+            groupTopic,
             leader.getValue(),
             holder,
             limits,
             apis.nodeId(),
             client.principal().getName(),
             client.clientAddress().getAddress());
-    return jobs.take(leader.getKey(), request)
+    return relay
+        .take(leader.getKey(), request)
         .exceptionally(failure -> {
           giveBack(leader.getKey(), leader.getValue());
           return TakeResult.failed(request.limits(), ApiError.fromThrowable(failure));
@@ -120,7 +122,7 @@ final class TakeRound {
     return List.copyOf(resultsByLeader.values());
   }
 
-  boolean hasJobs() {
+  boolean hasRecords() {
     return !resultsByLeader.isEmpty();
   }
 
@@ -141,6 +143,6 @@ final class TakeRound {
   }
 
   private void giveBack(int leader, List<Integer> partitions) {
-    jobs.giveBack(leader, new JobRequest.GiveBack(queue, partitions, holder));
+    relay.giveBack(leader, new RelayRequest.GiveBack(groupTopic, partitions, holder));
   }
 }

@@ -1,9 +1,9 @@
 package io.milena.share.http;
 
-import io.milena.api.share.jobs.JobApi;
-import io.milena.api.share.jobs.QueueId;
 import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.http.KafkaApis;
+import io.milena.share.relay.GroupTopic;
+import io.milena.share.relay.ShareRelayApi;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -24,7 +24,7 @@ final class WaitingTakes {
   static final int ANY_PARTITION = -1;
 
   /** The interval between the rounds of an idle queue. */
-  static final Duration POLL = JobApi.WATCH.dividedBy(3);
+  static final Duration POLL = ShareRelayApi.WATCH.dividedBy(3);
 
   /** The interval between the rounds of a queue that has an unavailable partition. */
   static final Duration RETRY = Duration.ofMillis(100);
@@ -35,7 +35,7 @@ final class WaitingTakes {
     void resume(int partition);
   }
 
-  private static final class Queue {
+  private static final class Waiters {
     final SequencedSet<Take> waiting = new LinkedHashSet<>();
 
     /** The number of takes, including those that are running a round. */
@@ -49,7 +49,7 @@ final class WaitingTakes {
   }
 
   private final BiConsumer<Duration, Runnable> timers;
-  private final Map<QueueId, Queue> queues = new HashMap<>();
+  private final Map<GroupTopic, Waiters> byGroupTopic = new HashMap<>();
 
   /**
    * @param timers runs a task after a delay, like {@link KafkaApis#after}
@@ -59,83 +59,83 @@ final class WaitingTakes {
   }
 
   /** Registers a take. It must call {@link #remove} when it ends. */
-  synchronized void add(QueueId id) {
-    queues.computeIfAbsent(id, _ -> new Queue()).takes++;
+  synchronized void add(GroupTopic id) {
+    byGroupTopic.computeIfAbsent(id, _ -> new Waiters()).takes++;
   }
 
-  synchronized void remove(QueueId id) {
-    if (--queue(id).takes == 0) {
-      queues.remove(id);
+  synchronized void remove(GroupTopic id) {
+    if (--waiters(id).takes == 0) {
+      byGroupTopic.remove(id);
     }
   }
 
-  private Queue queue(QueueId id) {
-    return Objects.requireNonNull(queues.get(id));
+  private Waiters waiters(GroupTopic id) {
+    return Objects.requireNonNull(byGroupTopic.get(id));
   }
 
   /** Returns the value that a take passes to {@link #await} after the round that it now starts. */
-  synchronized long beginRound(QueueId id) {
-    return queue(id).missedWakes;
+  synchronized long beginRound(GroupTopic id) {
+    return waiters(id).missedWakes;
   }
 
   /**
    * Makes a take wait after a round without jobs. It is resumed at once if jobs may have arrived
    * during that round.
    *
-   * @param keepsPlace whether the take has waited before, and is therefore older than the others
+   * @param keepsPosition whether the take has waited before, and is therefore older than the others
    */
-  synchronized void await(QueueId id, Take take, long round, boolean keepsPlace) {
-    Queue queue = queue(id);
-    if (keepsPlace) {
-      queue.waiting.addFirst(take);
+  synchronized void await(GroupTopic id, Take take, long round, boolean keepsPosition) {
+    Waiters waiters = waiters(id);
+    if (keepsPosition) {
+      waiters.waiting.addFirst(take);
     } else {
-      queue.waiting.addLast(take);
+      waiters.waiting.addLast(take);
     }
-    if (queue.missedWakes != round) {
-      resumeOldest(queue, ANY_PARTITION);
+    if (waiters.missedWakes != round) {
+      resumeOldest(waiters, ANY_PARTITION);
     }
   }
 
   /** Ends the wait of a take, and returns false if it is not waiting. */
-  synchronized boolean cancel(QueueId id, Take take) {
-    Queue queue = queues.get(id);
-    return queue != null && queue.waiting.remove(take);
+  synchronized boolean cancel(GroupTopic id, Take take) {
+    Waiters waiters = byGroupTopic.get(id);
+    return waiters != null && waiters.waiting.remove(take);
   }
 
   /** Schedules the next round of a queue, in place of any that was scheduled before. */
-  synchronized void pollAfter(QueueId id, Duration delay) {
-    Queue queue = queue(id);
-    long timer = ++queue.timer;
-    timers.accept(delay, () -> onTimer(queue, timer));
+  synchronized void pollAfter(GroupTopic id, Duration delay) {
+    Waiters waiters = waiters(id);
+    long timer = ++waiters.timer;
+    timers.accept(delay, () -> onTimer(waiters, timer));
   }
 
-  private synchronized void onTimer(Queue queue, long timer) {
-    if (queue.timer == timer) {
-      resumeOldest(queue, ANY_PARTITION);
+  private synchronized void onTimer(Waiters waiters, long timer) {
+    if (waiters.timer == timer) {
+      resumeOldest(waiters, ANY_PARTITION);
     }
   }
 
   /** Handles a leader's report that a partition may have jobs. */
   synchronized void wake(SharePartitionKey partition) {
-    Queue queue = queues.get(QueueId.of(partition));
-    if (queue != null) {
-      resumeOldest(queue, partition.partition());
+    Waiters waiters = byGroupTopic.get(GroupTopic.of(partition));
+    if (waiters != null) {
+      resumeOldest(waiters, partition.partition());
     }
   }
 
   /** Resumes the next take, because the previous one may have left jobs behind. */
-  synchronized void wakeNext(QueueId id) {
-    Queue queue = queue(id);
-    if (!queue.waiting.isEmpty()) {
-      resumeOldest(queue, ANY_PARTITION);
+  synchronized void wakeNext(GroupTopic id) {
+    Waiters waiters = waiters(id);
+    if (!waiters.waiting.isEmpty()) {
+      resumeOldest(waiters, ANY_PARTITION);
     }
   }
 
-  private static void resumeOldest(Queue queue, int partition) {
-    if (queue.waiting.isEmpty()) {
-      queue.missedWakes++;
+  private static void resumeOldest(Waiters waiters, int partition) {
+    if (waiters.waiting.isEmpty()) {
+      waiters.missedWakes++;
     } else {
-      queue.waiting.removeFirst().resume(partition);
+      waiters.waiting.removeFirst().resume(partition);
     }
   }
 }

@@ -1,9 +1,5 @@
 package io.milena.share.relay;
 
-import io.milena.api.share.jobs.JobApi;
-import io.milena.api.share.jobs.JobEnvironment;
-import io.milena.api.share.jobs.JobRequest;
-import io.milena.api.share.jobs.LeaderJobs;
 import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.replication.Replica;
 import io.milena.share.AcquireLimits;
@@ -25,9 +21,9 @@ import org.apache.kafka.common.requests.ApiError;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@link JobRequest.Take} at a leader. It visits the partitions one after another, because they
- * share the request's limits. If none has a job, it remains their waiter after its response, and
- * wakes the sender once.
+ * One {@link RelayRequest.Take} at a leader. It visits the partitions one after another, because
+ * they share the request's limits. If none has a job, it remains their waiter after its response,
+ * and wakes the sender once.
  */
 final class LeaderTake implements Waiter {
 
@@ -43,10 +39,10 @@ final class LeaderTake implements Waiter {
           Errors.COORDINATOR_LOAD_IN_PROGRESS,
           "The leader is waiting for the group's share state, or is searching the log for a job.");
 
-  private final JobEnvironment environment;
+  private final RelayEnvironment environment;
   private final WorkerMember member;
-  private final JobRequest.Take request;
-  private final BiConsumer<Integer, JobRequest> sender;
+  private final RelayRequest.Take request;
+  private final BiConsumer<Integer, RelayRequest> sender;
   private final LockOwner owner;
   private final long watchEndNanos;
   private final CompletableFuture<TakeResult> result = new CompletableFuture<>();
@@ -61,16 +57,17 @@ final class LeaderTake implements Waiter {
   private volatile boolean isWaiting = true;
 
   LeaderTake(
-      JobEnvironment environment,
+      RelayEnvironment environment,
       WorkerMember member,
-      JobRequest.Take request,
-      BiConsumer<Integer, JobRequest> sender) {
+      RelayRequest.Take request,
+      BiConsumer<Integer, RelayRequest> sender) {
     this.environment = environment;
     this.member = member;
     this.request = request;
     this.sender = sender;
-    this.owner = new LockOwner(LeaderJobs.OWNER_PREFIX + request.holder(), JobApi.CLIENT_ID);
-    this.watchEndNanos = environment.clock().monotonicNanos() + JobApi.WATCH.toNanos();
+    this.owner =
+        new LockOwner(LeaderRelay.OWNER_PREFIX + request.holder(), ShareRelayApi.CLIENT_ID);
+    this.watchEndNanos = environment.clock().monotonicNanos() + ShareRelayApi.WATCH.toNanos();
     this.limits = request.limits();
   }
 
@@ -95,12 +92,12 @@ final class LeaderTake implements Waiter {
       cancel();
     }
     int lockDurationMs =
-        environment.configs().of(request.queue().groupId()).share().recordLockDurationMs();
+        environment.configs().of(request.groupTopic().groupId()).share().recordLockDurationMs();
     result.complete(new TakeResult(locked, limits, lockDurationMs, error));
   }
 
   private void visit(int index) {
-    SharePartitionKey key = request.queue().partition(request.partitions().get(index));
+    SharePartitionKey key = request.groupTopic().partition(request.partitions().get(index));
     Replica replica = environment.replica(key);
     guard(
         environment
@@ -164,7 +161,7 @@ final class LeaderTake implements Waiter {
         .traffic()
         .read(
             replica.partition().topic(),
-            JobApi.CLIENT_ID,
+            ShareRelayApi.CLIENT_ID,
             request.user(),
             request.address(),
             records.sizeInBytes());
@@ -185,6 +182,6 @@ final class LeaderTake implements Waiter {
     // The sender may have no waiting worker anymore, so the next waiter is woken in any case.
     environment.partitions().wakeNext(key);
     firstWoken.complete(null);
-    sender.accept(request.senderId(), new JobRequest.Wake(key));
+    sender.accept(request.senderId(), new RelayRequest.Wake(key));
   }
 }

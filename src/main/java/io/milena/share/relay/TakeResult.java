@@ -7,7 +7,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ApiError;
 
 /**
- * The response to a {@link JobRequest.Take}.
+ * The response to a {@link RelayRequest.Take}.
  *
  * @param partitions the partitions in which jobs were locked
  * @param remaining what the request may still take from other leaders

@@ -1,9 +1,5 @@
 package io.milena.share.relay;
 
-import io.milena.api.share.jobs.JobApi;
-import io.milena.api.share.jobs.JobEnvironment;
-import io.milena.api.share.jobs.LeaderJobs;
-import io.milena.api.share.jobs.QueueId;
 import io.milena.broker.Stages;
 import io.milena.broker.group.share.ShareRequest;
 import io.milena.metadata.image.NodeImage;
@@ -41,8 +37,8 @@ final class WorkerMember {
   private static final ApiError JOINING =
       new ApiError(Errors.COORDINATOR_LOAD_IN_PROGRESS, "The leader is joining the group.");
 
-  private final JobEnvironment environment;
-  private final QueueId queue;
+  private final RelayEnvironment environment;
+  private final GroupTopic groupTopic;
   private final String topic;
   private final String memberId;
   private final Consumer<WorkerMember> onLeft;
@@ -59,9 +55,12 @@ final class WorkerMember {
   private boolean hasLeft;
 
   private WorkerMember(
-      JobEnvironment environment, QueueId queue, String topic, Consumer<WorkerMember> onLeft) {
+      RelayEnvironment environment,
+      GroupTopic groupTopic,
+      String topic,
+      Consumer<WorkerMember> onLeft) {
     this.environment = environment;
-    this.queue = queue;
+    this.groupTopic = groupTopic;
     this.topic = topic;
     this.memberId =
         ShareRequest.HTTP_MEMBER_PREFIX + environment.nodeId() + "-" + Uuid.randomUuid();
@@ -71,8 +70,11 @@ final class WorkerMember {
 
   /** Returns a member that has started to join. */
   static WorkerMember join(
-      JobEnvironment environment, QueueId queue, String topic, Consumer<WorkerMember> onLeft) {
-    WorkerMember member = new WorkerMember(environment, queue, topic, onLeft);
+      RelayEnvironment environment,
+      GroupTopic groupTopic,
+      String topic,
+      Consumer<WorkerMember> onLeft) {
+    WorkerMember member = new WorkerMember(environment, groupTopic, topic, onLeft);
     environment.executor().execute(member::heartbeat);
     return member;
   }
@@ -113,7 +115,7 @@ final class WorkerMember {
   private CompletionStage<ShareGroupHeartbeatResponseData> send(int memberEpoch) {
     ShareGroupHeartbeatRequestData request =
         new ShareGroupHeartbeatRequestData()
-            .setGroupId(queue.groupId())
+            .setGroupId(groupTopic.groupId())
             .setMemberId(memberId)
             .setMemberEpoch(memberEpoch)
             .setSubscribedTopicNames(memberEpoch == JOIN_EPOCH ? List.of(topic) : null);
@@ -124,7 +126,7 @@ final class WorkerMember {
           NodeImage coordinator =
               environment
                   .groups()
-                  .coordinatorOf(queue.groupId())
+                  .coordinatorOf(groupTopic.groupId())
                   .orElseThrow(Errors.COORDINATOR_NOT_AVAILABLE::exception);
           // A local coordinator is called over a socket too, so that the same checks apply.
           return environment
@@ -134,7 +136,7 @@ final class WorkerMember {
                   coordinator.id(),
                   ApiKeys.SHARE_GROUP_HEARTBEAT,
                   HEARTBEAT_VERSION,
-                  JobApi.CLIENT_ID,
+                  ShareRelayApi.CLIENT_ID,
                   request,
                   ShareGroupHeartbeatResponseData.class,
                   TIMEOUT);
@@ -148,7 +150,7 @@ final class WorkerMember {
     }
     if (epoch == JOIN_EPOCH) {
       // The group may have been reset or deleted while it was empty.
-      environment.partitionsOf(queue).forEach(environment.partitions()::verify);
+      environment.partitionsOf(groupTopic).forEach(environment.partitions()::verify);
     }
     epoch = response.memberEpoch();
     status = ApiError.NONE;
@@ -176,8 +178,8 @@ final class WorkerMember {
       return;
     }
     List<CompletableFuture<Boolean>> haveLocks =
-        environment.partitionsOf(queue).stream()
-            .map(key -> environment.partitions().hasLocks(key, LeaderJobs.OWNER_PREFIX))
+        environment.partitionsOf(groupTopic).stream()
+            .map(key -> environment.partitions().hasLocks(key, LeaderRelay.OWNER_PREFIX))
             .toList();
     var _ =
         Stages.all(haveLocks)
@@ -194,7 +196,7 @@ final class WorkerMember {
   }
 
   private synchronized boolean isIdleAt(long nanos) {
-    return takesInFlight == 0 && nanos - lastTakeNanos >= JobApi.WATCH.toNanos();
+    return takesInFlight == 0 && nanos - lastTakeNanos >= ShareRelayApi.WATCH.toNanos();
   }
 
   /** Returns false if a take has run since the locks were checked. */

@@ -3,6 +3,7 @@ package io.milena.node.certificates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.cli.ImplicitClientSettings;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ class ClientPropertiesTest {
   void write() throws Exception {
     new NodeCertificates(data).createAuthority("cluster", Instant.now());
     ClientProperties.write(data);
-    try (Reader reader = Files.newBufferedReader(data.resolve(ClientProperties.NAME))) {
+    try (Reader reader = Files.newBufferedReader(data.resolve(ImplicitClientSettings.FILE_NAME))) {
       written.load(reader);
     }
   }
@@ -39,7 +40,7 @@ class ClientPropertiesTest {
     file.put("config.providers", "file");
     file.put("sasl.client.callback.handler.class", "Evil");
 
-    assertThat(ClientProperties.known(file)).isEqualTo(written);
+    assertThat(ImplicitClientSettings.known(file)).isEqualTo(written);
   }
 
   @ParameterizedTest
@@ -52,14 +53,14 @@ class ClientPropertiesTest {
   void noOtherLoginModuleIsLoaded(String login) {
     written.put("sasl.jaas.config", login);
 
-    assertThatThrownBy(() -> ClientProperties.known(written))
+    assertThatThrownBy(() -> ImplicitClientSettings.known(written))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("ScramLoginModule");
   }
 
   @Test
   void trustStoreFollowsMovedDataDirectory() throws Exception {
-    Path file = data.resolve(ClientProperties.NAME);
+    Path file = data.resolve(ImplicitClientSettings.FILE_NAME);
     Files.writeString(
         file, "sasl.mechanism=edited\nssl.truststore.location=/gone/security/trusted.pem\n");
 

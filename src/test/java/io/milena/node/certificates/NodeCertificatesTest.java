@@ -96,7 +96,7 @@ class NodeCertificatesTest {
         CertificateAuthority.create("Company", NOW, Duration.ofDays(90));
     certificates.trust(List.of(companyCa.certificate()));
     NodeCertificates joined = new NodeCertificates(data.resolve("2"));
-    ClusterInfo cluster = new ClusterInfo(Uuid.randomUuid(), 1, List.of(), Set.of(), "secret");
+    ClusterInfo cluster = new ClusterInfo(Uuid.randomUuid(), 1, List.of(), "secret");
 
     joined.join(certificates.admit(cluster));
 

@@ -17,7 +17,7 @@ class LogLevelCommandTest {
                 new ConfigEntry("root", "TRACE"),
                 new ConfigEntry("io", "TRACE"),
                 new ConfigEntry("io.milena", "INFO"),
-                new ConfigEntry("io.milena.log", "INFO"),
+                new ConfigEntry("io.milena.storage", "INFO"),
                 new ConfigEntry("milena", "INFO")));
 
     assertThat(LogLevelCommand.unaffectedDescendants("root", levels))

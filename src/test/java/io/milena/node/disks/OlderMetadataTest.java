@@ -1,6 +1,7 @@
 package io.milena.node.disks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.cli.Commands;
 import io.milena.node.TestNode;
@@ -48,6 +49,10 @@ class OlderMetadataTest {
     }
     Files.move(data.resolve("metadata"), root.resolve("current"));
     Files.move(root.resolve("older"), data.resolve("metadata"));
+    Path marker = data.resolve("metadata-marker");
+    assertThatThrownBy(() -> TestNode.start(data).close())
+        .hasMessageContainingAll("the only voter", "delete " + marker);
+    Files.delete(marker);
 
     try (TestNode node = TestNode.start(data)) {
       assertThat(append(node, "kept")).as("not discarded as a duplicate of offset 0").isEqualTo(1);
@@ -69,6 +74,7 @@ class OlderMetadataTest {
     }
 
     Utils.delete(data.resolve("metadata").toFile());
+    Files.delete(marker);
     Files.move(root.resolve("current"), data.resolve("metadata"));
     for (Path log : quarantined(data)) {
       Path original = Path.of(log.toString().replaceFirst("\\.\\w{32}-stray$", ""));

@@ -78,9 +78,12 @@ class BootstrapCandidateTest {
   @Test
   void encodingRoundTrips() throws IOException {
     for (BootstrapCandidate each : List.of(FIRST, new BootstrapCandidate(C, Set.of()))) {
-      assertThat(BootstrapCandidate.decode(ByteBuffer.wrap(each.encode()))).isEqualTo(each);
+      assertThat(
+              BootstrapCandidate.RPC.decodeResponse(
+                  ByteBuffer.wrap(BootstrapCandidate.RPC.response().encode(each))))
+          .isEqualTo(each);
     }
-    assertThatThrownBy(() -> BootstrapCandidate.decode(ByteBuffer.allocate(17)))
+    assertThatThrownBy(() -> BootstrapCandidate.RPC.decodeResponse(ByteBuffer.allocate(17)))
         .isInstanceOf(IOException.class);
   }
 }

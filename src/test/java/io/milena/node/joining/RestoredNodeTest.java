@@ -2,13 +2,17 @@ package io.milena.node.joining;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -21,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts one node of a cluster on a backup of its data directory. */
+/** Starts nodes of a cluster on a backup of their data, or without their disks. */
 class RestoredNodeTest {
 
   private static final TopicPartition REPLICATED = new TopicPartition("replicated", 0);
@@ -72,14 +76,62 @@ class RestoredNodeTest {
 
       start(2, "node-2");
       Await.until(() -> describe(admin, "replicated").isr().size() == 2, "node 3 catches up");
-      assertThat(
-              admin
-                  .listOffsets(Map.of(REPLICATED, OffsetSpec.latest()))
-                  .partitionResult(REPLICATED)
-                  .get()
-                  .offset())
-          .isEqualTo(2);
+      assertThat(endOffset(admin)).isEqualTo(2);
     }
+  }
+
+  @Test
+  void replicasWhoseDisksAreAllUnmountedElectNoEmptyLog() throws Exception {
+    start(1, "node-1");
+    startWithDisks();
+    try (Admin admin = nodes.get(1).admin()) {
+      TestNode.createTopics(
+          admin,
+          nodes.values(),
+          List.of(
+              new NewTopic("replicated", Map.of(0, List.of(3, 2)))
+                  .configs(Map.of("min.insync.replicas", "2"))));
+      produce();
+      stopAndMoveDisks("disk-", "unmounted-");
+
+      // The second start must not mistake the mount points for disks that have always been empty.
+      for (int start = 0; start < 2; start++) {
+        startWithDisks();
+        MetadataImage image = nodes.get(3).image();
+        ReplicaSetImage set = image.replicaSetOf(image.topic("replicated").partitions().getFirst());
+        assertThat(set.offline()).as("%s", set).containsExactlyInAnyOrder(2, 3);
+        assertThat(describe(admin, "replicated").leader()).isNull();
+        stopAndMoveDisks("disk-", "disk-");
+      }
+
+      stopAndMoveDisks("disk-", "hidden-");
+      stopAndMoveDisks("unmounted-", "disk-");
+      startWithDisks();
+      Await.until(() -> describe(admin, "replicated").isr().size() == 2, "both are in sync");
+      assertThat(endOffset(admin)).isEqualTo(1);
+    }
+  }
+
+  private void startWithDisks() throws IOException {
+    for (int id = 2; id <= 3; id++) {
+      Path disk = Files.createDirectories(directory.resolve("disk-" + id));
+      start(id, "node-" + id, Map.of("log.dirs", disk.toString()));
+    }
+  }
+
+  private void stopAndMoveDisks(String from, String to) throws IOException {
+    for (int id = 2; id <= 3; id++) {
+      Optional.ofNullable(nodes.remove(id)).ifPresent(TestNode::close);
+      Files.move(directory.resolve(from + id), directory.resolve(to + id));
+    }
+  }
+
+  private static long endOffset(Admin admin) throws Exception {
+    return admin
+        .listOffsets(Map.of(REPLICATED, OffsetSpec.latest()))
+        .partitionResult(REPLICATED)
+        .get()
+        .offset();
   }
 
   private void produce() throws Exception {
@@ -99,7 +151,12 @@ class RestoredNodeTest {
   }
 
   private void start(int id, String name) {
-    Map<String, String> settings = new HashMap<>(Map.of("milena.metadata.voters", "1"));
+    start(id, name, Map.of());
+  }
+
+  private void start(int id, String name, Map<String, String> others) {
+    Map<String, String> settings = new HashMap<>(others);
+    settings.put("milena.metadata.voters", "1");
     if (id != 1) {
       settings.put("milena.cluster.join", nodes.get(1).bootstrap());
     }

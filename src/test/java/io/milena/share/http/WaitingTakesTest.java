@@ -2,7 +2,7 @@ package io.milena.share.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.api.share.jobs.QueueId;
+import io.milena.share.relay.GroupTopic;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that waiting takes are resumed one at a time, and that no report of jobs is lost. */
 class WaitingTakesTest {
 
-  private static final QueueId QUEUE = new QueueId("group", new Uuid(1, 1));
+  private static final GroupTopic QUEUE = new GroupTopic("group", new Uuid(1, 1));
 
   private final List<Runnable> timers = new ArrayList<>();
   private final List<String> resumed = new ArrayList<>();

@@ -1,8 +1,10 @@
 package io.milena.node.settings.component;
 
+import com.typesafe.config.ConfigException;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.StartupException;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.storage.batch.LogConfig;
@@ -27,6 +29,25 @@ public final class ReplicaSettings {
   /** Returns how long a replica may lag before it is removed from the ISR. */
   public static Duration lagMax(NodeConfig config) {
     return millis(config, "replica.lag.time.max.ms", 30_000);
+  }
+
+  /**
+   * Returns how long an election that has a candidate waits for a replica whose node is down.
+   *
+   * @throws StartupException if the value is invalid
+   */
+  public static Duration absentReplicaWait(NodeConfig config) {
+    String setting = "milena.election.absent-replica-wait";
+    try {
+      Duration wait = config.akka().getDuration(setting);
+      if (wait.isNegative()) {
+        throw StartupException.wrongConfiguration(setting + " must not be negative");
+      }
+      return wait;
+    } catch (ConfigException invalid) {
+      throw StartupException.wrongConfiguration(
+          setting + " must be a duration, such as 30 s: " + invalid.getMessage(), invalid);
+    }
   }
 
   private static Duration millis(NodeConfig config, String setting, int otherwise) {

@@ -1,4 +1,4 @@
-package io.milena.node.share;
+package io.milena.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +25,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** A topic with one partition, and a share group of the same name that starts at its beginning. */
-public record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
+public record TestShareGroup(TestNode node, Admin admin, String name, Uuid topicId) {
 
   /** Node settings that keep the tests short. */
   public static final Map<String, String> NODE_SETTINGS =
@@ -35,12 +35,12 @@ public record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
           "group.share.min.record.lock.duration.ms",
           "1000");
 
-  public static TestQueue create(
+  public static TestShareGroup create(
       TestNode node, Admin admin, String name, Map<String, String> groupConfig) throws Exception {
     return create(node, admin, new NewTopic(name, 1, (short) 1), groupConfig);
   }
 
-  public static TestQueue create(
+  public static TestShareGroup create(
       TestNode node, Admin admin, NewTopic topic, Map<String, String> groupConfig)
       throws Exception {
     Map<String, String> config = new HashMap<>(groupConfig);
@@ -48,7 +48,7 @@ public record TestQueue(TestNode node, Admin admin, String name, Uuid topicId) {
     configure(admin, ConfigResource.Type.GROUP, topic.name(), config);
     Uuid topicId = admin.createTopics(List.of(topic)).topicId(topic.name()).get();
     Await.until(() -> node.knows(topic.name()), "the topic");
-    return new TestQueue(node, admin, topic.name(), topicId);
+    return new TestShareGroup(node, admin, topic.name(), topicId);
   }
 
   public static void configure(

@@ -1,8 +1,8 @@
-package io.milena.node.share;
+package io.milena.share;
 
-import static io.milena.node.share.TestQueue.accept;
-import static io.milena.node.share.TestQueue.process;
-import static io.milena.node.share.TestQueue.take;
+import static io.milena.share.TestShareGroup.accept;
+import static io.milena.share.TestShareGroup.process;
+import static io.milena.share.TestShareGroup.take;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,8 +14,6 @@ import io.milena.http.Responses;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
-import io.milena.share.Redrive;
-import io.milena.share.Unblock;
 import io.milena.share.api.UnblockKeyApi;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -61,7 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
  * node coordinates the groups and stores their state, and the second one leads the queues.
  */
 @Tag("extended")
-class QueueOperationsTest {
+class ShareGroupOperationsTest {
 
   private static final String DLQ_TOPIC = "errors.deadletterqueue.topic.name";
   private static final String DLQ_COPY = "errors.deadletterqueue.copy.record.enable";
@@ -77,7 +75,7 @@ class QueueOperationsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    Map<String, String> settings = new HashMap<>(TestQueue.NODE_SETTINGS);
+    Map<String, String> settings = new HashMap<>(TestShareGroup.NODE_SETTINGS);
     settings.put("milena.http", "127.0.0.1:0");
     settings.put("offsets.topic.num.partitions", "1");
     settings.put(
@@ -102,7 +100,7 @@ class QueueOperationsTest {
 
   @Test
   void queueWithoutWorkersShowsWhatItsJobsWaitForAndStaysUnchanged() throws Exception {
-    TestQueue queue =
+    TestShareGroup queue =
         queue(
             "idle",
             Map.of(
@@ -157,7 +155,7 @@ class QueueOperationsTest {
 
   @Test
   void missingDeadLetterTopicIsReportedAndCountsSurviveUnloading() throws Exception {
-    TestQueue queue =
+    TestShareGroup queue =
         queue("counted", Map.of(DLQ_TOPIC, "dlq.counted", "share.filter", "key != spam"));
     queue.produce(
         List.of(queue.job("spam", "filtered"), queue.job("k", "poison"), queue.job("k", "slow")));
@@ -195,33 +193,8 @@ class QueueOperationsTest {
   }
 
   @Test
-  void resetOfANewGroupWithShareSettingsCreatesAShareGroup() throws Exception {
-    TestQueue queue = new TestQueue(first, admin, "prepared", Uuid.ZERO_UUID);
-    createTopic(new NewTopic(queue.name(), 1, (short) 1));
-    queue.produce(queue.jobs(3));
-    for (String group : List.of("by-cli", "by-http")) {
-      groups(0, "config", group, "-c", "share.delivery.count.limit=3");
-      var resource = new ConfigResource(ConfigResource.Type.GROUP, group);
-      Await.until(
-          () ->
-              Stream.of(first, second)
-                  .noneMatch(node -> node.image().overrides(resource).isEmpty()),
-          "the setting");
-    }
-
-    groups(0, "reset-offsets", "by-cli", "--topic", "prepared", "--to", "1", "--execute");
-    String cluster = "/v3/clusters/" + admin.describeCluster().clusterId().get();
-    post(
-        cluster + "/consumer-groups/by-http/offsets:reset",
-        "{\"to\": \"earliest\", \"topics\": [\"prepared\"]}");
-
-    awaitJobs("by-cli", "ready=2");
-    awaitJobs("by-http", "ready=3");
-  }
-
-  @Test
   void missingDeadLetterTopicIsReportedWithoutWorkers() throws Exception {
-    TestQueue queue =
+    TestShareGroup queue =
         queue("orphaned", Map.of(DLQ_TOPIC, "dlq.orphaned", "share.delay.enable", "true"));
     queue.produce(List.of(queue.job("k", "invalid", "deliver-at", "tomorrow")));
     awaitOutput(List.of("describe", "orphaned"), "Topic dlq.orphaned must exist");
@@ -230,11 +203,11 @@ class QueueOperationsTest {
   @Test
   void redrivenJobReachesOnlyItsOwnShareGroup() throws Exception {
     createDeadLetterTopic("dlq.redriven");
-    TestQueue queue =
+    TestShareGroup queue =
         queue(
             "redriven",
             Map.of(DLQ_TOPIC, "dlq.redriven", DLQ_COPY, "true", "share.expiry.enable", "true"));
-    TestQueue.configure(
+    TestShareGroup.configure(
         admin, ConfigResource.Type.TOPIC, "redriven", Map.of("compression.type", "zstd"));
     admin
         .alterShareGroupOffsets("bystander", Map.of(new TopicPartition("redriven", 0), 0L))
@@ -268,7 +241,7 @@ class QueueOperationsTest {
   @Test
   void letterWithoutPayloadIsResentOnlyWhileItsOriginalExists() throws Exception {
     createDeadLetterTopic("dlq.bare");
-    TestQueue queue = queue("bare", Map.of(DLQ_TOPIC, "dlq.bare"));
+    TestShareGroup queue = queue("bare", Map.of(DLQ_TOPIC, "dlq.bare"));
     queue.produce(queue.jobs(3));
     try (var worker = queue.consumer(Map.of())) {
       assertThat(process(worker, AcknowledgeType.REJECT)).hasSize(3);
@@ -291,8 +264,8 @@ class QueueOperationsTest {
   void redriveRejectsForgedLettersAndCompactedTopics() throws Exception {
     createDeadLetterTopic("dlq.forged");
     queue("victim", Map.of());
-    TestQueue queue = queue("forged", Map.of(DLQ_TOPIC, "dlq.forged"));
-    TestQueue.configure(
+    TestShareGroup queue = queue("forged", Map.of(DLQ_TOPIC, "dlq.forged"));
+    TestShareGroup.configure(
         admin, ConfigResource.Type.TOPIC, "forged", Map.of("cleanup.policy", "compact"));
     awaitMetadata();
     queue.produce(
@@ -319,7 +292,7 @@ class QueueOperationsTest {
 
   @Test
   void oneKeyIsUnblockedWhileTheGroupHasNoWorker() throws Exception {
-    TestQueue queue =
+    TestShareGroup queue =
         queue("ledger", Map.of("share.order", "key", "share.order.on.failure", "block"));
     queue.produce(
         Stream.of("a1", "b1", "c1", "a2", "b2", "c2")
@@ -354,7 +327,7 @@ class QueueOperationsTest {
 
   @Test
   void permissionsOfTheCallerApply() throws Exception {
-    TestQueue queue = queue("guarded", Map.of());
+    TestShareGroup queue = queue("guarded", Map.of());
     queue.produce(queue.jobs(2));
     awaitJobs("guarded", "lag=2");
     PrivateClient client = PrivateClient.ANONYMOUS;
@@ -409,11 +382,12 @@ class QueueOperationsTest {
   }
 
   /** Creates a queue whose group has state but no members. */
-  private static TestQueue queue(String name, Map<String, String> groupConfig) throws Exception {
+  private static TestShareGroup queue(String name, Map<String, String> groupConfig)
+      throws Exception {
     NewTopic topic = new NewTopic(name, Map.of(0, List.of(second.node().nodeId())));
     Map<String, String> config = new HashMap<>(groupConfig);
     config.put("share.record.lock.duration.ms", "600000");
-    TestQueue queue = TestQueue.create(second, admin, topic, config);
+    TestShareGroup queue = TestShareGroup.create(second, admin, topic, config);
     Await.until(() -> first.knows(name), "the topic");
     admin.alterShareGroupOffsets(name, Map.of(new TopicPartition(name, 0), 0L)).all().get();
     return queue;

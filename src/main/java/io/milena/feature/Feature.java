@@ -1,0 +1,58 @@
+package io.milena.feature;
+
+import io.milena.http.port.HttpExtension;
+import io.milena.network.handler.ApiHandler;
+import io.milena.network.handler.PrivateApi;
+import java.util.List;
+import picocli.CommandLine;
+
+/**
+ * A part of Milena that the core does not depend on, such as share groups or SQL. To add a feature,
+ * implement this interface in a new package, and add one line to {@code io.milena.node.Features}.
+ *
+ * <p>An implementation has no state, because the command line creates it too.
+ */
+public interface Feature {
+
+  /** Adds subcommands to the {@code milena} command, or to one of its subcommands. */
+  default void addCommands(CommandLine milena) {}
+
+  /**
+   * Creates the feature's part of a starting node. The node has not joined its cluster yet, so the
+   * metadata may be empty or outdated. This method must not leave a thread behind if it fails.
+   */
+  Service create(NodeServices node);
+
+  /**
+   * A feature's part of one incarnation of a node. The node calls each method at most once, in the
+   * order of their declaration. It calls the inherited methods when its first HTTP client connects.
+   */
+  interface Service extends HttpExtension, AutoCloseable {
+
+    /** Returns handlers for Kafka APIs. The node advertises them in ApiVersions. */
+    default List<ApiHandler> kafkaApis() {
+      return List.of();
+    }
+
+    /** Returns the APIs for other nodes and for the command line. */
+    default List<PrivateApi> privateApis() {
+      return List.of();
+    }
+
+    /**
+     * Starts whatever must run before the first request. Logs may be appended to from now on, but
+     * the node is still fenced.
+     */
+    default void onLogsRecovered() {}
+
+    /** Starts background work. The node is unfenced, and is serving requests. */
+    default void onReady() {}
+
+    /**
+     * Stops the threads and connections of the service. The node calls this before it closes its
+     * listeners and logs, and also if its startup fails. Actors stop with the actor system.
+     */
+    @Override
+    default void close() {}
+  }
+}

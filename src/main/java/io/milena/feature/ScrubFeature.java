@@ -1,0 +1,34 @@
+package io.milena.feature;
+
+import io.milena.broker.scrub.ScrubApi;
+import io.milena.cli.cluster.ScrubCommand;
+import io.milena.http.metrics.ScrubCollector;
+import io.milena.http.port.HttpServices;
+import io.milena.network.handler.PrivateApi;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import java.util.List;
+import picocli.CommandLine;
+
+/** Lets operators start and observe a scrub. See docs/operations/scrubbing.md. */
+public final class ScrubFeature implements Feature {
+
+  @Override
+  public void addCommands(CommandLine milena) {
+    milena.addSubcommand(ScrubCommand.class);
+  }
+
+  @Override
+  public Service create(NodeServices node) {
+    return new Service() {
+      @Override
+      public List<PrivateApi> privateApis() {
+        return List.of(new ScrubApi(node.replicas().scrubber()));
+      }
+
+      @Override
+      public List<MultiCollector> metrics(HttpServices http) {
+        return List.of(new ScrubCollector(node.replicas().scrubber()::status, node.clock()));
+      }
+    };
+  }
+}

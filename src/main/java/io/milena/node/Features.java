@@ -1,0 +1,24 @@
+package io.milena.node;
+
+import io.milena.connect.ConnectFeature;
+import io.milena.feature.BalanceFeature;
+import io.milena.feature.Feature;
+import io.milena.feature.ScrubFeature;
+import io.milena.share.service.ShareFeature;
+import io.milena.sql.SqlFeature;
+import java.util.List;
+
+/** Lists the features of a node and of the command line. */
+public final class Features {
+
+  /** The features, in the order in which they start. They stop in the reverse order. */
+  public static final List<Feature> ALL =
+      List.of(
+          new ShareFeature(),
+          new ConnectFeature(),
+          new SqlFeature(),
+          new BalanceFeature(),
+          new ScrubFeature());
+
+  private Features() {}
+}

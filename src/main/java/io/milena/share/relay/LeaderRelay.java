@@ -1,0 +1,125 @@
+package io.milena.share.relay;
+
+import io.milena.broker.Stages;
+import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.broker.group.share.ShareRequest;
+import io.milena.metadata.config.group.ShareGroupConfig;
+import io.milena.metadata.image.TopicImage;
+import io.milena.share.Acknowledgement;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+
+/** Serves the job requests for the partitions that this node leads. This class is thread-safe. */
+final class LeaderRelay {
+
+  /** The start of the IDs of lock owners that are HTTP workers. */
+  static final String OWNER_PREFIX = ShareRequest.HTTP_MEMBER_PREFIX;
+
+  private static final int GROUP_TOPICS_MAX = 1_000;
+
+  private final RelayEnvironment environment;
+  private final BiConsumer<Integer, RelayRequest> sender;
+  private final Map<GroupTopic, WorkerMember> members = new ConcurrentHashMap<>();
+
+  /**
+   * @param sender sends a request to a node without waiting for the response
+   */
+  LeaderRelay(RelayEnvironment environment, BiConsumer<Integer, RelayRequest> sender) {
+    this.environment = environment;
+    this.sender = sender;
+  }
+
+  CompletionStage<TakeResult> take(RelayRequest.Take request) {
+    try {
+      WorkerMember member = enter(request.groupTopic());
+      ApiError membership = member.status();
+      CompletionStage<TakeResult> result =
+          membership.isFailure()
+              ? CompletableFuture.completedFuture(TakeResult.failed(request.limits(), membership))
+              : new LeaderTake(environment, member, request, sender).start();
+      return result.whenComplete((_, _) -> member.exit());
+    } catch (ApiException failure) {
+      return CompletableFuture.completedFuture(
+          TakeResult.failed(request.limits(), ApiError.fromThrowable(failure)));
+    }
+  }
+
+  /** Returns the queue's member, which stays in the group at least until its {@code exit}. */
+  private WorkerMember enter(GroupTopic groupTopic) {
+    while (true) {
+      WorkerMember member = members.computeIfAbsent(groupTopic, this::join);
+      if (member.enter()) {
+        return member;
+      }
+      members.remove(groupTopic, member);
+    }
+  }
+
+  private WorkerMember join(GroupTopic groupTopic) {
+    TopicImage topic = environment.lookup().topic(groupTopic.topicId());
+    if (topic == null) {
+      throw Errors.UNKNOWN_TOPIC_ID.exception();
+    }
+    if (members.size() >= GROUP_TOPICS_MAX) {
+      throw Errors.SHARE_SESSION_LIMIT_REACHED.exception(
+          "Node %d already serves HTTP workers for %d pairs of a group and a topic."
+              .formatted(environment.nodeId(), GROUP_TOPICS_MAX));
+    }
+    return WorkerMember.join(
+        environment, groupTopic, topic.name(), left -> members.remove(groupTopic, left));
+  }
+
+  CompletionStage<List<ApiError>> acknowledge(List<RelayRequest.Decision> decisions) {
+    return Stages.all(decisions.stream().map(this::acknowledge).toList());
+  }
+
+  private CompletableFuture<ApiError> acknowledge(RelayRequest.Decision decision) {
+    SharePartitionKey key = decision.partition();
+    try {
+      String topic = environment.replica(key).partition().topic();
+      validate(decision.acknowledgement(), environment.configs().of(key.groupId()).share(), topic);
+      return environment
+          .partitions()
+          .acknowledge(key, OWNER_PREFIX + decision.holder(), List.of(decision.acknowledgement()))
+          .handle(
+              (_, failure) -> failure == null ? ApiError.NONE : ApiError.fromThrowable(failure));
+    } catch (ApiException rejection) {
+      return CompletableFuture.completedFuture(ApiError.fromThrowable(rejection));
+    }
+  }
+
+  /** Rejects what the group does not allow, so that the worker knows that it still has its lock. */
+  private void validate(Acknowledgement acknowledgement, ShareGroupConfig config, String topic) {
+    if (acknowledgement.delayMs() > config.delayMaxMs()) {
+      throw Errors.INVALID_REQUEST.exception(
+          "The delay exceeds the group's share.delay.max.ms of %d.".formatted(config.delayMaxMs()));
+    }
+    long retentionMs =
+        acknowledgement.delayMs() > 0 ? environment.partitions().retentionMs(topic) : -1;
+    if (retentionMs >= 0 && acknowledgement.delayMs() > retentionMs) {
+      throw Errors.INVALID_REQUEST.exception(
+          "The delay exceeds the topic's retention.ms of %d, so the job would be deleted first."
+              .formatted(retentionMs));
+    }
+    if (acknowledgement.type() == Acknowledgement.Type.RENEW && !config.isRenewEnabled()) {
+      throw Errors.INVALID_REQUEST.exception(
+          "Locks cannot be renewed. Set share.renew.acknowledge.enable=true on the group.");
+    }
+  }
+
+  void giveBack(RelayRequest.GiveBack request) {
+    for (int partition : request.partitions()) {
+      environment
+          .partitions()
+          .release(
+              request.groupTopic().partition(partition), OWNER_PREFIX + request.holder(), null);
+    }
+  }
+}

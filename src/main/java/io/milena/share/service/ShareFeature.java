@@ -1,0 +1,26 @@
+package io.milena.share.service;
+
+import io.milena.feature.Feature;
+import io.milena.feature.NodeServices;
+import io.milena.share.cli.DeadLettersCommand;
+import io.milena.share.cli.RedriveCommand;
+import io.milena.share.cli.UnblockCommand;
+import java.util.Objects;
+import picocli.CommandLine;
+
+/** Share groups (KIP-932), which users know as work queues. See docs/internals/share-groups.md. */
+public final class ShareFeature implements Feature {
+
+  @Override
+  public void addCommands(CommandLine milena) {
+    Objects.requireNonNull(milena.getSubcommands().get("groups"))
+        .addSubcommand(DeadLettersCommand.class)
+        .addSubcommand(RedriveCommand.class)
+        .addSubcommand(UnblockCommand.class);
+  }
+
+  @Override
+  public Service create(NodeServices node) {
+    return new ShareService(node);
+  }
+}
