@@ -1,6 +1,6 @@
 package io.milena.faults;
 
-import io.milena.NodeProcess;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.milena.faults;
 
-import io.milena.NodeProcess.Location;
+import io.milena.testing.process.NodeProcess.Location;
 import java.io.IOException;
 
 /** The network that connects the nodes of a test cluster and its clients. */

@@ -3,10 +3,11 @@ package io.milena.faults;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import io.milena.ClientAccess;
-import io.milena.FreePorts;
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.SmallDisk;
 import io.milena.node.Await;
+import io.milena.testing.process.FreePorts;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -140,7 +141,7 @@ final class FaultCluster implements AutoCloseable {
       settings.add("milena.http=" + location.host() + ":" + FreePorts.next());
     }
     nodes.put(
-        id, new NodeProcess(data, location, outputs.resolve("node-" + id + ".txt"), settings));
+        id, NodeProcesses.create(data, location, outputs.resolve("node-" + id + ".txt"), settings));
     node(id).heapMegabytes(kind.heapMegabytes());
   }
 
@@ -366,13 +367,8 @@ final class FaultCluster implements AutoCloseable {
    */
   void startAll() throws Exception {
     List<Integer> down = nodes.keySet().stream().filter(id -> !node(id).isRunning()).toList();
-    for (int id : down) {
-      node(id).launch();
-    }
-    for (int id : down) {
-      node(id).awaitReady();
-      joinedNow(id);
-    }
+    NodeProcess.startAll(nodes.values());
+    down.forEach(this::joinedNow);
   }
 
   /** Records that a paused or isolated node has rejoined as a new member. */
@@ -411,16 +407,20 @@ final class FaultCluster implements AutoCloseable {
       replicas.addFirst(leader);
       assignment.put(partition, replicas);
     }
-    NewTopic topic = new NewTopic(name, assignment).configs(configs);
-    await(() -> isCreated(topic), "creation of " + name);
+    create(new NewTopic(name, assignment).configs(configs));
     awaitHealed(name);
     await(() -> leadsOrIsElected(leader, name), "node " + leader + " leads " + name);
   }
 
   /** Creates a topic whose leaders the cluster chooses, and waits for its replicas. */
   void createTopic(String name, int partitions) throws Exception {
-    await(() -> isCreated(new NewTopic(name, partitions, (short) size())), "creation of " + name);
+    create(new NewTopic(name, partitions, (short) size()));
     awaitHealed(name);
+  }
+
+  /** Creates a topic without waiting for its replicas. */
+  void create(NewTopic topic) throws Exception {
+    await(() -> isCreated(topic), "creation of " + topic.name());
   }
 
   /** Changes the settings of a group. */

@@ -3,10 +3,10 @@ package io.milena.faults;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.milena.NodeProcess;
 import io.milena.SmallDisk;
 import io.milena.faults.FaultCluster.Disks;
 import io.milena.faults.FaultCluster.Kind;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.milena.faults;
 
-import io.milena.NodeProcess.Location;
+import io.milena.testing.process.NodeProcess.Location;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;

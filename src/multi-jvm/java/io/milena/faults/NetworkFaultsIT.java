@@ -22,7 +22,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Isolated
 class NetworkFaultsIT {
 
-  private static final int CUT_SECONDS = 5;
+  /** This is twice the time after which a node is fenced and knows that it is isolated. */
+  private static final int CUT_SECONDS = 8;
 
   @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(3, Disks.REAL);
 

@@ -46,6 +46,7 @@ class PowerLossIT {
 
   private static final int PARTITIONS = 3;
   private static final int TRANSACTIONS_MIN = 50;
+  private static final int RECORDS = 200;
 
   @Nested
   class OneNode {
@@ -56,6 +57,32 @@ class PowerLossIT {
     void acknowledgedTransactionsAndSchemasSurvive() throws Exception {
       CLUSTER.assumePowerCuts();
       losePowerAndVerify(CLUSTER.cluster(), "orders");
+    }
+
+    @Test
+    @Tag(WHOLE_LIST)
+    void acknowledgedRecordsSurviveWithFlushMessagesOfOne() throws Exception {
+      CLUSTER.assumePowerCuts();
+      FaultCluster cluster = CLUSTER.cluster();
+      TopicPartition partition = new TopicPartition("flushed", 0);
+      cluster.createTopic(partition.topic(), 1, 1, Map.of("flush.messages", "1"));
+
+      var producer =
+          new KafkaProducer<>(
+              cluster.access().with(Map.of()), new IntegerSerializer(), new IntegerSerializer());
+      try {
+        for (int number : upTo(RECORDS)) {
+          producer.send(new ProducerRecord<>(partition.topic(), number)).get();
+        }
+        cluster.cutPower();
+      } finally {
+        producer.close(Duration.ZERO);
+      }
+      cluster.restorePower();
+      cluster.startAll();
+      cluster.awaitHealed(partition.topic());
+      assertThat(read(cluster, partition, cluster.awaitNothingOpen(partition.topic())))
+          .isEqualTo(upTo(RECORDS));
     }
   }
 

@@ -2,6 +2,8 @@ package io.milena.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.NodeProcesses;
+import io.milena.testing.process.NodeJvm;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -9,20 +11,18 @@ import java.nio.file.Path;
 /** The release from which the tests upgrade. */
 final class PreviousRelease {
 
-  static final String VERSION = "0.1.0";
+  static final String VERSION = "0.2.0";
 
   private PreviousRelease() {}
 
-  /**
-   * Builds the release from the Git history unless it is already built, and returns its directory.
-   */
-  static Path build() throws IOException, InterruptedException {
+  /** Builds the release from the Git history unless it is already built, and returns its JVM. */
+  static NodeJvm build() throws IOException, InterruptedException {
     Process build =
         new ProcessBuilder("src/release/build-release", VERSION)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     String directory = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(build.waitFor()).as("the exit code of build-release").isZero();
-    return Path.of(directory.strip());
+    return NodeProcesses.builtIn(Path.of(directory.strip()));
   }
 }

@@ -8,8 +8,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -17,6 +20,9 @@ import java.util.zip.CRC32C;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.FileLogInputStream.FileChannelRecordBatch;
 import org.apache.kafka.common.record.internal.FileRecords;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** The segment files of one replica, read directly from outside the node that owns them. */
 final class ReplicaFiles {
@@ -101,6 +107,37 @@ final class ReplicaFiles {
   /** Returns the base offsets of the batches that start below an offset. */
   List<Long> baseOffsets(long belowOffset) throws IOException {
     return List.copyOf(batches(belowOffset).keySet());
+  }
+
+  /**
+   * Describes the records, including transaction markers, in the order of the files.
+   *
+   * @param isCompacted whether to return only the latest record of each key, because replicas
+   *     compact independently
+   */
+  List<String> records(boolean isCompacted) throws IOException {
+    Map<Object, String> records = new LinkedHashMap<>();
+    for (Path segment : segments()) {
+      ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(segment));
+      for (RecordBatch batch : MemoryRecords.readableRecords(bytes).batches()) {
+        if (!batch.isValid()) {
+          records.put(new Object(), "a corrupt batch at offset " + batch.baseOffset());
+          continue;
+        }
+        for (Record record : batch) {
+          Object identity = isCompacted ? record.key() : new Object();
+          records.remove(identity);
+          records.put(
+              identity,
+              "offset %d in epoch %d with hash %x"
+                  .formatted(
+                      record.offset(),
+                      batch.partitionLeaderEpoch(),
+                      Objects.hash(record.timestamp(), record.key(), record.value())));
+        }
+      }
+    }
+    return List.copyOf(records.values());
   }
 
   /** Returns the offset after the last complete batch, or 0 if there is none. */

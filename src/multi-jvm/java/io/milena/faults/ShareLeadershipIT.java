@@ -28,7 +28,7 @@ class ShareLeadershipIT {
   @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(3, Disks.REAL);
 
   /** A lock counts as a long job after 3 s, and the nodes report their long jobs every 10 s. */
-  private static final Duration LONG_JOB = Duration.ofSeconds(15);
+  private static final Duration LONG_LOCK = Duration.ofSeconds(15);
 
   @Test
   void newRecordsAtTruncatedOffsetsAreDelivered() throws Exception {
@@ -64,7 +64,7 @@ class ShareLeadershipIT {
   }
 
   @Test
-  void leadershipReturnsOnlyAfterALongJob() throws Exception {
+  void leadershipReturnsOnlyAfterALongLock() throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
     TestJobs jobs = new TestJobs(cluster, "long");
     cluster.createTopic(jobs.topic(), 1, 1, Map.of());
@@ -76,7 +76,7 @@ class ShareLeadershipIT {
     try (var worker = jobs.worker()) {
       ConsumerRecord<String, String> job = TestJobs.take(worker).getFirst();
 
-      TimeUnit.NANOSECONDS.sleep(LONG_JOB.toNanos());
+      TimeUnit.NANOSECONDS.sleep(LONG_LOCK.toNanos());
       cluster.start(1);
       cluster.awaitHealed(jobs.topic());
       awaitLeader("control", node -> node == 1);

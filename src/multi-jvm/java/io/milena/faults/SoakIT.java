@@ -4,10 +4,9 @@ import static io.milena.faults.FaultExtension.WHOLE_LIST;
 
 import io.milena.Seeds;
 import io.milena.faults.FaultCluster.Disks;
+import io.milena.testing.process.NodeJvm;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -27,19 +26,19 @@ class SoakIT {
 
   private static final int STEPS = Integer.getInteger("milena.soak.steps", SoakSchedule.STEPS_MIN);
 
-  private static Optional<Path> previous;
+  private static NodeJvm previous;
 
   @RegisterExtension
   static final FaultExtension CLUSTER =
       FaultExtension.secured(SoakSchedule.NODES_MIN, SoakSchedule.NODES_MAX, Disks.LOOP)
           .preparing(node -> {
-            node.release(previous);
+            node.jvm(previous);
             SoakOperator.prepare(node);
           });
 
   @BeforeAll
   static void buildPreviousRelease() throws IOException, InterruptedException {
-    previous = Optional.of(PreviousRelease.build());
+    previous = PreviousRelease.build();
   }
 
   @Test

@@ -3,7 +3,7 @@ package io.milena.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.InvariantViolation;
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.broker.balance.BalanceApi;
 import io.milena.cli.Commands;
 import io.milena.cli.Connection;
@@ -18,6 +18,7 @@ import io.milena.metadata.image.ClusterFeatures;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.Await;
 import io.milena.storage.check.LogCheck;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +26,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -71,7 +71,7 @@ final class SoakOperator {
   void perform(SoakStep step) throws Exception {
     switch (step) {
       case SoakStep.Upgrade(int node, Stop stop) -> {
-        cluster.node(node).release(Optional.empty());
+        cluster.node(node).jvm(NodeProcesses.thisBuild());
         restart(node, stop);
       }
       case SoakStep.RaiseFormatLevel() -> {

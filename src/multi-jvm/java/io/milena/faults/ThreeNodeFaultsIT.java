@@ -139,7 +139,7 @@ class ThreeNodeFaultsIT {
 
   @Tag(WHOLE_LIST)
   @ParameterizedTest
-  @ValueSource(ints = {1, 5, 20})
+  @ValueSource(ints = {1, 5, 30})
   void leaderPaused(int seconds) throws Exception {
     int leader = otherThan(CLUSTER.cluster().metadataLeader());
     paused("SIGSTOP of a leader for %d s".formatted(seconds), leader, leader, seconds);
@@ -147,7 +147,7 @@ class ThreeNodeFaultsIT {
 
   @Tag(WHOLE_LIST)
   @ParameterizedTest
-  @ValueSource(ints = {1, 5, 20})
+  @ValueSource(ints = {1, 5, 30})
   void leaderThatIsMetadataLeaderPaused(int seconds) throws Exception {
     int both = CLUSTER.cluster().metadataLeader();
     paused("SIGSTOP of a node that is both for %d s".formatted(seconds), both, both, seconds);
@@ -155,7 +155,7 @@ class ThreeNodeFaultsIT {
 
   @Tag(WHOLE_LIST)
   @ParameterizedTest
-  @ValueSource(ints = {1, 5, 20})
+  @ValueSource(ints = {1, 5, 30})
   void followerPaused(int seconds) throws Exception {
     int metadataLeader = CLUSTER.cluster().metadataLeader();
     int leader = otherThan(metadataLeader);
@@ -166,8 +166,38 @@ class ThreeNodeFaultsIT {
   private static void paused(String name, int leader, int victim, int seconds) throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
     try (FaultCase faults = FaultCase.begin(name, cluster, leader, PACE, IMPATIENT)) {
+      int logged = cluster.node(victim).output().length();
       cluster.pause(victim, Duration.ofSeconds(seconds));
       faults.finish();
+      assertThat(cluster.node(victim).output().substring(logged)).doesNotContain("is restarting");
+      // Sharding returns the leadership, even if the pause has outlasted the node's Akka
+      // membership.
+      cluster.await(() -> cluster.leader(faults.partition(0)) == leader, "the preferred leader");
+    }
+  }
+
+  /** The pauses are below the session timeout, so the cluster waits for each of them to end. */
+  @Tag(WHOLE_LIST)
+  @Test
+  void eachNodePausedRepeatedly() throws Exception {
+    FaultCluster cluster = CLUSTER.cluster();
+    try (FaultCase faults = FaultCase.begin("SIGSTOP of each node for 0.5 to 2.5 s", cluster, 1)) {
+      List<Integer> logged = new ArrayList<>();
+      for (int id : cluster.ids()) {
+        logged.add(cluster.node(id).output().length());
+      }
+      for (int millis : List.of(500, 1_500, 2_500)) {
+        for (int id : cluster.ids()) {
+          cluster.pause(id, Duration.ofMillis(millis));
+          faults.awaitProgress();
+        }
+      }
+      faults.finish();
+      for (int id : cluster.ids()) {
+        assertThat(cluster.node(id).output().substring(logged.get(id - 1)))
+            .as("the log of node %d", id)
+            .doesNotContain("fencing it", "is restarting", "ISR changed");
+      }
     }
   }
 

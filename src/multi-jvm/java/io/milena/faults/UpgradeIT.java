@@ -4,17 +4,17 @@ import static io.milena.faults.FaultExtension.WHOLE_LIST;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.faults.CopierProcess.Client;
 import io.milena.faults.FaultCluster.Disks;
 import io.milena.faults.JobWorker.Protocol;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.node.Await;
+import io.milena.testing.process.NodeJvm;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.FeatureUpdate.UpgradeType;
@@ -35,16 +35,15 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated
 class UpgradeIT {
 
-  private static final Optional<Path> THIS_BUILD = Optional.empty();
-  private static Optional<Path> previous;
+  private static NodeJvm previous;
 
   @RegisterExtension
   static final FaultExtension CLUSTER =
-      FaultExtension.secured(3, Disks.REAL).preparing(node -> node.release(previous));
+      FaultExtension.secured(3, Disks.REAL).preparing(node -> node.jvm(previous));
 
   @BeforeAll
   static void buildPreviousRelease() throws IOException, InterruptedException {
-    previous = Optional.of(PreviousRelease.build());
+    previous = PreviousRelease.build();
   }
 
   @Test
@@ -56,23 +55,23 @@ class UpgradeIT {
       jobs.start(Protocol.SHARE);
       Load load = new Load(cluster, chain, jobs);
 
-      load.restartWith(THIS_BUILD, 1, 2);
+      load.restartWith(NodeProcesses.thisBuild(), 1, 2);
       assertThatThrownBy(() -> raiseFormatLevel(cluster)).hasMessageContaining("3");
-      load.restartWith(THIS_BUILD, 3);
+      load.restartWith(NodeProcesses.thisBuild(), 3);
       load.restartWith(previous, 3, 1, 2);
-      load.restartWith(THIS_BUILD, 2, 3, 1);
+      load.restartWith(NodeProcesses.thisBuild(), 2, 3, 1);
       raiseFormatLevel(cluster);
       load.awaitRecovery();
 
       NodeProcess node = cluster.node(2);
       node.terminate();
-      node.release(previous);
+      node.jvm(previous);
       node.launch();
       Await.until(
-          () -> node.output().contains("start it with the release that wrote it"),
+          () -> node.output().contains("this release is too old for the cluster"),
           "the previous release reports that it cannot read the metadata");
       node.kill();
-      node.release(THIS_BUILD);
+      node.jvm(NodeProcesses.thisBuild());
       cluster.start(2);
       load.awaitRecovery();
 
@@ -94,10 +93,10 @@ class UpgradeIT {
 
   private record Load(FaultCluster cluster, ExactlyOnceCase chain, JobCase jobs) {
 
-    void restartWith(Optional<Path> release, int... ids) throws Exception {
+    void restartWith(NodeJvm release, int... ids) throws Exception {
       for (int id : ids) {
         assertThat(cluster.node(id).terminate()).isIn(0, 143);
-        cluster.node(id).release(release);
+        cluster.node(id).jvm(release);
         cluster.start(id);
         awaitRecovery();
       }
