@@ -6,10 +6,10 @@ import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
-import io.milena.FreePorts;
 import io.milena.metadata.image.TopicImage;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
+import io.milena.testing.process.FreePorts;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

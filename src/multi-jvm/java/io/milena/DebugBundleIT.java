@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cli.Commands;
 import io.milena.cli.ExitCode;
+import io.milena.cli.ImplicitClientSettings;
 import io.milena.node.certificates.ClientProperties;
 import io.milena.security.ClusterSecret;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -55,7 +57,7 @@ class DebugBundleIT {
                 + " user_bob=\"plantedInJaas\";");
     List<String> secrets = new ArrayList<>(PLANTED);
     try (NodeProcess node =
-        new NodeProcess(data, NodeProcess.Location.onLoopback(), log, settings)) {
+        NodeProcesses.create(data, NodeProcess.Location.onLoopback(), log, settings)) {
       node.start();
       Files.writeString(data.resolve("milena.pid"), Long.toString(node.pid()));
       secrets.add(ClientProperties.password(data));
@@ -121,7 +123,7 @@ class DebugBundleIT {
         "--file",
         file.toString(),
         "--command-config",
-        data.resolve(ClientProperties.NAME).toString(),
+        data.resolve(ImplicitClientSettings.FILE_NAME).toString(),
         "--timeout",
         "60s");
     Map<String, String> texts = new HashMap<>();

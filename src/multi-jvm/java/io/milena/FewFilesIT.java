@@ -2,6 +2,8 @@ package io.milena;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.testing.process.FreePorts;
+import io.milena.testing.process.NodeProcess;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -42,7 +44,7 @@ class FewFilesIT {
             "127.0.0.1",
             FreePorts.next(),
             List.of("sh", "-c", "ulimit -n " + FILES_MAX + "; exec \"$@\"", "sh"));
-    NodeProcess node = new NodeProcess(data, location, data.resolve("output.txt"), List.of());
+    NodeProcess node = NodeProcesses.create(data, location, data.resolve("output.txt"), List.of());
     node.start();
     return node;
   }

@@ -2,6 +2,7 @@ package io.milena;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.testing.process.NodeProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +38,7 @@ class FewMapsIT {
 
   @Test
   void servesOldRecordsAndAcceptsNewOnes() throws Exception {
-    try (NodeProcess node = NodeProcess.start(data)) {
+    try (NodeProcess node = NodeProcesses.start(data)) {
       Map<String, Object> client = Map.of("bootstrap.servers", node.bootstrap());
       try (Admin admin = Admin.create(client)) {
         NewTopic topic = new NewTopic("big", 1, (short) 1);

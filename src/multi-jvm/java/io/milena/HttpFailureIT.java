@@ -6,11 +6,11 @@ import io.milena.cli.Commands;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.node.Await;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,15 +26,14 @@ class HttpFailureIT {
 
   private NodeProcess launch(String httpAddress) throws IOException {
     NodeProcess node =
-        new NodeProcess(
+        NodeProcesses.create(
             Files.createDirectories(directory.resolve("node")).toRealPath(),
             NodeProcess.Location.onLoopback(),
             directory.resolve("output.txt"),
             List.of("milena.http=" + httpAddress, "milena.http-port.first-port=0"));
     Path trustStore = Files.writeString(directory.resolve("trusted.p12"), "corrupt");
-    List<String> flags = new ArrayList<>(NodeJvm.flags());
-    flags.add("-Djavax.net.ssl.trustStore=" + trustStore);
-    node.launch(flags);
+    node.jvm(NodeProcesses.thisBuild().withFlags("-Djavax.net.ssl.trustStore=" + trustStore));
+    node.launch();
     return node;
   }
 

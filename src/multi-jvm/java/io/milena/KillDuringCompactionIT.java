@@ -3,6 +3,7 @@ package io.milena;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.node.Await;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -57,7 +58,7 @@ class KillDuringCompactionIT {
     Map<String, String> model = new HashMap<>();
     // Throttle compaction, so that one write is usually enough to catch it in progress.
     try (NodeProcess node =
-        NodeProcess.start(
+        NodeProcesses.start(
             data, "log.cleaner.backoff.ms=20", "log.cleaner.io.max.bytes.per.second=4000000")) {
       createTable(node);
       for (int incarnation = 0; incarnation < KILLS; incarnation++) {

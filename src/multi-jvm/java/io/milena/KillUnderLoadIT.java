@@ -2,6 +2,7 @@ package io.milena;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.testing.process.NodeProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +41,7 @@ class KillUnderLoadIT {
   @Test
   void recreatedTopicRetainsItsRecordsAfterKill() throws Exception {
     TopicPartition partition = new TopicPartition("again", 0);
-    try (NodeProcess node = NodeProcess.start(data)) {
+    try (NodeProcess node = NodeProcesses.start(data)) {
       Map<String, Object> bootstrap = Map.of("bootstrap.servers", node.bootstrap());
       try (Admin admin = Admin.create(bootstrap)) {
         admin.createTopics(List.of(new NewTopic("again", 1, (short) 1))).all().get();
@@ -84,7 +85,7 @@ class KillUnderLoadIT {
   @CsvSource({"replicated, none", "fsync, lz4"})
   void nothingAcknowledgedIsLostDuplicatedOrReordered(String durability, String compression)
       throws Exception {
-    try (NodeProcess node = NodeProcess.start(data)) {
+    try (NodeProcess node = NodeProcesses.start(data)) {
       try (Admin admin =
           Admin.create(Map.<String, Object>of("bootstrap.servers", node.bootstrap()))) {
         admin

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.milena.node.Await;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -177,7 +178,7 @@ class LocalClusterIT {
                 "MILENA_BUILD", "off",
                 "MILENA_AOT", "off",
                 "MILENA_HEAP", "256m",
-                "MILENA_OPTS", String.join(" ", NodeJvm.flags())));
+                "MILENA_OPTS", String.join(" ", NodeProcesses.thisBuild().flags())));
     Process process = builder.start();
     assertThat(process.waitFor(120, TimeUnit.SECONDS)).as("%s ends", command).isTrue();
     assertThat(process.exitValue()).as("%s: %s", command, Files.readString(errors)).isZero();

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.node.Await;
+import io.milena.testing.process.FreePorts;
+import io.milena.testing.process.NodeProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +43,7 @@ class SmallHeapIT {
             "127.0.0.1",
             FreePorts.next(),
             List.of("bash", "-c", "exec \"${@/#-Xmx*/@" + flags + "}\"", "bash"));
-    return new NodeProcess(
+    return NodeProcesses.create(
         directory.resolve("data"), location, directory.resolve("output"), List.of());
   }
 

@@ -2,8 +2,9 @@ package io.milena.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.node.Await;
+import io.milena.testing.process.NodeProcess;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +55,7 @@ class ForeignClientsIT {
   @BeforeAll
   static void start() throws Exception {
     node =
-        NodeProcess.start(
+        NodeProcesses.start(
             data, "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=4");
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.node.Await;
 import io.milena.node.TestNode;
-import io.milena.node.share.TestQueue;
+import io.milena.share.TestShareGroup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -39,7 +39,7 @@ class GroupRecordFormatsIT {
   @Test
   void kafkaLoadsTheStateOfGroups() throws Exception {
     ForeignClient.installed("kafka-tests");
-    Map<String, String> settings = new HashMap<>(TestQueue.NODE_SETTINGS);
+    Map<String, String> settings = new HashMap<>(TestShareGroup.NODE_SETTINGS);
     settings.put("offsets.topic.num.partitions", "1");
     try (TestNode started = TestNode.start(directory, settings);
         Admin created = started.admin()) {
@@ -150,15 +150,15 @@ class GroupRecordFormatsIT {
    * backoff. The state has so many ranges that later changes are stored as updates.
    */
   private KafkaShareConsumer<String, String> workerWithGaps(String name) throws Exception {
-    TestQueue queue =
-        TestQueue.create(
+    TestShareGroup queue =
+        TestShareGroup.create(
             node,
             admin,
             name,
             Map.of("share.retry.backoff.ms", "600000", "share.retry.backoff.max.ms", "600000"));
     queue.produce(queue.jobs(RECORDS));
     var worker = queue.consumer(Map.of());
-    for (var job : TestQueue.take(worker)) {
+    for (var job : TestShareGroup.take(worker)) {
       worker.acknowledge(
           job, job.offset() % 2 == 1 ? AcknowledgeType.ACCEPT : AcknowledgeType.RELEASE);
       assertThat(worker.commitSync().values()).containsOnly(Optional.empty());

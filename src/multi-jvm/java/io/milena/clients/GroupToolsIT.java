@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.ClientAccess;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
-import io.milena.node.share.TestQueue;
+import io.milena.share.TestShareGroup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +29,7 @@ class GroupToolsIT {
   @BeforeAll
   static void start() {
     ForeignClient.installed("kafka");
-    node = TestNode.start(data, TestQueue.NODE_SETTINGS);
+    node = TestNode.start(data, TestShareGroup.NODE_SETTINGS);
     admin = node.admin();
   }
 
@@ -44,7 +44,7 @@ class GroupToolsIT {
   @Test
   void kafkaConsumerGroups() throws Exception {
     String tool = "consumer.group.ConsumerGroupCommand";
-    TestQueue topic = TestQueue.create(node, admin, "orders", Map.of());
+    TestShareGroup topic = TestShareGroup.create(node, admin, "orders", Map.of());
     topic.produce(topic.jobs(5));
     try (var consumer =
         node.consumer(
@@ -81,10 +81,10 @@ class GroupToolsIT {
   @Test
   void kafkaShareGroups() throws Exception {
     String tool = "consumer.group.ShareGroupCommand";
-    TestQueue queue = TestQueue.create(node, admin, "jobs", Map.of());
+    TestShareGroup queue = TestShareGroup.create(node, admin, "jobs", Map.of());
     queue.produce(queue.jobs(3));
     try (var worker = queue.consumer(Map.of("client.id", "worker"))) {
-      TestQueue.accept(worker, 3);
+      TestShareGroup.accept(worker, 3);
       queue.produce(queue.jobs(2));
 
       expect(tool, "--list --state", "jobs Stable");
@@ -96,7 +96,7 @@ class GroupToolsIT {
     expect(
         tool, "--reset-offsets --group jobs --topic jobs --to-earliest --execute", "jobs jobs 0 0");
     try (var worker = queue.consumer(Map.of())) {
-      assertThat(TestQueue.accept(worker, 5)).containsExactly("0", "1", "2", "0", "1");
+      assertThat(TestShareGroup.accept(worker, 5)).containsExactly("0", "1", "2", "0", "1");
     }
     expect(tool, "--delete-offsets --group jobs --topic jobs", "jobs Successful");
     expect(tool, "--delete --group jobs", "'jobs'\\) was successful");
@@ -105,7 +105,7 @@ class GroupToolsIT {
   @Test
   void kafkaStreamsGroups(@TempDir Path directory) throws Exception {
     String tool = "streams.StreamsGroupCommand";
-    TestQueue lines = TestQueue.create(node, admin, "lines-test", Map.of());
+    TestShareGroup lines = TestShareGroup.create(node, admin, "lines-test", Map.of());
     lines.produce(lines.jobs(5));
     Process application = startCounter(directory);
     try {

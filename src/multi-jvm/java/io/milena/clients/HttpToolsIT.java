@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.console.Chromium;
 import io.milena.node.Await;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.InetAddress;
@@ -60,7 +61,7 @@ class HttpToolsIT {
     pages.createContext("/", HttpToolsIT::page);
     pages.start();
     node =
-        NodeProcess.start(
+        NodeProcesses.start(
             data,
             "group.initial.rebalance.delay.ms=0",
             "offsets.topic.num.partitions=4",

@@ -1,6 +1,6 @@
 package io.milena.clients;
 
-import io.milena.FreePorts;
+import io.milena.testing.process.FreePorts;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;

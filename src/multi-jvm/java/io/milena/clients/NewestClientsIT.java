@@ -5,7 +5,8 @@ import static io.milena.clients.ForeignClient.JAVA;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ class NewestClientsIT {
   static void start() throws Exception {
     assumeTrue(Files.isDirectory(INSTALLED), "mvn verify -Pclients installs them");
     node =
-        NodeProcess.start(
+        NodeProcesses.start(
             data, "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=4");
   }
 

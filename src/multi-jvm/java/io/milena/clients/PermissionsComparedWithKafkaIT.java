@@ -4,11 +4,11 @@ import static io.milena.node.RequiredPermissions.NAME;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.FreePorts;
 import io.milena.network.WireClient;
 import io.milena.node.Await;
 import io.milena.node.RequiredPermissions;
 import io.milena.node.TestNode;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -5,7 +5,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -51,7 +52,7 @@ class SchemaClientsIT {
   @BeforeAll
   static void start() throws Exception {
     assumeTrue(Files.isDirectory(INSTALLED), "mvn verify -Pclients installs them");
-    node = NodeProcess.start(data, "milena.http=127.0.0.1:0");
+    node = NodeProcesses.start(data, "milena.http=127.0.0.1:0");
   }
 
   @AfterAll

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.node.Await;
 import io.milena.node.TestNode;
-import io.milena.node.share.TestQueue;
+import io.milena.share.TestShareGroup;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +32,7 @@ class SpringShareContainersIT {
   @Test
   void listenersAcceptReleaseAndRejectRecords() throws Exception {
     ForeignClient.installed("spring");
-    try (TestNode node = TestNode.start(directory.resolve("node"), TestQueue.NODE_SETTINGS);
+    try (TestNode node = TestNode.start(directory.resolve("node"), TestShareGroup.NODE_SETTINGS);
         Admin admin = node.admin()) {
       createQueues(node, admin);
       String source = ForeignClient.SCRIPTS.resolve("groups/SpringListeners.java").toString();
@@ -70,8 +70,8 @@ class SpringShareContainersIT {
             .configs(Map.of("errors.deadletterqueue.group.enable", "true"));
     admin.createTopics(List.of(deadLetters)).all().get();
     for (String name : QUEUES) {
-      TestQueue queue =
-          TestQueue.create(
+      TestShareGroup queue =
+          TestShareGroup.create(
               node,
               admin,
               name,

@@ -14,8 +14,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.ClientAccess;
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.node.Await;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,7 +95,7 @@ class StreamsIT {
   void countsAndJoinsResumeAfterRestartOfApplicationAndNode() throws Exception {
     assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);
     try (NodeProcess node =
-        NodeProcess.start(
+        NodeProcesses.start(
             directory.resolve("node"),
             "group.initial.rebalance.delay.ms=0",
             "offsets.topic.num.partitions=4",
@@ -136,7 +137,7 @@ class StreamsIT {
   void exactlyOnceCountsAreExactWhereApplicationAndNodeAreKilled() throws Exception {
     assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);
     try (NodeProcess node =
-        NodeProcess.start(
+        NodeProcesses.start(
             directory.resolve("node"),
             "group.initial.rebalance.delay.ms=0",
             "offsets.topic.num.partitions=4",
@@ -170,7 +171,7 @@ class StreamsIT {
     assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);
     List<Process> instances = new ArrayList<>();
     try (NodeProcess node =
-        NodeProcess.start(
+        NodeProcesses.start(
             directory.resolve("node"),
             "group.initial.rebalance.delay.ms=0",
             "group.streams.initial.rebalance.delay.ms=0",

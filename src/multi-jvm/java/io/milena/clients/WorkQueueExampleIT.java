@@ -2,7 +2,9 @@ package io.milena.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
+import io.milena.docs.ExampleReadme;
+import io.milena.testing.process.NodeProcess;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -20,7 +22,7 @@ class WorkQueueExampleIT {
     ForeignClient.assumeInstalled("curl", "curl", "--version");
     ForeignClient.assumeInstalled("jq", "jq", "--version");
     try (NodeProcess node =
-        NodeProcess.start(
+        NodeProcesses.start(
             data,
             "offsets.topic.num.partitions=4",
             "share.coordinator.state.topic.num.partitions=4",
@@ -32,14 +34,17 @@ class WorkQueueExampleIT {
               "",
               Path.of("examples/work-queue/run").toAbsolutePath().toString());
 
-      // On a slow machine, the short lock of an image job can expire and add an attempt.
-      assertThat(output)
-          .contains("mailer, attempt 1 of mail.welcome: done")
-          .containsPattern("painter-1, attempt \\d of image.thumbnail: done")
-          .containsPattern("painter-2, attempt [2-5] of image.video: done")
-          .contains("mailer, attempt 2 of mail.newsletter: done")
-          .contains("dead letter mail.invoice", "nobody is not an address")
-          .contains("the caller received {\"pixels\":307200}");
+      // On a slow machine, the short lock of an image job can expire. That adds an attempt, and
+      // curl reports that the node has rejected the receipt.
+      assertThat(withoutExpiredLocks(output))
+          .isEqualTo(withoutExpiredLocks(ExampleReadme.output("work-queue")));
+      assertThat(output).containsPattern("painter-2, attempt [2-5] of image.video: done");
     }
+  }
+
+  private static String withoutExpiredLocks(String output) {
+    return output
+        .replaceAll("(?m)^curl: .* 409.*\n", "")
+        .replaceAll("attempt \\d of image", "attempt N of image");
   }
 }

@@ -4,11 +4,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.milena.FreePorts;
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.cli.Commands;
 import io.milena.connect.pipeline.PipelineFile;
 import io.milena.connect.pipeline.WorkerDirectory;
+import io.milena.testing.process.FreePorts;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -46,7 +47,7 @@ final class Chain implements AutoCloseable {
     this.directory = directory;
     pipelines = Files.createDirectory(directory.resolve("pipelines"));
     node =
-        new NodeProcess(
+        NodeProcesses.create(
             directory.resolve("node"),
             NodeProcess.Location.onLoopback(),
             directory.resolve("node.out"),

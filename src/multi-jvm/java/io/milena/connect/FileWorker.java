@@ -2,7 +2,7 @@ package io.milena.connect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.FreePorts;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

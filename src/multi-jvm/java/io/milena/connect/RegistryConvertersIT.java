@@ -3,11 +3,11 @@ package io.milena.connect;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.FreePorts;
 import io.milena.cli.ExitCode;
 import io.milena.common.files.PropertiesFile;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.pipeline.message.Messages;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

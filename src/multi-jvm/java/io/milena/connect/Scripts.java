@@ -3,7 +3,7 @@ package io.milena.connect;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.NodeJvm;
+import io.milena.NodeProcesses;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.node.Await;
 import java.io.IOException;
@@ -37,7 +37,7 @@ public record Scripts(Map<String, String> environment) {
                 "SEARCH_OPTS",
                 "-XX:TieredStopAtLevel=1",
                 "MILENA_OPTS",
-                String.join(" ", NodeJvm.flags())));
+                String.join(" ", NodeProcesses.thisBuild().flags())));
     builder.environment().putAll(environment);
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);

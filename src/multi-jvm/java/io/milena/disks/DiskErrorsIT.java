@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.ClientAccess;
-import io.milena.NodeProcess;
 import io.milena.disks.FaultyDisk.Operation;
 import io.milena.node.Await;
+import io.milena.testing.process.NodeProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,9 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.milena.FreePorts;
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.node.Await;
+import io.milena.testing.process.FreePorts;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,7 +76,7 @@ final class FaultyDisk {
                 "FAULTY_DISK_HITS=" + hits));
     entry.addAll(environment);
     NodeProcess node =
-        new NodeProcess(
+        NodeProcesses.create(
             directory.resolve("data"),
             new NodeProcess.Location("127.0.0.1", FreePorts.next(), entry),
             directory.resolve(OUTPUT),

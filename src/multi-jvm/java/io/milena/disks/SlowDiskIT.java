@@ -3,8 +3,8 @@ package io.milena.disks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.ClientAccess;
-import io.milena.NodeProcess;
 import io.milena.disks.FaultyDisk.Operation;
+import io.milena.testing.process.NodeProcess;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;

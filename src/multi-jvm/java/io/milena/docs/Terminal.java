@@ -2,8 +2,8 @@ package io.milena.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.FreePorts;
 import io.milena.node.Await;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

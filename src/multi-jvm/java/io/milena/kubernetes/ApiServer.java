@@ -2,9 +2,9 @@ package io.milena.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.milena.FreePorts;
 import io.milena.connect.Scripts;
 import io.milena.node.Await;
+import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

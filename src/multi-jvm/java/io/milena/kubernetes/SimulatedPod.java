@@ -3,9 +3,9 @@ package io.milena.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.NodeProcess.Location;
 import io.milena.connect.Scripts;
 import io.milena.node.Await;
+import io.milena.testing.process.NodeProcess.Location;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static java.util.stream.Collectors.joining;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.milena.FreePorts;
 import io.milena.node.Await;
+import io.milena.testing.process.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;

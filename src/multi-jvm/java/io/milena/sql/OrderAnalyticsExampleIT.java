@@ -2,8 +2,7 @@ package io.milena.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.milena.docs.ExampleReadme;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,8 +16,6 @@ class OrderAnalyticsExampleIT {
   void printsWhatItsReadmeShows() throws Exception {
     String output = SqlServerProcess.shared().script("examples/order-analytics/run");
 
-    assertThat(output).contains("The table now");
-    assertThat(Files.readString(Path.of("examples/order-analytics/README.md")))
-        .contains(output.indent(4));
+    assertThat(output).isEqualTo(ExampleReadme.output("order-analytics"));
   }
 }

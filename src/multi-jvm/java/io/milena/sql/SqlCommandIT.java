@@ -5,8 +5,9 @@ import static io.milena.sql.PseudoTerminal.CTRL_D;
 import static io.milena.sql.PseudoTerminal.CTRL_P;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.node.Await;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ class SqlCommandIT {
 
   @BeforeAll
   static void startNode() throws Exception {
-    node = NodeProcess.start(directory.resolve("node"));
+    node = NodeProcesses.start(directory.resolve("node"));
     server = new SqlServerProcess(directory.resolve("sql"), node.bootstrap());
     server.produce(
         "orders",

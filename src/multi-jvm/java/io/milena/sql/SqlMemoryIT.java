@@ -5,10 +5,11 @@ import static io.milena.sql.SqlServerProcess.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.connect.Scripts;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
+import io.milena.testing.process.NodeProcess;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -47,7 +48,7 @@ class SqlMemoryIT {
 
   @BeforeAll
   static void start() throws Exception {
-    node = NodeProcess.start(directory.resolve("node"));
+    node = NodeProcesses.start(directory.resolve("node"));
     // Flink caches generated classes through soft references, which would hide a leak.
     server =
         new SqlServerProcess(

@@ -4,10 +4,11 @@ import static io.milena.sql.SqlServerProcess.rows;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.connect.Scripts;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +74,7 @@ class SqlRecoveryIT {
         settings.add("milena.cluster.join=" + nodes.getFirst().bootstrap());
       }
       nodes.add(
-          NodeProcess.start(directory.resolve("node-" + id), settings.toArray(String[]::new)));
+          NodeProcesses.start(directory.resolve("node-" + id), settings.toArray(String[]::new)));
     }
     server =
         new SqlServerProcess(

@@ -7,11 +7,12 @@ import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.common.files.PropertiesFile;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
 import io.milena.sql.kafka.Credentials;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +60,7 @@ class SqlRemoteIT {
   @BeforeAll
   static void start() throws Exception {
     node =
-        NodeProcess.start(
+        NodeProcesses.start(
             directory.resolve("node"), "milena.secure=true", "connections.max.reauth.ms=10000");
     flink = new FlinkCluster(directory.resolve("flink"));
     server = new SqlServerProcess(directory.resolve("sql"), node.bootstrap());

@@ -6,11 +6,12 @@ import static io.milena.sql.SqlServerProcess.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.common.files.PropertiesFile;
 import io.milena.network.transport.TlsContext;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +57,7 @@ class SqlSecurityIT {
   static void start() throws Exception {
     // Tokens and sessions are short, so that the tests outlive several of them.
     node =
-        NodeProcess.start(
+        NodeProcesses.start(
             directory.resolve("node"),
             "milena.secure=true",
             "milena.http=127.0.0.1:0",

@@ -3,7 +3,7 @@ package io.milena.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.NodeProcess;
+import io.milena.NodeProcesses;
 import io.milena.cli.Connection;
 import io.milena.cli.service.LocalService;
 import io.milena.connect.Scripts;
@@ -92,7 +92,7 @@ public final class SqlServerProcess implements AutoCloseable {
       SqlServerProcess server =
           new SqlServerProcess(
               home.resolve("server"),
-              NodeProcess.start(home.resolve("node"), "milena.http=127.0.0.1:0").bootstrap());
+              NodeProcesses.start(home.resolve("node"), "milena.http=127.0.0.1:0").bootstrap());
       server.start();
       shared = server;
     }

@@ -1,21 +1,20 @@
-package io.milena;
+package io.milena.testing.process;
 
-import io.milena.node.Await;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.Properties;
-import org.awaitility.core.ConditionTimeoutException;
-import org.awaitility.core.TerminalFailureException;
 
 /**
- * A real node process, started from the build output ({@link NodeJvm}), that tests can kill, pause
- * and restart.
+ * A node that runs as a child process, and that a test can kill, pause and restart. The process
+ * never outlives this JVM (see {@link Watchdog}).
  */
 public final class NodeProcess implements AutoCloseable {
 
@@ -47,42 +46,28 @@ public final class NodeProcess implements AutoCloseable {
   private final Path output;
   private final List<String> settings;
   private int heapMegabytes = HEAP_MEGABYTES;
-  private Optional<Path> release = Optional.empty();
-  private Process process;
+  private NodeJvm jvm;
+  private volatile Process process;
+  private long outputBytesAtLaunch;
 
   /**
    * Creates a node without starting it.
    *
    * @param output the file that receives the node's output
+   * @param settings the node's settings, each as KEY=VALUE; HTTP is off unless they enable it
    */
-  public NodeProcess(Path data, Location location, Path output, List<String> settings) {
+  public NodeProcess(
+      NodeJvm jvm, Path data, Location location, Path output, List<String> settings) {
+    this.jvm = jvm;
     this.data = data;
     this.location = location;
     this.output = output;
     this.settings = new ArrayList<>(settings);
-    // A test run that is interrupted must not leave nodes behind.
-    Runtime.getRuntime()
-        .addShutdownHook(
-            new Thread(() -> {
-              if (process != null) {
-                process.destroyForcibly();
-              }
-            }));
-  }
-
-  /**
-   * Starts a node with the given data directory, on a port that stays free across restarts, and
-   * waits until it is ready.
-   */
-  public static NodeProcess start(Path data, String... settings) throws Exception {
-    NodeProcess node =
-        new NodeProcess(data, Location.onLoopback(), data.resolve("output.txt"), List.of(settings));
-    node.start();
-    return node;
   }
 
   /** Adds a KEY=VALUE setting, which takes effect at the next start. */
   public void setting(String setting) {
+    settings.remove(setting);
     settings.add(setting);
   }
 
@@ -91,44 +76,39 @@ public final class NodeProcess implements AutoCloseable {
     heapMegabytes = size;
   }
 
-  /**
-   * Selects the code for the next start.
-   *
-   * @param checkout the directory in which another release was built, or empty for this build
-   */
-  public void release(Optional<Path> checkout) {
-    release = checkout;
+  /** Selects the release and the JVM flags, which take effect at the next start. */
+  public void jvm(NodeJvm next) {
+    jvm = next;
   }
 
   /** Starts or restarts the process and waits until it is ready. */
-  public void start() throws Exception {
+  public void start() throws IOException, InterruptedException {
     launch();
     awaitReady();
   }
 
-  /** Starts or restarts the process without waiting. */
-  public void launch() throws IOException {
-    launch(release.isPresent() ? List.of(NodeJvm.COMPILER) : NodeJvm.flags());
+  /**
+   * Starts the nodes that are not running, and waits until they are ready. They start concurrently,
+   * because a node may not become ready until a second one is up.
+   */
+  public static void startAll(Collection<NodeProcess> nodes)
+      throws IOException, InterruptedException {
+    List<NodeProcess> stopped = nodes.stream().filter(node -> !node.isRunning()).toList();
+    for (NodeProcess node : stopped) {
+      node.launch();
+    }
+    for (NodeProcess node : stopped) {
+      node.awaitReady();
+    }
   }
 
-  void launch(List<String> flags) throws IOException {
+  /** Starts or restarts the process without waiting. */
+  public void launch() throws IOException {
     Files.createDirectories(data);
     Files.deleteIfExists(ready());
     List<String> command = new ArrayList<>(location.entry());
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(flags);
-    Path home = release.orElse(Path.of("")).toAbsolutePath();
-    command.addAll(
-        List.of(
-            "@" + home.resolve("config/jvm.options"),
-            "-Xmx" + heapMegabytes + "m",
-            "-cp",
-            NodeJvm.classPath(home.resolve("target")),
-            "io.milena.node.Main",
-            "--data",
-            data.toString(),
-            "--kafka",
-            bootstrap()));
+    command.addAll(jvm.withFlags("-Xmx" + heapMegabytes + "m").nodeCommand());
+    command.addAll(List.of("--data", data.toString(), "--kafka", bootstrap()));
     if (settings.stream().noneMatch(setting -> setting.startsWith("milena.http="))) {
       command.addAll(List.of("--http", "off"));
     }
@@ -140,31 +120,37 @@ public final class NodeProcess implements AutoCloseable {
       command.add("-o");
       command.add(setting);
     }
-    process =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()))
-            .start();
+    outputBytesAtLaunch = Files.exists(output) ? Files.size(output) : 0;
+    process = Watchdog.start(command, output);
   }
 
-  /** Waits until the launched process is ready. */
-  public void awaitReady() throws Exception {
-    try {
-      Await.await("the node is ready")
-          .atMost(START_TIMEOUT)
-          .failFast(() -> !process.isAlive())
-          .until(this::isReady);
-    } catch (ConditionTimeoutException | TerminalFailureException failure) {
-      process.destroyForcibly();
-      throw new IllegalStateException("the node did not start:\n" + output(), failure);
+  /**
+   * Waits until the launched process is ready.
+   *
+   * @throws IllegalStateException if the node exits, or is not ready within two minutes and is
+   *     killed; the message includes its output
+   */
+  public void awaitReady() throws IOException, InterruptedException {
+    boolean hasSettled = Polling.until(() -> !process.isAlive() || isReady(), START_TIMEOUT);
+    if (hasSettled && process.isAlive()) {
+      return;
     }
+    String problem =
+        hasSettled
+            ? "exited with code " + process.exitValue()
+            : "is not ready after " + START_TIMEOUT.toSeconds() + " s";
+    kill();
+    throw new IllegalStateException(
+        "the node at %s did not start: it %s. Its output:%n%s"
+            .formatted(bootstrap(), problem, output()));
   }
 
   private Path ready() {
     return data.resolve("milena.ready");
   }
 
-  private boolean isReady() throws IOException {
+  /** Returns whether the launched process has become ready. */
+  public boolean isReady() throws IOException {
     return Long.toString(process.pid()).equals(readyProperties().getProperty("pid"));
   }
 
@@ -196,9 +182,9 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   /** Sends SIGKILL and waits for the process to exit. */
-  public void kill() throws InterruptedException {
-    process.destroyForcibly();
-    process.waitFor();
+  public void kill() {
+    // This wait ignores interrupts, so that a test that has timed out still releases its ports.
+    process.destroyForcibly().onExit().join();
   }
 
   /** Returns whether the process is running. A paused process counts as running. */
@@ -207,21 +193,23 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   /** Suspends the process with SIGSTOP. Its connections stay open. */
-  public void pause() throws Exception {
+  public void pause() throws IOException, InterruptedException {
     signal(process, "STOP");
   }
 
   /** Resumes the process with SIGCONT. */
-  public void resume() throws Exception {
+  public void resume() throws IOException, InterruptedException {
     signal(process, "CONT");
   }
 
   /** Sends a process a signal, such as STOP. */
-  public static void signal(Process process, String name) throws Exception {
-    String pid = Long.toString(process.pid());
-    int exit = new ProcessBuilder("kill", "-" + name, pid).inheritIO().start().waitFor();
-    if (exit != 0) {
-      throw new IllegalStateException("kill -" + name + " " + pid + ": exit code " + exit);
+  public static void signal(Process process, String name) throws IOException, InterruptedException {
+    // The shell's built-in command is used, because minimal images have no kill program.
+    String command = "kill -" + name + " " + process.pid();
+    Process shell = new ProcessBuilder("/bin/sh", "-c", command).redirectErrorStream(true).start();
+    String message = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    if (shell.waitFor() != 0) {
+      throw new IOException(command + " failed: " + message.strip());
     }
   }
 
@@ -236,13 +224,26 @@ public final class NodeProcess implements AutoCloseable {
     return process.waitFor();
   }
 
+  /** Appends a line to the node's output, to separate the parts of a test. */
+  public void note(String line) throws IOException {
+    Files.writeString(output, line + "\n", StandardOpenOption.APPEND);
+  }
+
   /** Returns the output of all incarnations of the node. */
   public String output() throws IOException {
     return new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
   }
 
+  /** Returns the output of the latest incarnation of the node. */
+  public String outputSinceLaunch() throws IOException {
+    try (InputStream bytes = Files.newInputStream(output)) {
+      bytes.skipNBytes(outputBytesAtLaunch);
+      return new String(bytes.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
   @Override
-  public void close() throws InterruptedException {
+  public void close() {
     if (process != null) {
       kill();
     }

@@ -1,0 +1,102 @@
+package io.milena.testing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.platform.launcher.core.LauncherConfig;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+
+/** Runs a test class that uses the extension, as an application's build would. */
+@Isolated("replaces System.err")
+class ClusterExtensionIT {
+  private static volatile MilenaNode node;
+  private static volatile boolean wasRunningForOtherExtensions;
+
+  @Test
+  void restoresNodesBetweenTestsPrintsLogsOnFailureAndClosesLast() {
+    SummaryGeneratingListener results = new SummaryGeneratingListener();
+    ByteArrayOutputStream errors = new ByteArrayOutputStream();
+    PrintStream original = System.err;
+    System.setErr(new PrintStream(errors, true, UTF_8));
+    try {
+      LauncherFactory.create(
+              LauncherConfig.builder()
+                  .enableLauncherSessionListenerAutoRegistration(false)
+                  .enableTestExecutionListenerAutoRegistration(false)
+                  .enablePostDiscoveryFilterAutoRegistration(false)
+                  .build())
+          .execute(
+              LauncherDiscoveryRequestBuilder.request()
+                  .selectors(selectClass(Application.class))
+                  .enableImplicitConfigurationParameters(false)
+                  .build(),
+              results);
+    } finally {
+      System.setErr(original);
+    }
+
+    assertThat(results.getSummary().getFailures())
+        .extracting(failure -> failure.getException().getMessage())
+        .containsExactly("on purpose");
+    assertThat(results.getSummary().getTestsSucceededCount()).isEqualTo(2);
+    assertThat(errors.toString(UTF_8))
+        .containsOnlyOnce("failed. Milena")
+        .contains("crashes() failed. Milena " + node + " is not running", "Milena node 1 is ready");
+    assertThat(wasRunningForOtherExtensions).isTrue();
+    assertThat(node.isRunning()).isFalse();
+    assertThat(node.dataDirectory()).doesNotExist();
+  }
+
+  /** Like Spring's extension, this one is registered before the cluster and finishes after it. */
+  static class Framework implements AfterAllCallback {
+    @Override
+    public void afterAll(ExtensionContext context) {
+      wasRunningForOtherExtensions = node.isRunning();
+    }
+  }
+
+  /** Maven does not select static nested classes, so only the test above runs this one. */
+  @ExtendWith(Framework.class)
+  @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+  static class Application {
+    @RegisterExtension static MilenaCluster cluster = MilenaClusterIT.cluster(1);
+
+    @Test
+    @Order(1)
+    void crashes() {
+      node = cluster.node(1);
+      node.kill();
+      fail("on purpose");
+    }
+
+    @Test
+    @Order(2)
+    void findsTheNodeRunningAgain() {
+      assertThat(node.isRunning()).isTrue();
+    }
+
+    @Nested
+    class Inner {
+      @Test
+      void sharesTheCluster() {
+        assertThat(cluster.node(1)).isSameAs(node);
+      }
+    }
+  }
+}
