@@ -32,37 +32,43 @@
     <commons.compress.version>1.28.0</commons.compress.version>
     <!-- Maven Resolver and the general-purpose libraries that it needs. They are kept off a worker's class path, where plugins would see them. -->
     <resolver.groups>eu.maveniverse.maven.mima,org.apache.maven.resolver,org.apache.httpcomponents,org.apache.commons,commons-codec,commons-io,org.slf4j</resolver.groups>
-    <!-- The SQL server runs with the libraries in src/main/resources/io/milena/cli/sql/libraries.txt, which must have these versions. -->
+    <!-- The SQL server runs with the libraries in src/main/resources/io/milena/sql/cli/libraries.txt, which must have these versions. -->
     <flink.version>2.3.0</flink.version>
     <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
     <flink.jackson.version>2.20.1-21.0</flink.jackson.version>
     <flink.guava.version>33.5.0-jre-21.0</flink.guava.version>
-    <jline.version>3.30.6</jline.version>
-    <jose4j.version>0.9.6</jose4j.version>
-    <conscrypt.version>2.9.0</conscrypt.version>
+    <jline.version>3.30.17</jline.version>
+    <jose4j.version>0.9.7</jose4j.version>
+    <conscrypt.version>2.10.0</conscrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <kafka.streams.version>4.4.0</kafka.streams.version>
     <rocksdb.version>10.1.3</rocksdb.version>
-    <jackson.version>2.20.1</jackson.version>
-    <logback.version>1.5.21</logback.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <!-- The long-term support line, which Kafka also uses. -->
+    <jackson.version>2.21.9</jackson.version>
+    <logback.version>1.6.10</logback.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
     <avro.version>1.12.2</avro.version>
     <wire.version>7.2.2</wire.version>
     <okio.version>3.18.2</okio.version>
-    <kotlin.version>2.0.21</kotlin.version>
-    <protobuf.version>4.33.2</protobuf.version>
-    <gson.version>2.13.2</gson.version>
-    <googletypes.version>2.63.1</googletypes.version>
-    <re2j.version>1.8</re2j.version>
+    <kotlin.version>2.5.0</kotlin.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <gson.version>2.15.0</gson.version>
+    <googletypes.version>2.85.0</googletypes.version>
+    <re2j.version>1.9</re2j.version>
     <pcollections.version>5.0.0</pcollections.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <kafka.former.version>4.3.1</kafka.former.version>
     <jsdiff.version>5.1.0</jsdiff.version>
     <preact.version>10.28.0</preact.version>
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
+
+    <!-- The files that only a Connect worker or the SQL server uses. They have their own jars, and are not in the node's. -->
+    <connect.classes>%regex[io/milena/connect/(converters|dryrun|install|pipeline/cdc|search|transforms|worker)/.*],io/confluent/**,org/**,META-INF/services/org.apache.kafka.*</connect.classes>
+    <sql.classes>%regex[io/milena/sql/(bridge|catalog|embedded|engine|expression|flink|function|kafka|plan|recovery|remote|server|state|translate)/.*],logback-sql.xml,META-INF/services/org.apache.flink.*</sql.classes>
+    <testing.install.phase>install</testing.install.phase>
 
     <!-- Test selection; see CONTRIBUTING.md. skipUnitTests skips all *Test classes, and skipITs skips all *IT classes. -->
     <skipTests>false</skipTests>
@@ -75,15 +81,18 @@
     <unitTestPhase>test</unitTestPhase>
     <testReports>${project.build.directory}</testReports>
 
-    <junit.version>5.14.1</junit.version>
+    <junit.version>5.14.5</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
-    <!-- The last version that works with Jackson 2. -->
+    <archunit.version>1.5.1</archunit.version>
+    <!-- Version 2 has another API, and version 3 needs Jackson 3. -->
     <jsonschema.version>1.5.9</jsonschema.version>
-    <micrometer.version>1.15.5</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <jmh.version>1.37</jmh.version>
     <axe.version>4.6.3</axe.version>
+    <jacoco.version>0.8.16</jacoco.version>
+    <pitest.version>1.30.2</pitest.version>
+    <pitest.junit.version>1.2.3</pitest.junit.version>
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <googlejavaformat.version>2.0.0</googlejavaformat.version>
@@ -93,6 +102,8 @@
     <milena.jvm.args>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</milena.jvm.args>
     <!-- Most code in tests runs too rarely to benefit from the optimizing compiler. -->
     <test.jvm.args>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm.args>
+    <!-- JaCoCo sets this in -Pcoverage. -->
+    <coverage.jvm.args/>
   </properties>
 
   <dependencyManagement>
@@ -110,6 +121,12 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <!-- The newer of the versions that Maven Resolver and commons-compress need. -->
+        <groupId>commons-codec</groupId>
+        <artifactId>commons-codec</artifactId>
+        <version>1.21.0</version>
       </dependency>
       <dependency>
         <groupId>com.typesafe.akka</groupId>
@@ -635,6 +652,10 @@
                   <message>org.lz4:lz4-java has known vulnerabilities (CVE-2025-12183, CVE-2025-66566). Exclude it: at.yawk.lz4:lz4-java replaces it.</message>
                   <excludes><exclude>org.lz4:*</exclude></excludes>
                 </bannedDependencies>
+                <!-- A version that is set here must not be older than the one that another dependency was built with. -->
+                <requireUpperBoundDeps>
+                  <excludedScopes><excludedScope>test</excludedScope></excludedScopes>
+                </requireUpperBoundDeps>
               </rules>
             </configuration>
           </execution>
@@ -665,7 +686,7 @@
             <phase>generate-test-sources</phase>
             <goals><goal>add-test-source</goal></goals>
             <configuration>
-              <sources><source>src/multi-jvm/java</source></sources>
+              <sources><source>src/multi-jvm/java</source><source>src/testing/java</source></sources>
             </configuration>
           </execution>
         </executions>
@@ -716,6 +737,24 @@
               </annotationProcessorPaths>
             </configuration>
           </execution>
+          <execution>
+            <!-- Compiles the test library for Java 17. It uses this goal because JUnit is only on the test class path. -->
+            <id>testing-classes</id>
+            <phase>pre-integration-test</phase>
+            <goals><goal>testCompile</goal></goals>
+            <configuration>
+              <skip>false</skip>
+              <release>17</release>
+              <proc>none</proc>
+              <compileSourceRoots><root>${project.basedir}/src/testing/java</root></compileSourceRoots>
+              <outputDirectory>${project.build.directory}/testing/classes</outputDirectory>
+              <compilerArgs>
+                <arg>-Xlint:all,-classfile,-path</arg>
+                <arg>-Werror</arg>
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -746,7 +785,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} ${formatter.jvm.args} -Xmx1500m ${test.jvm.args}</argLine>
+          <argLine>${milena.jvm.args} ${formatter.jvm.args} -Xmx1500m ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <excludedGroups>${excludedTags}</excludedGroups>
           <!-- Prints only the totals and the failures, instead of two lines per class. -->
           <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>
@@ -792,7 +831,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args}</argLine>
+          <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <properties>
             <!-- Classes that measure the timing of a cluster, or that need both cores, are @Isolated. -->
             <configurationParameters>junit.jupiter.execution.parallel.config.fixed.parallelism = 2</configurationParameters>
@@ -829,6 +868,32 @@
             <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
           </archive>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <excludes>${connect.classes},${sql.classes}</excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <id>connect-jar</id>
+            <goals><goal>jar</goal></goals>
+            <configuration>
+              <classifier>connect</classifier>
+              <includes>${connect.classes}</includes>
+              <outputDirectory>${project.build.directory}/services</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>sql-jar</id>
+            <goals><goal>jar</goal></goals>
+            <configuration>
+              <classifier>sql</classifier>
+              <includes>${sql.classes}</includes>
+              <outputDirectory>${project.build.directory}/services</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -969,10 +1034,74 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-assembly-plugin</artifactId>
+        <version>3.8.0</version>
+        <executions>
+          <execution>
+            <!-- This runs after the package phase, so that the builds of bin/milena skip it. -->
+            <id>testing-jar</id>
+            <phase>pre-integration-test</phase>
+            <goals><goal>single</goal></goals>
+            <configuration>
+              <descriptors><descriptor>src/testing/assembly.xml</descriptor></descriptors>
+              <outputDirectory>${project.build.directory}/testing</outputDirectory>
+              <finalName>milena</finalName>
+              <attach>false</attach>
+              <recompressZippedFiles>false</recompressZippedFiles>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <version>3.1.4</version>
+        <executions>
+          <execution>
+            <!-- Installs io.milena:milena-testing with the POM that its jar contains. -->
+            <id>testing-library</id>
+            <phase>${testing.install.phase}</phase>
+            <goals><goal>install-file</goal></goals>
+            <configuration>
+              <file>${project.build.directory}/testing/milena-testing.jar</file>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <!-- mvn verify -Ptesting-example: installs the test library, and runs examples/testing with kafka-clients 3.9 and 4.4. -->
+      <id>testing-example</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <skipITs>true</skipITs>
+        <testing.install.phase>post-integration-test</testing.install.phase>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>testing-example</id>
+                <phase>verify</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${project.basedir}/examples/testing/run</executable>
+                  <arguments><argument>-Dmilena.version=${project.version}</argument></arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- mvn clean compile -Panalysis: runs Error Prone and NullAway, which take longer than the compiler itself. CI does this first. -->
       <id>analysis</id>
@@ -1058,6 +1187,168 @@
         <test.jvm.args>-XX:+UseSerialGC -Djunit.jupiter.execution.timeout.mode=disabled</test.jvm.args>
       </properties>
     </profile>
+    <profile>
+      <!-- mvn verify -Pcoverage: measures the coverage of the tests' own JVMs, and writes a report to target/site/jacoco. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <executions>
+              <execution>
+                <id>agent</id>
+                <goals><goal>prepare-agent</goal></goals>
+                <configuration>
+                  <propertyName>coverage.jvm.args</propertyName>
+                  <includes><include>io.milena.*</include></includes>
+                </configuration>
+              </execution>
+              <execution>
+                <id>report</id>
+                <phase>post-integration-test</phase>
+                <goals><goal>report</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <profile>
+      <!--
+        mvn verify -Pmutation: runs PIT on four pure cores, and fails if their tests kill less than 80 % of the mutants of one.
+        mvn test-compile pitest:mutationCoverage@raft -Pmutation: runs one of them. The reports are written to target/site/mutation.
+      -->
+      <id>mutation</id>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+        <skipITs>true</skipITs>
+        <mutation.threads>2</mutation.threads>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>mutation-java</id>
+                <goals><goal>enforce</goal></goals>
+                <configuration>
+                  <rules>
+                    <requireJavaVersion>
+                      <version>25</version>
+                      <message>PIT ignores Maven's toolchains. Set JAVA_HOME to a JDK 25, for example with: . bin/java-home.sh</message>
+                    </requireJavaVersion>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>${pitest.version}</version>
+            <configuration>
+              <mutationThreshold>80</mutationThreshold>
+              <threads>${mutation.threads}</threads>
+              <!-- A mutant that times out counts as killed, so a busy machine must not cause a timeout. -->
+              <timeoutConstant>10000</timeoutConstant>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <parseSurefireArgLine>false</parseSurefireArgLine>
+              <argLine>${milena.jvm.args} ${test.jvm.args} -Xmx512m -ea -Dmilena.seed=1 -Djunit.jupiter.execution.timeout.mode=disabled</argLine>
+              <excludedGroups><group>extended</group><group>planted-bugs</group></excludedGroups>
+              <excludedMethods><param>toString</param><param>checkInvariants</param></excludedMethods>
+              <outputFormats><param>HTML</param><param>CSV</param></outputFormats>
+            </configuration>
+            <executions>
+              <execution>
+                <id>raft</id>
+                <goals><goal>mutationCoverage</goal></goals>
+                <configuration>
+                  <targetClasses>
+                    <param>io.milena.metadata.raft.core.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>io.milena.metadata.raft.core.*</param>
+                  </targetTests>
+                  <jvmArgs><arg>-Dmilena.seeds=1000</arg></jvmArgs>
+                  <reportsDirectory>${project.build.directory}/site/mutation/raft</reportsDirectory>
+                </configuration>
+              </execution>
+              <execution>
+                <id>replication</id>
+                <goals><goal>mutationCoverage</goal></goals>
+                <configuration>
+                  <targetClasses>
+                    <param>io.milena.replication.*</param>
+                  </targetClasses>
+                  <excludedClasses>
+                    <param>io.milena.replication.actor.*</param>
+                    <param>io.milena.replication.transport.*</param>
+                  </excludedClasses>
+                  <targetTests>
+                    <param>io.milena.replication.*</param>
+                  </targetTests>
+                  <excludedTestClasses>
+                    <param>io.milena.replication.actor.*</param>
+                    <param>io.milena.replication.transport.*</param>
+                  </excludedTestClasses>
+                  <jvmArgs><arg>-Dmilena.seeds=600</arg></jvmArgs>
+                  <reportsDirectory>${project.build.directory}/site/mutation/replication</reportsDirectory>
+                </configuration>
+              </execution>
+              <execution>
+                <id>log</id>
+                <goals><goal>mutationCoverage</goal></goals>
+                <configuration>
+                  <targetClasses>
+                    <param>io.milena.storage.batch.*</param>
+                    <param>io.milena.storage.producer.*</param>
+                    <param>io.milena.storage.recovery.*</param>
+                    <param>io.milena.storage.compaction.Compaction*</param>
+                    <param>io.milena.storage.compaction.KeyOffsetMap</param>
+                    <param>io.milena.storage.scrub.RepairRules*</param>
+                    <param>io.milena.storage.segment.LeaderEpochHistory*</param>
+                    <param>io.milena.storage.segment.VerifiedRanges</param>
+                    <param>io.milena.storage.Retention</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>io.milena.storage.*</param>
+                  </targetTests>
+                  <jvmArgs><arg>-Dmilena.seeds=10</arg></jvmArgs>
+                  <reportsDirectory>${project.build.directory}/site/mutation/log</reportsDirectory>
+                </configuration>
+              </execution>
+              <execution>
+                <id>share</id>
+                <goals><goal>mutationCoverage</goal></goals>
+                <configuration>
+                  <targetClasses>
+                    <param>io.milena.share.partition.*</param>
+                  </targetClasses>
+                  <targetTests>
+                    <param>io.milena.share.partition.*</param>
+                  </targetTests>
+                  <jvmArgs><arg>-Dmilena.seeds=20</arg></jvmArgs>
+                  <reportsDirectory>${project.build.directory}/site/mutation/share</reportsDirectory>
+                </configuration>
+              </execution>
+            </executions>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>${pitest.junit.version}</version>
+              </dependency>
+            </dependencies>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <profile>
       <!-- mvn verify -Pclients: installs the newest release of each client, and runs only the client tests. -->
       <id>clients</id>
@@ -1191,7 +1482,6 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-assembly-plugin</artifactId>
-            <version>3.8.0</version>
             <configuration>
               <attach>false</attach>
               <tarLongFileMode>gnu</tarLongFileMode>
@@ -1231,6 +1521,7 @@
                     <!-- Libraries of earlier builds must not end up in the archives. -->
                     <delete dir="${project.build.directory}/lib"/>
                     <delete dir="${project.build.directory}/connect"/>
+                    <delete dir="${project.build.directory}/services"/>
                     <exec executable="${project.basedir}/src/release/link-runtime" failonerror="true">
                       <arg value="${project.build.directory}/runtime"/>
                     </exec>

@@ -1,4 +1,4 @@
-"""Generates the Markdown table in docs/internals/performance.md: each cold and warm result, its ratio, and whether the target is met."""
+"""Generates a Markdown table: each cold and warm result, its ratio, and whether the target is met."""
 import json
 import re
 import statistics

@@ -17,6 +17,7 @@
       </includes>
       <excludes>
         <exclude>bin/format</exclude>
+        <exclude>examples/*/target/**</exclude>
       </excludes>
     </fileSet>
     <fileSet>
@@ -27,6 +28,11 @@
     <fileSet>
       <directory>${project.build.directory}/connect</directory>
       <outputDirectory>lib/connect</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <fileSet>
+      <directory>${project.build.directory}/services</directory>
+      <outputDirectory>lib/services</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
   </fileSets>
