@@ -1,0 +1,28 @@
+version: 2
+updates:
+  - package-ecosystem: maven
+    directory: /
+    schedule:
+      interval: weekly
+    groups:
+      minor-updates:
+        update-types: [minor, patch]
+    ignore:
+      # Later versions of Akka and Akka HTTP are not under the Apache License 2.0 (see SECURITY.md).
+      - dependency-name: com.typesafe.akka:*
+      # The later major versions need Jackson 3.
+      - dependency-name: com.networknt:json-schema-validator
+        update-types: [version-update:semver-major]
+
+  - package-ecosystem: npm
+    directory: /src/multi-jvm/clients
+    schedule:
+      interval: monthly
+
+  - package-ecosystem: github-actions
+    directories: [/, /.github/actions/*]
+    schedule:
+      interval: monthly
+    groups:
+      actions:
+        patterns: ['*']

@@ -1,0 +1,83 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 1 * * *'
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  list:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      suites: ${{ steps.list.outputs.suites }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "suites=$(.ci/nightly --list | jq -Rnc '[inputs]')" >> "$GITHUB_OUTPUT"
+
+  suite:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(needs.list.outputs.suites) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240 # This must exceed the limits in .ci/suites.
+    container:
+      image: debian:bookworm
+      # The tests mount file systems and create network namespaces. The init process reaps the nodes that they kill.
+      options: --privileged --init
+      volumes:
+        - /dev:/dev
+        - /var/lib/containers # Podman cannot store images on the container's overlay file system.
+    env:
+      LANG: C.UTF-8
+      SUITE: ${{ matrix.suite }}
+    steps:
+      - name: Install Git and Maven
+        run: apt-get update -qq && apt-get install -qq --no-install-recommends ca-certificates git maven binutils bzip2 procps
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # The upgrade tests build earlier releases from the history.
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: .ci/nightly "$SUITE"
+      - if: matrix.suite == 'release'
+        run: .ci/scan-sbom
+      - if: ${{ !cancelled() }}
+        run: tar -czf "$SUITE.tar.gz" "target/nightly/$SUITE"
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v5
+        with:
+          name: nightly-${{ matrix.suite }}
+          path: ${{ matrix.suite }}.tar.gz
+          overwrite: true
+          retention-days: 14
+
+  report:
+    needs: suite
+    if: ${{ !cancelled() }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v6
+        with:
+          pattern: nightly-*
+          merge-multiple: true
+          path: target/archives
+      - name: Print the table
+        shell: bash # This also sets pipefail.
+        run: |
+          find target/archives -name '*.tar.gz' -exec tar -xzf {} \;
+          echo '~~~' >> "$GITHUB_STEP_SUMMARY"
+          .ci/nightly --report | tee -a "$GITHUB_STEP_SUMMARY"
