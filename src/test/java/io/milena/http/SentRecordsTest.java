@@ -126,7 +126,7 @@ class SentRecordsTest {
             written -> assertThat(written).contains("offset"),
             rejected -> assertThat(rejected).contains("unpaired surrogate"),
             rejected -> assertThat(rejected).contains("unpaired surrogate"),
-            rejected -> assertThat(rejected).contains("Unrecognized field: t?"),
+            rejected -> assertThat(rejected).contains("unpaired surrogate"),
             written -> assertThat(written).contains("offset"));
     String batch =
         "{\"entries\":[{\"id\":\"1\",\"value\":{\"data\":1}},{\"id\":\"2\",\"key\":{\"data\":\"\\ud83d\"}}]}";

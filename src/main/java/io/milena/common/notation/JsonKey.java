@@ -40,9 +40,8 @@ public final class JsonKey {
       }
     } catch (JsonGenerationException twice) {
       throw new InputException("the key has a duplicate field: " + twice.getOriginalMessage());
-    } catch (IOException impossible) {
-      throw new IllegalStateException(
-          "Failed to parse JSON that was already validated", impossible);
+    } catch (IOException invalid) {
+      throw StrictJson.notJson("the key", invalid);
     }
     return ByteBuffer.wrap(bytes.toByteArray());
   }

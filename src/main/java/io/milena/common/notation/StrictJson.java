@@ -127,6 +127,9 @@ public final class StrictJson {
     if (wrong instanceof StreamConstraintsException) {
       return "it is nested too deeply, or a number or name is too long";
     }
+    if (wrong.getOriginalMessage().matches("(Unexpected low|Broken) surrogate .*")) {
+      return "a field name has an unpaired surrogate";
+    }
     Matcher found = FOUND.matcher(wrong.getOriginalMessage());
     return found.find() ? "unexpected " + abbreviate(found.group(1)) : "syntax error";
   }
