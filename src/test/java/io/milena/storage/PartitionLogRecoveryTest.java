@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
@@ -100,6 +101,26 @@ class PartitionLogRecoveryTest {
     assertThat(LogFiles.file(directory, 0, LogFiles.TIME_INDEX)).exists();
     PartitionLog crashedLater = open(copy(directory, "later"), 3, false).log();
     assertThat(crashedLater.enforceRetention(laterMs, 3)).as("deleted segments").isZero();
+  }
+
+  /** Otherwise the followers of this log would truncate their copies of the lost records. */
+  @Test
+  void lostRangeKeepsTheLeaderEpochsThatItSpans() throws Exception {
+    Path directory = root.resolve("epochs");
+    PartitionLog written = open(directory, 0, false).log();
+    for (int epoch : new int[] {1, 1, 2, 2, 3, 4}) {
+      written.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 100), epoch, AppendOrigin.CLIENT, NOW_MS);
+    }
+    written.close();
+    Path file = segmentFiles(directory).getFirst();
+    truncate(file, (int) Files.size(file) / 4);
+
+    for (int start = 0; start < 2; start++) {
+      PartitionLog recovered = open(directory, 6, false).log();
+      assertThat(LongStream.range(0, recovered.logEndOffset()).mapToInt(recovered.view()::epochAt))
+          .containsExactly(1, 1, 2, 2, 3, 4);
+      recovered.close();
+    }
   }
 
   @Test

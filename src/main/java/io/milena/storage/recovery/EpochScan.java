@@ -116,6 +116,10 @@ public final class EpochScan {
       onOutOfOrder(offset);
       likely = previous;
     }
+    if (isReported && expected >= 0) {
+      corrected = withRecordedEpochs(corrected, batch);
+      stored = withRecordedEpochs(stored, batch);
+    }
     if (expected >= 0 && recorded.epochAt(batch.lastOffset()) > corrected.latestEpoch()) {
       corrected = corrected.with(recorded.epochAt(batch.lastOffset()), offset);
     }
@@ -124,6 +128,17 @@ public final class EpochScan {
     beforePrevious = previous;
     previous = likely;
     unconfirmedOffset = expected < 0 && !isReported ? offset : -1;
+  }
+
+  /** Adds all epochs of a placeholder's offsets, because it can stand for many batches. */
+  private LeaderEpochHistory withRecordedEpochs(LeaderEpochHistory history, BatchHeader batch) {
+    LeaderEpochHistory extended = history;
+    for (LeaderEpochHistory.Entry entry : recorded.entries()) {
+      if (entry.epoch() > extended.latestEpoch() && entry.startOffset() <= batch.lastOffset()) {
+        extended = extended.with(entry.epoch(), Math.max(entry.startOffset(), batch.baseOffset()));
+      }
+    }
+    return extended;
   }
 
   /**
