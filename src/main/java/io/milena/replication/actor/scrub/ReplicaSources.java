@@ -1,5 +1,6 @@
 package io.milena.replication.actor.scrub;
 
+import akka.stream.javadsl.Source;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -52,7 +53,10 @@ record ReplicaSources(
    * @param othersNeeded how many replicas must remain in the ISR if this node leaves it
    */
   static List<Source> of(ReplicaSetImage set, int nodeId, int othersNeeded) {
-    boolean mayLeave = !set.isr().contains(nodeId) || set.isr().size() > othersNeeded;
+    // If all replicas are in sync, waiting cannot help, and the readers would be blocked forever.
+    boolean mayLeave =
+        !set.isr().contains(nodeId)
+            || set.isr().size() > Math.min(othersNeeded, set.replicas().size() - 1);
     return set.replicas().stream()
         .filter(node -> node != nodeId)
         .map(node -> {

@@ -59,6 +59,11 @@ class ScrubRulesTest {
   }
 
   @Test
+  void replicaIsRecopiedIfTheIsrCanNeverHaveASpareOne() {
+    assertThat(ReplicaSources.of(ledByNode1(1, 2, 3), 2, 3)).anyMatch(Source::allowsRecopy);
+  }
+
+  @Test
   void passIsSpreadOverTheIntervalWithinTheLimits() {
     ScrubSettings settings = new ScrubSettings(Duration.ofSeconds(1_000), 10 << 20);
     assertThat(settings.bytesPerSecond(5_000_000_000L)).isEqualTo(5_000_000);
