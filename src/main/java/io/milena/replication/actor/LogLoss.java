@@ -49,9 +49,11 @@ record LogLoss(String description, long firstLostOffset, LogSummary summary) {
     }
     Condition condition =
         missing.isPresent() || !ranges.isEmpty() ? Condition.CORRUPT : Condition.VALID;
-    boolean lacksStart = missing.orElse(Long.MAX_VALUE) < log.logStartOffset();
-    LogSummary summary =
-        LogSummary.of(log, committed, lacksStart ? Condition.INCOMPLETE : condition);
+    // Readers take records that are missing there for deleted or compacted ones.
+    boolean isHidden =
+        missing.orElse(Long.MAX_VALUE)
+            < Math.max(log.logStartOffset(), log.compaction().compactedOffset());
+    LogSummary summary = LogSummary.of(log, committed, isHidden ? Condition.INCOMPLETE : condition);
     long firstDamaged =
         Math.min(
             missing.orElse(Long.MAX_VALUE),
