@@ -132,7 +132,9 @@ final class MetadataMaintenance {
         raft.membership().voters().stream()
             .filter(node -> !image.balance().isDecommissioning(node))
             .count();
-    if (raft.membership().learners().isEmpty() || staying >= settings.votersTarget()) {
+    if (raft.membership().learners().isEmpty()
+        || (staying >= settings.votersTarget()
+            && !MembershipPlan.isUnevenlySpread(image, raft.membership()))) {
       return Set.of();
     }
     RaftStatus status = raft.status();

@@ -3,8 +3,10 @@ package io.milena.metadata.membership;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.MembershipChange;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,7 +27,8 @@ public final class MembershipPlan {
   /**
    * Returns the next membership change, if any. In order of priority, a registered node is added as
    * a learner, an unregistered member is removed, a live learner that has caught up is promoted to
-   * voter, and a node that is being decommissioned loses its vote.
+   * voter, a node that is being decommissioned loses its vote, and a vote moves to a rack that has
+   * fewer.
    *
    * @param self the quorum leader, which never removes itself
    * @param caughtUp the members whose logs are at or near the end of the leader's log
@@ -44,7 +47,58 @@ public final class MembershipPlan {
       }
     }
     return promotion(image, now, caughtUp, votersTarget)
-        .or(() -> replacement(image, now, caughtUp, votersTarget));
+        .or(() -> replacement(image, now, caughtUp, votersTarget))
+        .or(() -> spreading(image, now, self, caughtUp, votersTarget));
+  }
+
+  /** Returns whether moving a vote to a learner would spread the voters better over the racks. */
+  public static boolean isUnevenlySpread(MetadataImage image, Membership now) {
+    List<Integer> successors = candidates(image, now);
+    return !successors.isEmpty()
+        && now.voters().stream()
+            .anyMatch(voter -> improvesSpread(image, now, voter, successors.getFirst()));
+  }
+
+  private static boolean improvesSpread(
+      MetadataImage image, Membership now, int voter, int successor) {
+    return votersInRackOf(image, now, successor) + 1 < votersInRackOf(image, now, voter)
+        && image.nodes().values().stream().allMatch(node -> node.rack().isPresent());
+  }
+
+  /**
+   * Takes a vote from a crowded rack, which {@link #promotion} then gives to another. In the
+   * reverse order, the extra voter could not be distinguished from one that an operator has added.
+   * The quorum tolerates one failure less between the steps, so all voters must be healthy.
+   */
+  private static Optional<MembershipChange> spreading(
+      MetadataImage image, Membership now, int self, Set<Integer> caughtUp, int votersTarget) {
+    if (now.voters().size() != votersTarget
+        || !now.voters().stream()
+            .allMatch(
+                voter -> image.canLead(voter) && (voter == self || caughtUp.contains(voter)))) {
+      return Optional.empty();
+    }
+    return candidates(image, now).stream()
+        .filter(caughtUp::contains)
+        .findFirst()
+        .flatMap(successor ->
+            sorted(now.voters()).stream()
+                .filter(voter -> voter != self && improvesSpread(image, now, voter, successor))
+                .findFirst())
+        .map(MembershipChange.AddLearner::new);
+  }
+
+  /** Counts the voters that share a node's rack and are not being decommissioned. */
+  private static long votersInRackOf(MetadataImage image, Membership now, int node) {
+    Optional<String> rack = rackOf(image, node);
+    return now.voters().stream()
+        .filter(
+            voter -> rackOf(image, voter).equals(rack) && !image.balance().isDecommissioning(voter))
+        .count();
+  }
+
+  private static Optional<String> rackOf(MetadataImage image, int node) {
+    return Optional.ofNullable(image.nodes().get(node)).flatMap(NodeImage::rack);
   }
 
   /**
@@ -79,10 +133,11 @@ public final class MembershipPlan {
     return membership.isQuorum(membership.voters().stream().filter(image::canLead).toList());
   }
 
-  /** Returns the learners that may become voters once they have caught up. */
+  /** Returns the learners that may become voters once they have caught up, best rack first. */
   private static List<Integer> candidates(MetadataImage image, Membership now) {
     return sorted(now.learners()).stream()
         .filter(node -> image.canLead(node) && !image.balance().isDecommissioning(node))
+        .sorted(Comparator.comparingLong(node -> votersInRackOf(image, now, node)))
         .toList();
   }
 
@@ -127,6 +182,16 @@ public final class MembershipPlan {
               + " would be promoted to voter again immediately, because milena.metadata.voters is "
               + votersTarget
               + ": add another voter first, or stop the node");
+    }
+    if (now.voters().size() - 1 == votersTarget
+        && isUnevenlySpread(image, now.with(change))
+        && candidates(image, now.with(change)).getFirst() == node) {
+      return rejected(
+          Errors.INVALID_REQUEST,
+          "Node "
+              + node
+              + " would be promoted to voter again, to spread the voters over the racks: add"
+              + " another voter in its rack first");
     }
     return new VoterChangeResult.Accepted(change);
   }

@@ -17,6 +17,8 @@ import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MembershipPlanTest {
 
@@ -68,6 +70,48 @@ class MembershipPlanTest {
     }
     assertThat(now).isEqualTo(of(Set.of(0, 1, 2), 3, 4));
     assertThat(changes).hasSize(6);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "aabbcc, 3, abc",
+    "aaabbbccc, 3, abc",
+    "abac, 3, abc",
+    "aaaaabbcc, 5, aabbc",
+    "aaabb, 3, aab"
+  })
+  void spreadsVotersOverRacksInWhateverOrderTheNodesJoin(
+      String racks, int target, String expected) {
+    MetadataFixture group = MetadataFixture.withNodes(0);
+    Membership now = of(Set.of(0));
+    for (int node = 0; node < racks.length(); node++) {
+      group.start(node, Optional.of(racks.substring(node, node + 1)));
+      for (int step = 0; step < 5; step++) {
+        now =
+            MembershipPlan.next(group.image(), now, 0, now.members(), target)
+                .map(now::with)
+                .orElse(now);
+      }
+    }
+    assertThat(MembershipPlan.next(group.image(), now, 0, now.members(), target)).isEmpty();
+    assertThat(now.voters().stream().map(node -> racks.substring(node, node + 1)))
+        .containsExactlyInAnyOrder(expected.split(""));
+  }
+
+  @Test
+  void movesAVoteToAnotherRackOnlyWhileAllAreHealthy() {
+    MetadataFixture group = MetadataFixture.withNodes(0);
+    for (int node = 0; node < 4; node++) {
+      group.start(node, Optional.of("aabc".substring(node, node + 1)));
+    }
+    Membership now = of(Set.of(0, 1, 2), 3);
+    assertThat(next(group.image(), now, 1, 2, 3)).contains(new AddLearner(1));
+    assertThat(next(group.image(), now, 1, 2)).isEmpty();
+    assertThat(next(group.image(), now, 1, 3)).isEmpty();
+    assertThat(errorOf(requested(group.image(), of(Set.of(0, 1, 2, 3)), 3, false)))
+        .isEqualTo(Errors.INVALID_REQUEST);
+    group.fence(2);
+    assertThat(next(group.image(), now, 1, 2, 3)).isEmpty();
   }
 
   @Test
