@@ -27,8 +27,11 @@ public record NetworkConfig(
     long idleMaxMs,
     ConnectionLimits connections) {
 
-  /** Kafka's default of both socket buffers. */
-  public static final int SOCKET_BUFFER_BYTES_DEFAULT = 100 * 1024;
+  /**
+   * The default of both socket buffers, which lets the kernel size them. Kafka's default limits a
+   * connection to about 100 KiB per round trip.
+   */
+  public static final int SOCKET_BUFFER_BYTES_DEFAULT = -1;
 
   /**
    * The default of {@code socket.listen.backlog.size}. With Kafka's default of 50, the kernel drops
