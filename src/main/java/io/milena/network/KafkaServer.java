@@ -335,6 +335,8 @@ public final class KafkaServer {
       released(peer);
       return;
     }
+    // Otherwise one loop would get a whole burst, such as all connections of a follower.
+    loop.arriving.incrementAndGet();
     loop.execute(() -> {
       try {
         loop.adopt(channel, id, peer, listener);
@@ -342,6 +344,8 @@ public final class KafkaServer {
         // Reset by the client before it was served.
         closeQuietly(channel);
         released(peer);
+      } finally {
+        loop.arriving.decrementAndGet();
       }
     });
   }

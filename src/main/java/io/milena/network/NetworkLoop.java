@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
@@ -152,6 +153,9 @@ public final class NetworkLoop implements Executor {
 
   private volatile int connectionCount;
 
+  /** The connections that have been assigned to this loop, and that it has yet to adopt. */
+  final AtomicInteger arriving = new AtomicInteger();
+
   NetworkLoop(
       int index,
       NetworkConfig config,
@@ -243,9 +247,12 @@ public final class NetworkLoop implements Executor {
     return threads.round();
   }
 
-  /** Returns the number of connections that this loop serves. May be called from any thread. */
+  /**
+   * Returns the number of connections that are assigned to this loop. May be called from any
+   * thread.
+   */
   public int connectionCount() {
-    return connectionCount;
+    return arriving.get() + connectionCount;
   }
 
   private long deadline(long delayMs) {
