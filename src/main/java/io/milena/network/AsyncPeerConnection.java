@@ -137,6 +137,11 @@ public final class AsyncPeerConnection implements Runnable {
     }
   }
 
+  /** See {@link PeerConnection#expectStream}. */
+  public void expectStream() {
+    connection.expectStream();
+  }
+
   @Override
   public void run() {
     if (closed) {
@@ -211,8 +216,9 @@ public final class AsyncPeerConnection implements Runnable {
     lastReadNanos = loop.nowNanos();
     // A read can leave the response to a TLS key update unsent.
     updateInterest();
-    PeerConnection.Response response = connection.poll();
-    if (response != null) {
+    for (PeerConnection.Response response = connection.poll();
+        response != null;
+        response = connection.poll()) {
       try {
         listener.onResponse(response);
       } finally {

@@ -3,6 +3,7 @@ package io.milena.network;
 import io.milena.network.handler.ClientSoftware;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.AuthenticationSession;
 import io.milena.network.settings.ListenAddress;
 import io.milena.network.transport.BufferPool;
@@ -65,6 +66,10 @@ final class Connection {
   private boolean draining;
   private boolean closed;
   private boolean dirty;
+
+  /** Whether the socket was readable while a disk task was using it. */
+  private boolean isReadDeferred;
+
   private final long acceptedNanos;
   private long lastActiveNanos;
 
@@ -131,6 +136,7 @@ final class Connection {
         return;
       }
       if (output.isInDiskTask()) {
+        isReadDeferred = true;
         key.interestOps(0);
         return;
       }
@@ -139,8 +145,11 @@ final class Connection {
       if ((ready & SelectionKey.OP_WRITE) != 0) {
         output.onWritable();
       }
-      if ((ready & SelectionKey.OP_READ) != 0 && !closed && !output.isInDiskTask()) {
-        onReadable();
+      if ((ready & SelectionKey.OP_READ) != 0 && !closed) {
+        isReadDeferred = output.isInDiskTask();
+        if (!isReadDeferred) {
+          onReadable();
+        }
       }
     } catch (IOException e) {
       logDisconnect(e);
@@ -154,7 +163,8 @@ final class Connection {
 
   private void onReadable() throws IOException {
     boolean exhausted = pool.isExhausted();
-    if (exhausted && !pipeline.isEmpty()) {
+    // The acknowledgements of a stream may be what the requests that hold the memory wait for.
+    if (exhausted && !pipeline.isEmpty() && !pipeline.isStreaming()) {
       awaitMemory();
       return;
     }
@@ -176,7 +186,14 @@ final class Connection {
     loop.metrics.bytesIn.add(count);
     markActive();
     serve();
+    flush();
+  }
+
+  private void flush() throws IOException {
     output.flush();
+    if (!draining) {
+      pipeline.continueStream();
+    }
     updateInterest();
   }
 
@@ -221,6 +238,9 @@ final class Connection {
   }
 
   private boolean mayStart(short apiId) {
+    if (pipeline.isStreaming()) {
+      return !draining && PrivateApi.isPrivate(apiId) && loop.dispatcher.isOneWay(apiId);
+    }
     if (draining || output.isBusy() || throttle.holds(apiId)) {
       return false;
     }
@@ -251,8 +271,16 @@ final class Connection {
       if (!closed) {
         serve();
       }
-      output.flush();
-      updateInterest();
+      flush();
+      // A busy stream may be in a disk task whenever the selector reports its socket.
+      if (isReadDeferred
+          && pipeline.isStreaming()
+          && !closed
+          && !output.isInDiskTask()
+          && mayRead()) {
+        isReadDeferred = false;
+        onReadable();
+      }
     } catch (IOException e) {
       logDisconnect(e);
       close();
@@ -296,12 +324,7 @@ final class Connection {
     if (identity.isHandshaking()) {
       return;
     }
-    boolean reads =
-        !draining
-            && !awaitingMemory
-            && !output.isBusy()
-            && !frames.isWhole()
-            && !throttle.keepsUnread();
+    boolean reads = mayRead();
     int wanted = (reads ? SelectionKey.OP_READ : 0) | (writes ? SelectionKey.OP_WRITE : 0);
     if (key.interestOps() != wanted) {
       key.interestOps(wanted);
@@ -309,6 +332,14 @@ final class Connection {
     if (reads && transport.hasPendingReads()) {
       loop.addReady(key);
     }
+  }
+
+  private boolean mayRead() {
+    return !draining
+        && !awaitingMemory
+        && (!output.isBusy() || pipeline.isStreaming())
+        && !frames.isWhole()
+        && !throttle.keepsUnread();
   }
 
   /** Stops starting requests, and closes the connection once the in-flight ones have completed. */

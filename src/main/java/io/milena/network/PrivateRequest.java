@@ -6,6 +6,7 @@ import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.security.Authorizer;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
@@ -50,6 +51,14 @@ final class PrivateRequest extends InFlightRequest<PrivateResponse> implements C
       return;
     }
     await(future);
+  }
+
+  /** Returns a copy of this request that awaits the continuation of its response. */
+  PrivateRequest continued() {
+    PrivateResponse.Continuation continuation = Objects.requireNonNull(response).continuation();
+    PrivateRequest next = new PrivateRequest(connection, api, version, correlationId);
+    next.await(Objects.requireNonNull(continuation).next().toCompletableFuture());
+    return next;
   }
 
   @Override

@@ -30,6 +30,9 @@ final class RequestPipeline {
   private final ArrayDeque<InFlightRequest<?>> inFlight = new ArrayDeque<>();
   private boolean lastProduceWaited;
 
+  /** The last inter-node request that was responded to, if its response has a continuation. */
+  private @Nullable PrivateRequest streaming;
+
   RequestPipeline(Connection connection, ConnectionOutput output) {
     this.connection = connection;
     this.loop = connection.loop;
@@ -70,6 +73,23 @@ final class RequestPipeline {
     return apiId == ApiKeys.PRODUCE.id
         && inFlight.getFirst().isProduce()
         && inFlight.size() < IN_FLIGHT_MAX;
+  }
+
+  /** Returns whether a request is receiving a {@linkplain PrivateResponse#continuation stream}. */
+  boolean isStreaming() {
+    return streaming != null;
+  }
+
+  /** Requests the next response of a stream if the previous one has been written. */
+  void continueStream() {
+    PrivateRequest last = streaming;
+    if (last != null && inFlight.isEmpty() && !output.isBusy() && !connection.isClosed()) {
+      PrivateRequest next = last.continued();
+      inFlight.addLast(next);
+      if (next.complete) {
+        connection.responseReady();
+      }
+    }
   }
 
   /** Returns whether recent Produce requests have outlasted the round that started them. */
@@ -169,6 +189,7 @@ final class RequestPipeline {
       loop.metrics.countFollowerFetch(loop.nowNanos() - request.readNanos);
     }
     loop.batch.add(request.correlationId, response);
+    streaming = response.continuation() == null ? null : request;
     if (loop.batch.isFull()) {
       output.flush();
     }

@@ -69,6 +69,7 @@ public final class PeerConnection {
   private int correlationId = -1;
 
   private boolean isResponsePending;
+  private boolean isStreaming;
   private boolean closed;
 
   /** See {@link PrivateClient#newConnection}. */
@@ -153,6 +154,11 @@ public final class PeerConnection {
     send(key, version, nextCorrelationId(), body);
   }
 
+  /** Accepts any number of responses to the pending request, unless its version is rejected. */
+  public void expectStream() {
+    isStreaming = true;
+  }
+
   /** Queues an inter-node request that has no response. The body is copied. */
   public void sendOneWay(short key, short version, ByteBuffer body) {
     send(key, version, 0, body);
@@ -193,7 +199,8 @@ public final class PeerConnection {
   }
 
   /**
-   * Performs one read, which must be followed by {@link #poll}.
+   * Performs one read, which must be followed by {@link #poll}. During a stream, the caller must
+   * poll until the result is null.
    *
    * @param shared a scratch buffer, which a small response may remain in
    * @return the number of bytes read
@@ -237,10 +244,11 @@ public final class PeerConnection {
     if (!isResponsePending || (id != correlationId && id != ~correlationId)) {
       throw new IOException("it sent a response with the unexpected correlation ID " + id);
     }
-    isResponsePending = false;
+    isStreaming &= id == correlationId;
+    isResponsePending = isStreaming;
     memory.retain();
     frames.advance();
-    if (!frames.isEmpty()) {
+    if (!isStreaming && !frames.isEmpty()) {
       memory.release();
       throw new IOException("it sent more than the response to the pending request");
     }
