@@ -37,13 +37,14 @@ final class Follower {
   /** The time at which {@link #catchUpOffset} last changed. */
   long catchUpNanos;
 
-  private long fetchedNanos;
-  private long leaderEndWhenFetched = UNKNOWN;
+  /** The leader's log end offset at {@link #targetNanos}, which is kept until it is reached. */
+  private long targetOffset = UNKNOWN;
+
+  private long targetNanos;
 
   Follower(int nodeId, long nowNanos) {
     this.nodeId = nodeId;
     this.caughtUpNanos = nowNanos;
-    this.fetchedNanos = nowNanos;
   }
 
   /** Returns whether the high watermark waits for this follower. */
@@ -56,7 +57,7 @@ final class Follower {
     nodeEpoch = newNodeEpoch;
     joining = false;
     reported = false;
-    leaderEndWhenFetched = UNKNOWN;
+    targetOffset = UNKNOWN;
     logStartOffset = UNKNOWN;
     logEndOffset = UNKNOWN;
     durableEndOffset = UNKNOWN;
@@ -66,20 +67,31 @@ final class Follower {
    * Applies the position from a fetch. Within one leader epoch and node incarnation, the offsets of
    * a follower that matches the leader only increase. A lower position is therefore a delayed
    * request from an old connection.
+   *
+   * <p>Under continuous load, a follower never reports the leader's current log end offset, because
+   * records are always in flight. Its lag is therefore the time that it takes to reach an earlier
+   * one.
+   *
+   * @return the lag in nanoseconds, or {@link Long#MAX_VALUE} if this position does not reveal it
    */
-  void moveTo(FollowerPosition position, long leaderEndOffset) {
+  long moveTo(FollowerPosition position, long leaderEndOffset) {
     logStartOffset = Math.max(logStartOffset, position.logStartOffset());
     logEndOffset = Math.max(logEndOffset, position.logEndOffset());
     durableEndOffset =
         Math.max(durableEndOffset, Math.min(position.durableEndOffset(), position.logEndOffset()));
+    long lagNanos = Long.MAX_VALUE;
     if (durableEndOffset >= leaderEndOffset) {
       caughtUpNanos = later(caughtUpNanos, position.nowNanos());
-    } else if (leaderEndWhenFetched >= 0 && durableEndOffset >= leaderEndWhenFetched) {
-      // The follower has reached the leader's log end offset as of the previous fetch.
-      caughtUpNanos = later(caughtUpNanos, fetchedNanos);
+      lagNanos = 0;
+    } else if (durableEndOffset < targetOffset) {
+      return lagNanos;
+    } else if (targetOffset != UNKNOWN) {
+      caughtUpNanos = later(caughtUpNanos, targetNanos);
+      lagNanos = position.nowNanos() - targetNanos;
     }
-    fetchedNanos = position.nowNanos();
-    leaderEndWhenFetched = leaderEndOffset;
+    targetNanos = position.nowNanos();
+    targetOffset = leaderEndOffset;
+    return lagNanos;
   }
 
   private static long later(long nanos, long otherNanos) {

@@ -2,6 +2,7 @@ package io.milena.replication;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,12 @@ import org.jspecify.annotations.Nullable;
  * replica that counts. It does not advance until each of them has fetched in this epoch.
  */
 public final class LeaderProgress {
+
+  /**
+   * A follower that lags by at most this much may start to join the ISR. If it is farther away than
+   * the in-sync replicas, it reaches the high watermark only after that has begun to wait for it.
+   */
+  static final long JOINING_LAG_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(300);
 
   private final int nodeId;
   private final int leaderEpoch;
@@ -139,9 +146,9 @@ public final class LeaderProgress {
     if (position.nodeEpoch() > follower.nodeEpoch) {
       follower.restart(position.nodeEpoch());
     }
-    follower.moveTo(position, logEndOffset);
+    boolean isClose = follower.moveTo(position, logEndOffset) <= JOINING_LAG_NANOS_MAX;
     boolean moved = follower.counts() && advance();
-    report(follower);
+    report(follower, isClose && !follower.joining ? epochStartOffset : joinedOffset());
     return moved;
   }
 
@@ -263,10 +270,17 @@ public final class LeaderProgress {
     return nodes;
   }
 
+  /** Returns the offset up to which a member of the ISR must have the records. */
+  private long joinedOffset() {
+    return Math.max(highWatermark, epochStartOffset);
+  }
+
   private void report(Follower follower) {
-    if (follower.inSync
-        || follower.reported
-        || follower.durableEndOffset < Math.max(highWatermark, epochStartOffset)) {
+    report(follower, joinedOffset());
+  }
+
+  private void report(Follower follower, long requiredOffset) {
+    if (follower.inSync || follower.reported || follower.durableEndOffset < requiredOffset) {
       return;
     }
     follower.reported = true;

@@ -66,6 +66,45 @@ class LeaderProgressTest {
   }
 
   @Test
+  void followerWithRecordsAlwaysInFlightStaysInSyncUntilItFallsBehind() {
+    LeaderProgress progress = progress(0, 0, 1, List.of(1, 2), List.of(1, 2));
+    for (long now = 5; now < 100; now++) {
+      progress.onLocalEnd(now, now);
+      progress.onFollower(at(2, 0, now - 5, now));
+      progress.review(now, 20);
+    }
+    assertThat(reports).isEmpty();
+
+    for (long now = 100; now < 200; now++) {
+      progress.onLocalEnd(now, now);
+      progress.onFollower(at(2, 0, 45 + now / 2, now));
+    }
+    progress.review(200, 20);
+    assertThat(reports).containsExactly("lagging 2");
+  }
+
+  @Test
+  void distantFollowerStartsJoiningBelowTheHighWatermarkButJoinsOnlyAtIt() {
+    long close = LeaderProgress.JOINING_LAG_NANOS_MAX;
+    LeaderProgress progress = progress(10, 10, 1, List.of(1, 2), List.of(1));
+    progress.onFollower(at(2, 0, 0, 0));
+    progress.onLocalEnd(20, 20);
+    progress.onFollower(at(2, 0, 10, close + 1));
+    assertThat(reports).isEmpty();
+
+    progress.onLocalEnd(30, 30);
+    progress.onFollower(at(2, 0, 20, 2 * close + 1));
+    assertThat(reports).containsExactly("caught up 2@0");
+
+    progress.onLocalEnd(40, 40);
+    progress.join(2, 0);
+    progress.onFollower(at(2, 0, 30, 2 * close + 2));
+    assertThat(reports).hasSize(1);
+    progress.onFollower(at(2, 0, 40, 2 * close + 3));
+    assertThat(reports).endsWith("joined 2@0");
+  }
+
+  @Test
   void singleReplicaCommitsItsOwnLog() {
     LeaderProgress progress = progress(10, 4, 2, List.of(1), List.of(1));
     assertThat(progress.highWatermark()).isEqualTo(10);
